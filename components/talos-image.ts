@@ -20,7 +20,7 @@ import {
   unusableReason,
 } from "./talos-image/image-plan.ts";
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
-import { formerLocations, imageLocations } from "./talos-image/locations.ts";
+import { formerLocations, imageLocations, reachableLocations } from "./talos-image/locations.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
 
 /**
@@ -102,7 +102,9 @@ export class TalosImage extends pulumi.ComponentResource {
     const exists = (location: string) => args.records?.exists(`${name}-${location}`) === true;
     const locations = imageLocations(args.proxmox, args.groups);
     const former = formerLocations(args.proxmox, locations, exists, args.groups);
-    const plan = { ...image, locations: [...locations, ...former] };
+    // Without records, a file that is left out could be in the state, and would be deleted.
+    const reachable = args.records ? reachableLocations(args.proxmox, locations, exists) : locations;
+    const plan = { ...image, locations: [...reachable, ...former] };
     if (source.source === "factory") {
       const { made, resource } = this.register(name, plan.schematic, plan.published.schematic);
       return [made, ...this.download(name, args, source.url, plan, resource)];

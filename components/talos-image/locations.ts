@@ -52,6 +52,19 @@ export function formerLocations(
   return possible.filter(({ name }) => !current.some((location) => location.name === name) && exists(name));
 }
 
+/** Leaves out the locations that only offline hosts reach, unless the state has their files. */
+export function reachableLocations(
+  proxmox: SharedConfig["proxmox"],
+  locations: readonly ImageLocation[],
+  exists: (name: string) => boolean,
+): ImageLocation[] {
+  return locations.flatMap((location) => {
+    const through = location.hosts.find((host) => !proxmox.hosts[host]?.offline);
+    if (through !== undefined) return { ...location, through };
+    return exists(location.name) ? location : [];
+  });
+}
+
 /** The name differs from that for a local storage of the host after which the group is named. */
 function sharedName(storage: string, host: string, groups: readonly GroupProvider[]): string {
   const suffix = groups.find(({ hosts }) => hosts.includes(host))?.suffix;

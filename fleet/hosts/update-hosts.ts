@@ -82,7 +82,8 @@ class Updates {
     const known = Object.keys(shared.proxmox.hosts);
     if (known.length === 0) throw new UsageError("Pulumi.shared.yaml has no hosts in proxmox.hosts");
     for (const host of named) requireKnown("host", host, known);
-    const hosts = [...new Set(named.length > 0 ? named : known)];
+    const online = known.filter((host) => !shared.proxmox.hosts[host]?.offline);
+    const hosts = [...new Set(named.length > 0 ? named : online)];
     try {
       this.round = new UpdateRound(folders.root, request.startOver === true, request.commandLine ?? "");
       if (this.round.hasOtherCommand) {

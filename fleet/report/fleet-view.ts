@@ -108,7 +108,7 @@ function clusterOf(
     const withId = guests.get(node.vmId) ?? [];
     const [guest, plan] = [withId.find(({ host }) => host === node.host) ?? withId[0], inFile.get(node.name)];
     inFile.delete(node.name);
-    const absence = plannedAbsence(conditions, node.name);
+    const absence = node.offline ? node.state : plannedAbsence(conditions, node.name);
     return {
       ...node,
       host: guest?.host ?? node.host,

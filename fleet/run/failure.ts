@@ -92,6 +92,11 @@ const remedies = () => [
     pattern: /hostname lookup '[^']+' failed/,
     remedy: `if the host no longer exists, remove its files from the state (${cli("pulumi")} state delete <URN>)`,
   },
+  ...[types.downloadedFile, types.uploadedFile].map((type) => ({
+    type,
+    pattern: /HTTP 595|no route to host/,
+    remedy: "start the host, or if it waits for repair, set its `offline: true` in proxmox.hosts",
+  })),
   {
     type: types.remoteCommand,
     pattern: /dial tcp/,

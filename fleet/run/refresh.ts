@@ -66,10 +66,12 @@ export async function refreshResources(
   }
 }
 
-/** Returns the resources that a refresh leaves out: unreadable images, and those of offline nodes. */
+/** Returns the resources that a refresh leaves out: unreadable images, and the VMs of offline nodes. */
 export function unrefreshedUrns({ unreadable, plan }: StackRun, { deployed }: EngineStack): string[] | undefined {
   const offline = plan?.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : [])) ?? [];
-  const urns = [...(unreadable?.urns ?? []), ...urnsOfNodes(deployed, offline)];
+  // The Talos provider reads no node, and the engine fails if the dependencies of an excluded resource change.
+  const vms = urnsOfNodes(deployed, offline).filter((urn) => isOfFamily(fullTypeOf(urn), "proxmox"));
+  const urns = [...(unreadable?.urns ?? []), ...vms];
   return urns.length > 0 ? urns : undefined;
 }
 

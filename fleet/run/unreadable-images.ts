@@ -61,9 +61,9 @@ export async function excludeUnreadableImages(run: StackRun, stack: EngineStack)
   if (failed.length === 0) return;
   // A preview excludes resources from its plan too, so it cannot show that `up` would delete them.
   const skipped = isPreview ? "checked for changes" : "refreshed";
-  const warnings = failed.map(
-    ({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`,
-  );
+  const warnings = failed
+    .filter(({ host }) => !proxmox.hosts[host]?.offline)
+    .map(({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`);
   run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings: [...new Set(warnings)] };
   run.outcome.warnings.push(...run.unreadable.warnings);
 }

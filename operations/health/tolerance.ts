@@ -1,5 +1,6 @@
 import type { Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { offlineMembers } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
@@ -66,7 +67,9 @@ export class Tolerance {
     const { cluster, requireReady } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);
     const isOnly = controlPlanes.every(({ name }) => name === node.name);
-    const quorum = etcd.then((states) => quorumReasons(states, node, talosctl, interrupts));
+    const quorum = etcd.then((states) =>
+      quorumReasons([...states, ...offlineMembers(cluster)], node, talosctl, interrupts),
+    );
     if (!requireReady) {
       const reasons = await quorum;
       // The change can repair the only control plane. Until then, no pod can move.

@@ -72,7 +72,7 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
     if (owners.length > 0) {
       this.options.log(
         `updates of these DaemonSets can wait for the offline node ${node}: ${owners.join(", ")}; ` +
-          `give their pods the node selector \`${systemLabel}: linux\``,
+          `give their pods the node selector \`${systemLabel}: linux\`, then delete those on ${node} with --force`,
       );
     }
     const patch = JSON.stringify({ status: { addresses: null } });

@@ -18,6 +18,7 @@ describe("the cluster that gets a release first", () => {
       ["ready"],
       "cluster luna does not run the new release yet",
     ],
+    ["runs it without an offline node", {}, ["ready", "offline"], undefined],
     ["runs another one", { talos: "v1.12.0" }, ["ready"], "cluster luna does not run the new release yet"],
     [
       "has nodes that are not ready",
@@ -33,7 +34,7 @@ describe("the cluster that gets a release first", () => {
       const outputs = {
         endpoint: "https://luna.example.net:6443",
         release: { name: "stable", ...target, ...differences, since: "2026-03-02T00:00:00Z" },
-        nodes: [...nodes.keys()].map((name) => ({ name, role: "worker" })),
+        nodes: [...nodes.keys()].map((name) => ({ name, role: "worker", offline: nodes.get(name) === "offline" })),
       };
       const summary = clusterSummary(outputs, nodes, { kubeconfig: "", talosconfig: "" });
       assert.equal(

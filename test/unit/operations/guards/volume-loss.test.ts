@@ -53,14 +53,22 @@ describe("the loss of volumes with a node", () => {
   const onlyCopy = /has the only copy of the volumes of shop\/db: (back up|move the replicas)/;
   const doubt = /^Orrery cannot tell whether .* shop\/db: check where the driver/;
 
-  function check(title: string, objects: Objects, expected?: RegExp, erasure: Partial<Erasure> = {}): void {
+  function check(
+    title: string,
+    objects: Objects,
+    expected?: RegExp,
+    erasure: Partial<Erasure> & { offline?: string[] } = {},
+  ): void {
     it(`is ${expected ? "refused" : "no concern"} for ${title}`, async () => {
       const kubectl = async (_: string, type = "") => {
         const items = objects[type] ?? (type === "nodes" ? nodes() : []);
         if (items instanceof Error) throw items;
         return JSON.stringify({ items });
       };
-      const loss = volumeLoss(await observe(() => readVolumeCopies(kubectl)), { node: "a", ...erasure });
+      const loss = volumeLoss(await observe(() => readVolumeCopies(kubectl, erasure.offline)), {
+        node: "a",
+        ...erasure,
+      });
       if (expected) assert.match(loss ?? "", expected);
       else assert.equal(loss, undefined);
     });
@@ -123,6 +131,7 @@ describe("the loss of volumes with a node", () => {
       },
     })),
   });
+  check("a second replica on an offline node that is ready", longhorn({ a: {}, b: {} }), onlyCopy, { offline: ["b"] });
   const two = longhorn({ a: {}, b: {} });
   check("one of two replicas", two);
   check("both replicas in one run", two, /^without b, it has .*io a --namespace storage .*io b /, {
