@@ -26,7 +26,7 @@ export interface VersionRow {
   status: "current" | "outdated" | "held" | "unknown";
   /** Null if the state has no version, and `unknown` if it cannot be read. */
   running: string | null;
-  /** What the stack files select. */
+  /** Version that the stack files select. */
   wanted: string;
   /** This and the next two are `unknown` without an answer. */
   patch: string;
