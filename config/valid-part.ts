@@ -1,6 +1,7 @@
 /** Keeps the valid part of a value, so that later checks can report their problems in the same message. */
 import type { z } from "zod";
 import { joinPath, type Problem, pathOf } from "./problems.ts";
+import { valueAt } from "./schema-tree.ts";
 
 /** Maximum number of attempts, each of which removes invalid values. */
 const maxRounds = 4;
@@ -22,7 +23,8 @@ export function validPart<S extends z.ZodType>(
   for (let round = 0; round < maxRounds; round += 1) {
     const result = schema.safeParse(left);
     if (result.success) return result.data;
-    const removed = pathsOf(result.error.issues).filter((path) => remove(left, path));
+    const issues = result.error.issues.flatMap((issue) => inChart(issue, left));
+    const removed = pathsOf(issues).filter((path) => remove(left, path));
     if (removed.length === 0) return undefined;
     entries.push(...removed.filter((path) => typeof path.at(-1) === "number"));
   }
@@ -69,6 +71,14 @@ function pathsOf(issues: readonly z.core.$ZodIssue[]): PropertyKey[][] {
     issue.code === "unrecognized_keys" ? issue.keys.map((key) => [...issue.path, key]) : [[...issue.path]],
   );
   return paths.sort((a, b) => b.length - a.length || Number(b.at(-1)) - Number(a.at(-1)) || 0);
+}
+
+/** An add-on of the catalogue with a mistake in its `chart` stays, because others would report it as missing. */
+function inChart(issue: z.core.$ZodIssue, root: unknown): z.core.$ZodIssue[] {
+  const isOwn = ["repository", "path"].some((key) => valueAt(root, [...issue.path, "chart", key]) !== undefined);
+  const branches = issue.code === "invalid_union" && !isOwn ? issue.errors : [];
+  const inner = branches.find((errors) => errors.every(({ path }) => path.length > 1 && path[0] === "chart"));
+  return inner?.map((each) => ({ ...each, path: [...issue.path, ...each.path] })) ?? [issue];
 }
 
 function remove(root: unknown, path: PropertyKey[]): boolean {

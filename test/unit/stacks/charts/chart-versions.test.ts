@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { archivePath, packChart } from "../../../../catalogue/charts/archive.ts";
 import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
-import type { StackFiles } from "../../../../config/index.ts";
+import { clusterSchema, type StackFiles } from "../../../../config/index.ts";
 import { describe as describeProblem } from "../../../../config/problems.ts";
+import { validPart } from "../../../../config/valid-part.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
@@ -169,6 +170,15 @@ describe("named versions of charts", () => {
       assert.match(lines[0], expected);
     });
   }
+
+  it("keep their add-on for further checks if they are numbers", () => {
+    const part = validPart(clusterSchema, {
+      id: 1,
+      release: "stable",
+      addons: { "cert-manager": at(1.2), own: at(1.2, { repository: "https://example.net" }) },
+    });
+    assert.deepEqual(part?.addons, { "cert-manager": { chart: {} } });
+  });
 
   it("get one warning for the values that their chart lacks, until those are omitted", async () => {
     const project = mkdtempSync(join(tmpdir(), "orrery-charts-"));
