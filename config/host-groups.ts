@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 interface HostSettings {
   endpoint?: string;
   insecure?: boolean;
+  offline?: boolean;
   bridge?: string | Record<string, string>;
 }
 

@@ -8,6 +8,7 @@ import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
+import { urnsInOfflineGroups } from "../state-repair/endpoints.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */
@@ -66,12 +67,16 @@ export async function refreshResources(
   }
 }
 
-/** Returns the resources that a refresh leaves out: unreadable images, and the VMs of offline nodes. */
-export function unrefreshedUrns({ unreadable, plan }: StackRun, { deployed }: EngineStack): string[] | undefined {
+/** Returns the resources that a refresh leaves out: unreadable images, and what is on offline machines. */
+export function unrefreshedUrns({ unreadable, plan, fleet }: StackRun, stack: EngineStack): string[] | undefined {
   const offline = plan?.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : [])) ?? [];
   // The Talos provider reads no node, and the engine fails if the dependencies of an excluded resource change.
-  const vms = urnsOfNodes(deployed, offline).filter((urn) => isOfFamily(fullTypeOf(urn), "proxmox"));
-  const urns = [...(unreadable?.urns ?? []), ...vms];
+  const vms = urnsOfNodes(stack.deployed, offline).filter((urn) => isOfFamily(fullTypeOf(urn), "proxmox"));
+  const urns = [
+    ...(unreadable?.urns ?? []),
+    ...vms,
+    ...urnsInOfflineGroups(stack, fleet.selection.files.shared.proxmox),
+  ];
   return urns.length > 0 ? urns : undefined;
 }
 

@@ -30,9 +30,21 @@ export async function requireRightEndpoints(
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
   const { problems, silent } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
   if (problems.length > 0) throw new Error(problems.map(describeEndpointProblem).join("\n"));
-  const refreshed = resourcesOf(stack.opened).filter(({ urn }) => !stack.deployed.nodes.get(nameOf(urn))?.isOffline);
+  const skipped = urnsInOfflineGroups(stack, server);
+  const refreshed = resourcesOf(stack.opened).filter(({ urn }) => !skipped.includes(urn));
   const down = [...silent].find(([host]) => refreshed.some((each) => hostOf(each) === host));
   if (isRefresh && down) throw new Error(`cannot refresh until the endpoint of ${down[0]} answers: ${down[1]}`);
+}
+
+/** Returns the resources behind the endpoints whose hosts are all marked as offline. */
+export function urnsInOfflineGroups({ opened }: EngineStack, server: ProxmoxServer): string[] {
+  const resources = resourcesOf(opened);
+  const offline = storedGroups(resources).filter(
+    ({ listsHosts, hosts }) => listsHosts && hosts.every((host) => server.hosts?.[host]?.offline),
+  );
+  return resources.flatMap(({ urn, provider }) =>
+    offline.some(({ name }) => name === providerNameOf(String(provider))) ? urn : [],
+  );
 }
 
 /** @throws Error if a host has left its group with its VMs, which a refresh would not find at the old endpoint */

@@ -145,3 +145,22 @@ describe("workers that wait for repair, in the lab", () => {
     assert.ok((await status())[0].includes("metal: ready"));
   });
 });
+
+describe("a standalone host that waits for repair, in the lab", () => {
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/standalone-hosts");
+  after(() => site.remove());
+
+  it("is left out of a refresh", async () => {
+    site.edit("shared", (config) =>
+      Object.assign(config, { firewall: { enabled: true, managementRanges: ["192.168.0.0/16"] } }),
+    );
+    site.edit("x", ({ workers }: Open) => Object.assign(workers.wk, { hosts: ["pve2"] }));
+    await site.succeed("up");
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve2"] }));
+    site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox.hosts.pve2, { offline: true }));
+    site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { offline: true } } }));
+    await site.succeed("up --refresh");
+    const { shared, x } = await site.succeed("preview --refresh");
+    assert.deepEqual([shared?.result, x?.result], ["unchanged", "unchanged"]);
+  });
+});
