@@ -64,8 +64,8 @@ export function largerQuotaHint(members: Member[], stack: string): string {
 }
 
 function restoreHint({ members, silent }: EtcdState, stack: string): string {
-  const wipes = [...members.map(({ node }) => node), ...silent].map(({ name }) => `--wipe ${name}`);
-  const command = orrery(`restore ${stack} --from <snapshot> --discard-corrupt ${wipes.join(" ")}`);
+  const wipes = [...members.map(({ node }) => node), ...silent].map(({ name }) => name).join(" --wipe ");
+  const command = orrery(`restore ${stack} --from <snapshot> --discard-corrupt --wipe ${wipes}`);
   return `restore a snapshot from before the damage with \`${command}\`, which can delete the volumes on the system disks of these nodes`;
 }
 
