@@ -61,7 +61,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # All files except `worst-day` and `cilium`, which needs root and a newer FRR than Ubuntu's.
+        # Files without add-ons. No job runs `cilium`, which needs root and a newer FRR than Ubuntu's.
         file: [changes, documents, import, minor-upgrade, plain-pulumi, restore, rotation, single-node, talos]
     env:
       ORRERY_TALOS_DRIVER: test/talos/qemu.sh
@@ -84,6 +84,48 @@ jobs:
       - name: Show the consoles of the nodes
         if: failure() || cancelled()
         run: tail --verbose --lines 300 ~/.cache/orrery-talos/nodes/*/console.log
+
+  add-on-files:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        working-directory: test/talos
+        run: |
+          names=$(grep -lF ./support/platform.ts -- *.test.ts | jq -Rnc '[inputs | rtrimstr(".test.ts")]')
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  # Add-ons with their official images and charts, on two VMs with Cilium.
+  add-ons:
+    needs: add-on-files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        file: ${{ fromJSON(needs.add-on-files.outputs.names) }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install QEMU
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends qemu-system-x86 ovmf genisoimage dnsmasq-base
+      - name: Run the test as root, for KVM and its namespaces
+        run: |
+          version=$(jq -r '.dependencies["@pulumi/kubernetes"]' package.json)
+          sudo env "PATH=$PATH" npm run fleet -- exec pulumi plugin install resource kubernetes "$version"
+          sudo env "PATH=$PATH" ORRERY_TALOS_DRIVER=test/talos/qemu.sh npm run test:talos -- ${{ matrix.file }}
+      - name: Show the consoles of the nodes
+        if: failure() || cancelled()
+        run: sudo sh -c 'tail --verbose --lines 300 ~/.cache/orrery-talos/nodes/*/console.log'
 
   # A recovery from the bucket, with the official images and charts of the add-ons.
   worst-day:

@@ -42,7 +42,7 @@ const namespace = "external-secrets";
 
 export default defineAddon({
   description: "creates Kubernetes Secrets from an external secret store",
-  tested: "process",
+  tested: "pods",
   sources: [
     "https://github.com/external-secrets/external-secrets, helm-chart-2.9.0: deploy/charts/external-secrets/values.yaml",
     "https://github.com/external-secrets/external-secrets, helm-chart-2.9.0: apis/externalsecrets/v1/secretsstore_infisical_types.go, secretstore_vault_types.go",

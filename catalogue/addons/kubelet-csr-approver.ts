@@ -11,7 +11,7 @@ const approver = {
 
 export default defineAddon({
   description: "approves serving certificates of kubelets whose name and addresses belong to the cluster",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/postfinance/kubelet-csr-approver, v1.2.14: charts/kubelet-csr-approver/values.yaml, README.md",
     "https://www.talos.dev/v1.11/kubernetes-guides/configuration/deploy-metrics-server/",

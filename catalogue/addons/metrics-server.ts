@@ -5,7 +5,7 @@ const settings = replicaSettings;
 
 export default defineAddon({
   description: "CPU and memory use of nodes and pods, for kubectl top and autoscaling",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/kubernetes-sigs/metrics-server, metrics-server-helm-chart-3.13.1: charts/metrics-server/values.yaml",
     "https://github.com/kubernetes-sigs/metrics-server, README.md: 0.8 supports Kubernetes 1.31 and newer",

@@ -28,10 +28,6 @@ const nodeNames = ["lunacp01", "lunawk01"];
 const assigned = ["10.102.27.1", "fd00:102:1b::1"];
 const link = "eth0.102";
 
-async function get(line: string) {
-  return JSON.parse(await cluster.kubectl("get", ...line.split(" "), "-o", "json"));
-}
-
 async function assertPodsReady(): Promise<void> {
   const wait = ["wait", "pods", "--all", "--namespace=kube-system", "--for=condition=Ready", "--timeout=5s"];
   await within(300, async () => void (await cluster.kubectl(...wait)));
@@ -84,7 +80,7 @@ const canRun = cluster.driver.canRunCilium && process.getuid?.() === 0;
   it("has a ready node and ready pods after one run, although Helm does not wait for a single operator", async () => {
     await cluster.assertComplete();
     await assertPodsReady();
-    const { items } = await get("deployments,daemonsets --namespace=kube-system");
+    const { items } = await cluster.get("deployments,daemonsets --namespace=kube-system");
     assert.deepEqual(items.map(({ metadata }: { metadata: { name: string } }) => metadata.name).sort(), [
       "cilium",
       "cilium-envoy",
@@ -100,7 +96,7 @@ const canRun = cluster.driver.canRunCilium && process.getuid?.() === 0;
     await cluster.succeed("up luna");
     await cluster.assertComplete();
     await assertPodsReady();
-    assert.equal((await get("deployment cilium-operator --namespace=kube-system")).status.readyReplicas, 2);
+    assert.equal((await cluster.get("deployment cilium-operator --namespace=kube-system")).status.readyReplicas, 2);
     assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
   });
 
@@ -121,7 +117,7 @@ const canRun = cluster.driver.canRunCilium && process.getuid?.() === 0;
   });
 
   it("assigns addresses from the pool, and answers ARP and NDP for them", async () => {
-    const { status } = await get("service web");
+    const { status } = await cluster.get("service web");
     assert.deepEqual(status.loadBalancer.ingress.map(({ ip }: { ip: string }) => ip).sort(), assigned);
     const { mtu, loadBalancerRanges, bgp } = cluster.facts.addresses;
     const [{ dev: bridge }] = JSON.parse(servers.run(["ip", "-json", "route", "get", cluster.addressOf("lunacp01")]));

@@ -1,7 +1,8 @@
 /**
  * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
  * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
- * more; `worst-day` only runs if it is named. Needs Linux, kubectl, micromamba, and access to the Internet.
+ * more; `worst-day` and the files that use support/platform.ts only run if they are named.
+ * Needs Linux, kubectl, micromamba, and access to the Internet.
  *
  * Proxmox VE is simulated, and a driver (support/driver.ts) starts a node for each of its VMs:
  * - By default, the nodes are containers, which need Docker and 8 GiB of memory. Reboots, resets and upgrades are skipped.
@@ -11,7 +12,8 @@
  *   They boot and install the images of the Image Factory in `ORRERY_TALOS_FACTORY`, by default the public one, and get
  *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
  *
- * Except in cilium.test.ts, a local CNI replaces Cilium. Only that file and worst-day.test.ts install add-ons.
+ * cilium.test.ts and support/platform.ts install Cilium and other add-ons. Elsewhere, a local CNI replaces Cilium, and only
+ * worst-day.test.ts installs add-ons.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:
@@ -25,7 +27,7 @@
  * reboots, resets and upgrades, with stand-ins for the installer, the disks and the discovery service. docker.sh has
  * never run. qemu.sh has only created one control plane, without KVM.
  */
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
@@ -47,9 +49,15 @@ if (unknown) {
   process.exit(2);
 }
 
+/** The nightly workflow runs the other files, which need the real Kubernetes provider. */
+function runsByDefault(name: string): boolean {
+  const text = readFileSync(join(import.meta.dirname, `${name}.test.ts`), "utf8");
+  return name !== "worst-day" && !text.includes("./support/platform.ts");
+}
+
 // Each test continues with the cluster of the previous one, and the nodes of a failed file keep their addresses.
 const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
-for (const name of positionals.length > 0 ? positionals : all.filter((each) => each !== "worst-day")) {
+for (const name of positionals.length > 0 ? positionals : all.filter(runsByDefault)) {
   mocha.addFile(join(import.meta.dirname, `${name}.test.ts`));
 }
 await mocha.loadFilesAsync();

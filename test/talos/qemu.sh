@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs Talos nodes for `npm run test:talos` in QEMU, with the images of an Image Factory. See support/driver.ts.
 #
-# Needs Linux on amd64, 2.5 GiB of memory for each node, root or sudo without a password, and the programs of these Debian
+# Needs Linux on amd64, 2.5 GiB of memory for each node (6 with Cilium), root or sudo without a password, and the programs of these Debian
 # packages: qemu-system-x86, ovmf, genisoimage, dnsmasq-base (2.87 or newer), iptables, iproute2 and curl. It uses KVM if
 # the user can open /dev/kvm. It enables IPv4 forwarding, and leaves it enabled.
 set -euo pipefail
@@ -137,11 +137,13 @@ start() {
     options+=(-chardev "socket,id=agent,path=$node/agent.sock,server=on,wait=off")
     options+=(-device virtio-serial -device "virtserialport,chardev=agent,name=org.qemu.guest_agent.0")
   fi
+  local memory=2560
+  if [[ ,$extras, == *,cilium,* ]]; then memory=6144; fi
   # Talos needs x86-64-v2, which the default model lacks.
   if has_kvm; then options+=(-accel kvm -cpu host); else options+=(-accel tcg -cpu SandyBridge); fi
 
   # The disk does not wait for the host's, so that etcd is fast. It only loses data if the host crashes.
-  qemu-system-x86_64 -name "$name" -uuid "$(<"$node/uuid")" -machine q35 -smp 2 -m 2560 -nodefaults -display none \
+  qemu-system-x86_64 -name "$name" -uuid "$(<"$node/uuid")" -machine q35 -smp 2 -m "$memory" -nodefaults -display none \
     -drive "if=pflash,format=raw,readonly=on,file=$firmware/OVMF_CODE_4M.fd" -drive "if=pflash,format=raw,file=$node/efi.fd" \
     -device virtio-scsi-pci,addr=5 -drive "if=none,id=scsi0,format=raw,cache=unsafe,discard=on,file=$node/disk.raw" \
     -device scsi-hd,drive=scsi0,scsi-id=0,lun=0,rotation_rate=1,bootindex=1 \

@@ -56,7 +56,7 @@ export async function startBucket(folder: string, secretKey: string): Promise<Ou
 }
 
 /** Node.js does not list a bridge without ports. */
-function ownAddress(): string {
+export function ownAddress(): string {
   const text = execFileSync("ip", ["-4", "-oneline", "address", "show", "scope", "global"], { encoding: "utf8" });
   return /inet ([\d.]+)/.exec(text)?.[1] ?? assert.fail("this machine has no IPv4 address");
 }
