@@ -33,10 +33,16 @@ export async function withDataCenter<T>(cluster: RealCluster, work: () => Promis
 /**
  * Adds add-ons to those of the stack file, and runs `up`.
  * @param secrets values of secret keys, without `orrery:`. If it is set, `orrery secrets` creates the random ones
+ * @param settings other keys of the stack file
  */
-export function deployAddons(cluster: RealCluster, addons: Addons, secrets?: Record<string, string>): Promise<void> {
+export function deployAddons(
+  cluster: RealCluster,
+  addons: Addons,
+  secrets?: Record<string, string>,
+  settings: object = {},
+): Promise<void> {
   return withDataCenter(cluster, async () => {
-    cluster.edit((config) => Object.assign(config.addons, addons));
+    cluster.edit((config) => Object.assign(config, settings, { addons: { ...config.addons, ...addons } }));
     await vendorLocalCharts(cluster);
     if (secrets) await setSecrets(cluster, secrets);
     await cluster.succeed("up luna");
