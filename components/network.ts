@@ -27,6 +27,8 @@ export interface NetworkArgs extends WithGroups {
   firewall: boolean;
   /** Addresses of the Proxmox hosts, with which routers peer in mode `sdn`. @default none */
   hostAddresses?: string[];
+  /** Settings of the zone and the hosts. @default none */
+  site?: RouterFacts["site"];
   /** Router to configure over SSH. @default none: the configuration is only an output */
   router?: RouterAccess;
   /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
@@ -67,8 +69,8 @@ export class Network extends pulumi.ComponentResource {
     const applied = sdn ? [this.createSdn(name, sdn, resources)] : [];
     const group = args.firewall ? this.createSecurityGroup(name, args) : undefined;
 
-    const { addresses, nodes, hostAddresses = [] } = args;
-    const facts: RouterFacts = { addresses, nodes, zone, hostAddresses, router: args.router?.config };
+    const { addresses, nodes, site, hostAddresses = [] } = args;
+    const facts: RouterFacts = { addresses, nodes, zone, site, hostAddresses, router: args.router?.config };
     const plan = args.router && vyosPlan(facts);
     const router = args.router && plan ? [this.configureRouter(`${name}-router`, args.router, plan)] : [];
     const downstream = args.downstreamRouter;

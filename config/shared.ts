@@ -306,7 +306,7 @@ export const sharedSchema = z.strictObject({
       mtu: z.number().int().min(1280).max(65_520).default(1450),
       /** Hosts through which traffic leaves the zone. */
       exitNodes: z.array(z.string()).default([]),
-      /** Exit node for all traffic while it is available. @default none: all exit nodes share the traffic */
+      /** Exit node for all traffic while it is available. Several exit nodes need it for SNAT and the firewall. @default none: all exit nodes share the traffic */
       primaryExitNode: z.string().optional(),
       /** Additional route target to import, such as `65000:1`. The provider accepts only one. */
       routeTargetImport: z
@@ -315,7 +315,7 @@ export const sharedSchema = z.strictObject({
         .optional(),
       /** VNets for other guests than clusters, by name: [networks.md](networks.md#a-vnet-without-a-cluster). @default none */
       vnets: vnets.optional(),
-      /** EVPN peers. @default the addresses of all hosts */
+      /** EVPN peers. @default one address of each host */
       peers: z.array(ipAddress).optional(),
     })
     .optional(),

@@ -19,7 +19,7 @@ const environments = {
 };
 
 /** Folders with the tests that `npm test` does not run. */
-const otherTests = ["lab/long", "netboot", "proxmox", "pulumi", "real", "services", "talos"].map(
+const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real", "services", "talos"].map(
   (name) => `test/${name}`,
 );
 

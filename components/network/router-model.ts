@@ -27,6 +27,8 @@ export interface Router {
   asn?: number;
   /** `nextHop` is the global IPv6 address of a neighbor whose `address` is link-local. */
   neighbors: { name: string; address: string; asn: number; nextHop?: string | undefined }[];
+  /** Addresses of the neighbors whose routes take precedence. @default all share the traffic */
+  preferred?: string[];
   /**
    * Interface on which nodes are neighbors, by link-local addresses. Undefined if the neighbors are hosts, which all
    * clusters share, together with the group and its lists.

@@ -5,6 +5,7 @@
  */
 import type { RouterConfig } from "../../config/index.ts";
 import type { AddressPlan, Family } from "../../facts/facts.ts";
+import { familyOf } from "../../facts/ranges.ts";
 import { acceptedByFamily, maximumPaths, type Router, type RouterVlan } from "./router-model.ts";
 
 /** Configuration for VyOS: lists of paths and values without the word `set`. */
@@ -40,6 +41,7 @@ export function planVyos(router: Router, version: RouterConfig["version"], hasLe
     // Configuration that clusters share is kept when one of them is removed.
     plan.need.push(...group, ...neighbors.flatMap(({ identity }) => identity));
     plan.prefer.push(...neighbors.flatMap(({ manners }) => manners));
+    plan.prefer.push(...new Set(router.preferred?.flatMap((address) => preferenceLines(router, address))));
   } else {
     plan.set.push(...group, ...neighbors.flatMap(({ identity, manners }) => [...identity, ...manners]));
     plan.set.push(...router.neighbors.flatMap((neighbor) => nextHopLines(router, neighbor)));
@@ -164,6 +166,18 @@ function neighborLines(
       ...(bgp ? [`${neighbor} timers keepalive '${bgp.keepaliveSeconds}'`] : []),
     ],
   };
+}
+
+/** Routes everything through one host. In IPv4, it announces other hosts in the router's subnet as the next hops of their nodes. */
+function preferenceLines(router: Router, address: string): string[] {
+  const family = `protocols bgp neighbor ${address} address-family ${familyOf(address)}-unicast`;
+  const map = nextHopMap(router, "PEER");
+  const ownHop = [
+    `policy route-map ${map} rule 10 action 'permit'`,
+    `policy route-map ${map} rule 10 set ip-next-hop 'peer-address'`,
+    `${family} route-map import '${map}'`,
+  ];
+  return [`${family} weight '100'`, ...(familyOf(address) === "ipv4" ? ownHop : [])];
 }
 
 function nextHopMap({ group }: Router, node: string): string {

@@ -2,7 +2,7 @@
  * Configuration for the routers of a cluster: they only accept the cluster's own ranges, and distribute traffic to all
  * peers that announce an address. The result is text for users, and a plan that can be applied.
  */
-import type { RouterConfig } from "../../config/index.ts";
+import type { RouterConfig, SharedConfig } from "../../config/index.ts";
 import { linkLocalAddress } from "../../facts/addressing.ts";
 import type { AddressPlan, NodePlan } from "../../facts/facts.ts";
 import { hostScript } from "./host-script.ts";
@@ -18,7 +18,7 @@ export interface RouterConfiguration {
   vyos: string;
   /** FRR configuration; in mode `sdn` it is for `/etc/frr/frr.conf.local` on the Proxmox hosts. */
   frr: string;
-  /** Shell script for each Proxmox host, with `frr` and the link-local gateway; only in mode `sdn` with BGP. */
+  /** Shell script for each Proxmox host, which contains `frr`; only in mode `sdn`. */
   hosts?: string;
 }
 
@@ -26,6 +26,8 @@ export interface RouterFacts {
   addresses: AddressPlan;
   nodes: NodePlan[];
   zone?: string;
+  /** @default the zone has no primary exit node, and imports no route target */
+  site?: Pick<SharedConfig, "sdn" | "proxmox">;
   hostAddresses: string[];
   /** Router of the cluster. @default one with the default settings */
   router?: Pick<RouterConfig, "version" | "interface" | "asn" | "nat" | "dhcp">;
@@ -36,7 +38,7 @@ export interface RouterFacts {
  * hosts peer with the nodes (FRR), and an external router peers with the hosts (VyOS).
  */
 export function routerConfiguration(facts: RouterFacts): RouterConfiguration {
-  const { addresses, zone } = facts;
+  const { addresses, zone, hostAddresses } = facts;
   const plan = vyosPlan(facts);
   const silent = `cluster ${addresses.clusterName}: its nodes do not use BGP, so there is nothing to configure`;
   const texts = {
@@ -44,7 +46,23 @@ export function routerConfiguration(facts: RouterFacts): RouterConfiguration {
     frr: addresses.bgp ? frrText(frrRouter(facts, linkOf(addresses, zone), addresses.bgp.peer)) : `! ${silent}\n`,
   };
   const { sdn, bgp } = addresses;
-  return sdn && bgp ? { ...texts, hosts: hostScript(sdn.vnet, bgp.peer, texts.frr) } : texts;
+  if (!sdn) return texts;
+  const frr = `${bgp ? texts.frr : ""}${ownRouteTarget(facts.site?.sdn)}` || texts.frr;
+  return { ...texts, frr, hosts: hostScript({ vnet: sdn.vnet, peer: bgp?.peer, frr, zone, hostAddresses }) };
+}
+
+/**
+ * An imported route target replaces the zone's own in FRR, so the hosts would ignore each other's routes. The zone cannot
+ * list both, because the provider accepts only one.
+ */
+function ownRouteTarget(sdn: SharedConfig["sdn"]): string {
+  if (!sdn?.routeTargetImport) return "";
+  return `router bgp ${sdn.asn} vrf vrf_${sdn.zone}
+ address-family l2vpn evpn
+  route-target import auto
+ exit-address-family
+exit
+`;
 }
 
 export function vyosPlan(facts: RouterFacts): VyosPlan | undefined {
@@ -111,14 +129,18 @@ function vlanOf(plan: AddressPlan, nodes: NodePlan[], parent: string, vlanId: nu
 /**
  * All clusters use the same hosts as neighbors, so they share a peer group and its lists. The ID separates their rules.
  */
-function upstreamRouter({ addresses, hostAddresses, router }: RouterFacts, peerAsn: number): Router {
+function upstreamRouter({ addresses, hostAddresses, router, site }: RouterFacts, peerAsn: number): Router {
   const { clusterId, clusterName } = addresses;
+  const { exitNodes = [], primaryExitNode } = site?.sdn ?? {};
+  const exit = exitNodes.length === 1 ? exitNodes[0] : primaryExitNode;
   return {
     addresses,
     group: "CLUSTERS",
     firstRule: clusterId * 100,
     asn: router?.asn,
     neighbors: hostAddresses.map((address) => ({ name: "proxmox-host", address, asn: peerAsn })),
+    // Replies leave through this host, whose SNAT and firewall must see both directions.
+    preferred: exit ? site?.proxmox.hosts[exit]?.addresses : undefined,
     notes: [
       `cluster ${clusterName} (id ${clusterId}): Proxmox hosts as neighbors`,
       ...(hostAddresses.length === 0

@@ -14,7 +14,7 @@ export default defineCommand({
   names: "<cluster> <part>",
   details: `Reads only the stack files, so it works before the first up. The parts:
   routes      static routes to a cluster in mode sdn, for your machine or your router
-  hosts       script for every Proxmox host, in mode sdn with BGP on the nodes
+  hosts       script for every Proxmox host, in mode sdn
   vyos        commands for a VyOS router
   frr         configuration for FRR
   downstream  commands for a VyOS router that is the gateway of the downstream clusters
@@ -33,7 +33,7 @@ export default defineCommand({
     const single = {
       routes: staticRoutes(addresses, shared),
       hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
-      ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, hostAddresses, router }),
+      ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, site: shared, hostAddresses, router }),
       downstream: plan.downstream?.router ?? `# cluster ${addresses.clusterName} has no downstream clusters\n`,
       dns: dnsCommands(forwardingOf(plan)),
     };

@@ -26,9 +26,13 @@ const prefixList = tag({
   rule: tag({ action: leaf, description: leaf, ge: leaf, le: leaf, prefix: leaf }),
 });
 const routeMap = tag({
-  rule: tag({ action: leaf, set: node({ "ipv6-next-hop": node({ global: leaf, "prefer-global": flag }) }) }),
+  rule: tag({
+    action: leaf,
+    set: node({ "ip-next-hop": leaf, "ipv6-next-hop": node({ global: leaf, "prefer-global": flag }) }),
+  }),
 });
 const groupFamily = node({
+  weight: leaf,
   "default-originate": node({ "route-map": leaf }),
   "prefix-list": node({ export: leaf, import: leaf }),
   "route-map": node({ export: leaf, import: leaf }),

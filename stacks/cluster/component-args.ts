@@ -62,6 +62,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
     shared: published,
     managementRanges: shared.firewall.managementRanges,
     firewall: shared.firewall.enabled,
+    site: shared,
     hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
     groups: plan.groups,
     proxmox: { ...apiContext, controller: shared.sdn?.controller },

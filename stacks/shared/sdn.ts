@@ -1,10 +1,12 @@
 import { Evpn as Controller } from "@muhlba91/pulumi-proxmoxve/sdn/controller/evpn.js";
 import { Evpn as Zone } from "@muhlba91/pulumi-proxmoxve/sdn/zone/evpn.js";
-import type * as pulumi from "@pulumi/pulumi";
-import type { ApiContext } from "../../components/network/api-resources.ts";
+import * as pulumi from "@pulumi/pulumi";
+import { type ApiContext, outputsOf } from "../../components/network/api-resources.ts";
 import { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
+import { types } from "../../facts/resource-types.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
+import { evpnPeers, zoneWarnings } from "./evpn-routing.ts";
 import { otherVnets } from "./vnets.ts";
 
 /**
@@ -21,7 +23,11 @@ export function evpnZone(
   const resources = new SdnResources(context, sdn ? [sdn.zone, sdn.controller] : []);
   if (!sdn) return undefined;
   const hosts = Object.keys(proxmox.hosts).sort();
-  const peers = sdn.peers ?? hosts.flatMap((host) => proxmox.hosts[host]?.addresses ?? []);
+  const peers = evpnPeers(
+    config,
+    outputsOf(context, types.sdnController, "sdn-controller")?.peers as string[] | undefined,
+  );
+  for (const warning of zoneWarnings(config, peers)) pulumi.log.warn(warning);
 
   const finalizer = resources.finalizer("sdn-finalizer", { onDestroy: true }, opts);
   const controllerArgs = { sdnControllerEvpnId: sdn.controller, asn: sdn.asn, peers };

@@ -218,10 +218,12 @@ describe("a simulated router and its configuration script", () => {
   });
 
   it("keeps the configuration that clusters behind the same hosts share, and the rules of the remaining one", async () => {
-    const shared = testShared({ routers: { edge: { host, hostKey, asn: 4_200_001_000 } } });
+    const routers = { edge: { host, hostKey, asn: 4_200_001_000 } };
+    const shared = testShared({ routers, sdn: { exitNodes: ["pve01"] } });
+    shared.proxmox.hosts.pve01 = { addresses: ["10.255.0.1"] };
     const [one, other] = ([101, 102] as const).map((id) => {
       const { plan: addresses } = planAddresses(testCluster({ id }, `c${id}`), shared, `c${id}`);
-      return vyosPlan({ addresses, nodes: [], hostAddresses: ["10.255.0.1"], router: shared.routers.edge });
+      return vyosPlan({ addresses, nodes: [], hostAddresses: ["10.255.0.1"], router: shared.routers.edge, site: shared });
     });
     assert.ok(one && other);
     await apply(one);
@@ -232,6 +234,7 @@ describe("a simulated router and its configuration script", () => {
     assert.equal(showCommands(router), before);
     await remove(one);
     assert.ok(has("protocols bgp neighbor 10.255.0.1 peer-group 'CLUSTERS'"));
+    assert.ok(has("protocols bgp neighbor 10.255.0.1 address-family ipv4-unicast weight '100'"));
     assert.doesNotMatch(showCommands(router), /CLUSTERS-V[46] rule (?!65535)/);
   });
 

@@ -50,6 +50,7 @@ const bgpLines: Translation[] = [
   [/^neighbor \S+ peer-group .*/, "$&"],
   [new RegExp(`${peer} (remote-as|bfd|capability|description|ttl-security|timers)`), "neighbor $1 $2"],
   [/^neighbor (\S+) interface source-interface/, "neighbor $1 interface"],
+  inFamily(String.raw`weight (\d+)`, "weight $3"),
   inFamily("default-originate", "default-originate"),
   inFamily(String.raw`(route-map|prefix-list) import (\S+)`, "$3 $4 in"),
   [/^listen .*/, "bgp $&"],
@@ -87,7 +88,9 @@ function policyLines(command: string, below: (path: string) => string[]): string
   if (!kind) return [];
   const values = (key: string) => below(`policy ${kind} ${name} rule ${rule} ${key} `);
   if (kind === "route-map") {
-    const changes = values("set ipv6-next-hop").map((value) => `set ipv6 next-hop ${value}`);
+    const changes = ["ip", "ipv6"].flatMap((ip) =>
+      values(`set ${ip}-next-hop`).map((value) => `set ${ip} next-hop ${value}`),
+    );
     return [`route-map ${name} ${action} ${rule}`, ...changes, "exit"];
   }
   const range = [...values("prefix"), ...values("le").map((length) => `le ${length}`)].join(" ");

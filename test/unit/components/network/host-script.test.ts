@@ -5,6 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hostPreparation, hostScript } from "../../../../components/network/host-script.ts";
 
+const hostAddresses = ["10.0.0.1", "fd00::1", "10.0.0.2"];
+
 describe("script for Proxmox hosts", () => {
   it("prepares a host through a pipe, and adds its settings once", () => {
     const etc = mkdtempSync(join(tmpdir(), "host-"));
@@ -32,7 +34,12 @@ describe("script for Proxmox hosts", () => {
       const file = join(etc, "frr/frr.conf.local");
       const env = { ORRERY_ETC: etc, PATH: `${etc}:${process.env.PATH}` };
       const run = (vnet: string, frr: string) =>
-        execFileSync("sh", { env, input: hostScript(vnet, "fe80::1", frr), encoding: "utf8", stdio: "pipe" });
+        execFileSync("sh", {
+          env,
+          input: hostScript({ vnet, peer: "fe80::1", frr, zone: "z1", hostAddresses }),
+          encoding: "utf8",
+          stdio: "pipe",
+        });
       writeFileSync(file, "mine");
       run("vnet10", "old\n");
       run("vnet102", "other\n");
@@ -51,6 +58,27 @@ describe("script for Proxmox hosts", () => {
         "sysctl -qw net.ipv6.conf.vnet10.accept_dad=0",
         "ip address del fe80::1/64 dev vnet10",
         "ip address add fe80::1/64 dev vnet10 nodad",
+        "sysctl -qw net.ipv4.ip_forward=1",
+        "sysctl -qw net.ipv6.conf.all.forwarding=1",
+      ]);
+
+      // This exit node has the first two addresses, and already has the rule for IPv6.
+      const tools = {
+        ip: 'case "$*" in *show*2) ;; *) echo ip "$@";; esac',
+        iptables: '[ "$4" = -A ] && echo iptables "$@"',
+        ip6tables: '[ "$4" = -C ]',
+      };
+      for (const [tool, text] of Object.entries(tools)) {
+        writeFileSync(join(etc, tool), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+      }
+      const start = (name: string) =>
+        execFileSync(join(etc, "network/if-up.d/orrery-z1"), { env: { ...env, IFACE: name }, encoding: "utf8" });
+      assert.equal(start("vmbr0"), "");
+      assert.equal(start("vrf_z1"), start("xvrfp_z1"));
+      assert.deepEqual(start("xvrfp_z1").trim().split("\n"), [
+        "iptables -w -t raw -A PREROUTING -i xvrfp_z1 -j CT --notrack",
+        "ip route replace 10.0.0.1 via 10.255.255.1 dev xvrfp_z1 vrf vrf_z1",
+        "ip route replace fd00::1 via fe80::1 dev xvrfp_z1 vrf vrf_z1",
       ]);
       writeFileSync(file, "! begin of orrery vnet10\nmine\n");
       assert.throws(() => run("vnet10", "new\n"), /only one of the lines/);
