@@ -223,7 +223,13 @@ describe("a simulated router and its configuration script", () => {
     shared.proxmox.hosts.pve01 = { addresses: ["10.255.0.1"] };
     const [one, other] = ([101, 102] as const).map((id) => {
       const { plan: addresses } = planAddresses(testCluster({ id }, `c${id}`), shared, `c${id}`);
-      return vyosPlan({ addresses, nodes: [], hostAddresses: ["10.255.0.1"], router: shared.routers.edge, site: shared });
+      return vyosPlan({
+        addresses,
+        nodes: [],
+        hostAddresses: ["10.255.0.1"],
+        router: shared.routers.edge,
+        site: shared,
+      });
     });
     assert.ok(one && other);
     await apply(one);

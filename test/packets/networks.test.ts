@@ -135,9 +135,11 @@ for (const { title, sdn, snat, release } of zones) {
     });
 
     it(`leaves the zone with the address of the ${snat ? "exit node" : "node"}`, () => {
-      const paths = pathsOf(center, ({ machine: from, plan }, { outside: to }) => [
-        { from, to, addresses: visitor, port: ports.https, seen: snat ? hostAddresses.pve01 : plan.addresses },
-      ]);
+      const paths = pathsOf(center, ({ machine: from, plan, cluster }, { outside: to }) => {
+        // Linux can choose an IPv6 VIP as the source.
+        const own = [...plan.addresses, cluster.facts.addresses.vip];
+        return [{ from, to, addresses: visitor, port: ports.https, seen: snat ? hostAddresses.pve01 : own }];
+      });
       return assertOpen(paths, 2);
     });
 
