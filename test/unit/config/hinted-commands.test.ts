@@ -135,7 +135,7 @@ describe("the hints in the sources", () => {
   });
 
   it("select the stack of a tool once", () => {
-    const selects = / (-s|--stack|--kubeconfig|--talosconfig) |^ (login|whoami|plugin|stack init)\b/;
+    const selects = / (-s|--stack|--kubeconfig|--talosconfig) |^ (login|whoami|plugin|stack init|gen config)\b/;
     assert.deepEqual(
       callsThat(
         ({ name, rest }) => name.startsWith("cli") && rest !== "" && selects.test(toolWords(rest)) === (name === "cli"),
