@@ -16,11 +16,13 @@ import { groupOf } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
-import { whenKnown } from "../operations/hooks/hooks.ts";
+import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
+
+type Dependency = pulumi.Input<pulumi.Resource>;
 
 export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed"> {
   /** Names of removed add-ons whose volumes can be deleted. @default none */
@@ -33,6 +35,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   secrets: SecretKeys;
   /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
   nodes?: (pulumi.Resource | NodeSummary)[];
+  /** Configurations of all nodes, which Spegel waits for. @default none */
+  configurations?: pulumi.Resource[];
   /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
@@ -143,7 +147,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     before.push(...(this.backups?.before(addon.name) ?? []));
     const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets];
     const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
-    const chart = this.createChart(addon, [...ready, ...early]);
+    const chart = this.createChart(addon, [...ready, ...early, ...this.afterNodes(addon)]);
     const dependsOn = chart.length > 0 ? chart : [...ready, ...early];
     const objects = this.createObjects(addon, dependsOn);
     const made = [...early, ...chart, ...objects];
@@ -173,7 +177,15 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return !chart || (await whenKnown(chart.version)) === this.args.facts.release.cilium;
   }
 
-  private createChart(addon: AddonPlan, dependsOn: pulumi.Resource[]) {
+  /**
+   * Talos deletes Spegel's files when a node gets other mirrors, so its pods must restart after the last node. The state
+   * does not record this order, because the release must outlive a node.
+   */
+  private afterNodes({ name }: AddonPlan): Dependency[] {
+    return name === "spegel" ? [whenRegistered(this.args.configurations ?? []).then(() => this.kubernetes)] : [];
+  }
+
+  private createChart(addon: AddonPlan, dependsOn: Dependency[]) {
     if (!addon.chart) return [];
     const handed = this.handed.get(addon.name);
     return handed ? this.createHanded(addon, handed, dependsOn) : [this.createRelease(addon, addon.chart, dependsOn)];
@@ -195,7 +207,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return made;
   }
 
-  private createRelease(addon: AddonPlan, chart: Chart, dependsOn: pulumi.Resource[]): Release {
+  private createRelease(addon: AddonPlan, chart: Chart, dependsOn: Dependency[]): Release {
     return new Release(
       `${this.name}-${addon.name}`,
       {
@@ -216,7 +228,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
   }
 
   /** Creates the engine's objects in order. Dependent add-ons wait for the last one to be ready. */
-  private createHanded(addon: AddonPlan, { objects, waitFor }: EngineObjects, dependsOn: pulumi.Resource[]) {
+  private createHanded(addon: AddonPlan, { objects, waitFor }: EngineObjects, dependsOn: Dependency[]) {
     const made: pulumi.Resource[] = [];
     for (const [index, object] of objects.entries()) {
       const name = `${this.name}-${addon.name}-${object.kind.toLowerCase()}`;

@@ -39,7 +39,7 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
   guardEmptyData(plan, talos.kubeconfig);
   const platform = new PlatformAddons(
     name,
-    { ...platformArgs(plan, talos), ...order.forAddons(talos) },
+    { ...platformArgs(plan, talos), ...order.forAddons(talos), configurations: talos.configurations },
     // Deleting the cluster also deletes everything that runs in it.
     { ...place(types.platformAddons), dependsOn: talos.ready, deletedWith: talos },
   );

@@ -23,7 +23,7 @@ function hasOneTarget(facts: ClusterFacts): boolean {
 
 export default defineAddon({
   description: "allows nodes to fetch images from each other instead of a registry",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/spegel-org/spegel, v0.7.4: charts/spegel/values.yaml, templates/daemonset.yaml",
     "https://spegel.dev/docs/getting-started/: chart in oci://ghcr.io/spegel-org/helm-charts",

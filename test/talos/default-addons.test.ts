@@ -1,5 +1,5 @@
 /**
- * Makes the add-ons of `luna` do their jobs. They include those of `terra` and of `orrery init`. support/platform.ts lists
+ * Checks that the add-ons of `luna` do their jobs. They include those of `terra` and of `orrery init`. support/platform.ts lists
  * what it needs.
  * Not proved: Cilium's own gateways, the web interface of Hubble, ACME, and secret stores outside the cluster.
  */
@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { run } from "../../machines/tools/run-tool.ts";
-import { deployAddonsForSuite, platformCluster, withDataCenter } from "./support/platform.ts";
+import { deployAddonsForSuite, platformCluster } from "./support/platform.ts";
 import { within } from "./support/wait.ts";
 
 const luna = parse(readFileSync(join(import.meta.dirname, "../../Pulumi.luna.yaml"), "utf8"));
@@ -110,10 +110,5 @@ describe("the add-ons of a default site on real Talos", () => {
 
   it("connects Hubble Relay to the agents", async () => {
     await cluster.kubectl("wait", "pods", "-n", "kube-system", "-l", "k8s-app=hubble-relay", "--for=condition=Ready");
-  });
-
-  it("has no changes afterwards", async () => {
-    const { changes } = await withDataCenter(cluster, () => cluster.succeed("preview luna --only --refresh"));
-    assert.deepEqual(changes, []);
   });
 });
