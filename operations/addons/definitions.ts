@@ -6,7 +6,8 @@ import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 export async function applyDefinitions(addon: string, items: readonly unknown[], kubeconfig: string): Promise<void> {
   await withKubectl(kubeconfig, `cannot update the definitions of add-on ${addon}`, async (kubectl, write) => {
     const file = await write("definitions.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, "--filename", file);
+    // A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions.
+    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, "--timeout=600s", "--filename", file);
   });
 }
 

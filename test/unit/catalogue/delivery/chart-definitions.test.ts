@@ -38,7 +38,10 @@ describe("definitions in a chart", () => {
     const definitions = { "gateway.envoyproxy.io/v1alpha1": { namespaced: ["Backend"] } };
     await updateDefinitions({ name: "envoy-gateway", definitions }, archive, "kubeconfig");
     assert.deepEqual(applied.sort(), ["backends", "proxies"]);
-    assert.match(kubectl.commands[0] ?? "", /^apply --server-side --force-conflicts --field-manager=orrery /);
+    assert.match(
+      kubectl.commands[0] ?? "",
+      /^apply --server-side --force-conflicts --field-manager=orrery --timeout=600s /,
+    );
   });
 
   it("are also updated before an installation, if an earlier one has left them", async () => {
