@@ -56,7 +56,7 @@ const byCilium = chartVersionFor("cilium", {
 
 export default defineAddon({
   description: "Gateway API for HTTP, TLS and gRPC, implemented with Envoy",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5, v1.8.3 and v1.9.0: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
     "https://github.com/envoyproxy/gateway, v1.9.0: site/content/en/news/releases/matrix.md: Gateway API and Kubernetes versions",

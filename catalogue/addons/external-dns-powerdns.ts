@@ -26,7 +26,7 @@ export default defineAddon({
   ...externalDnsEntry(name, provider),
   movable: true,
   description: "DNS records in PowerDNS for services and routes",
-  tested: "process",
+  tested: "pods",
   sources: [
     ...externalDnsSources,
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pdns.md: flags of the provider; provider/pdns/pdns.go: partitionZones",

@@ -9,13 +9,18 @@ const settings = z.strictObject({
     .default(["ingress", "egress"]),
   /** Namespaces to exclude, in addition to those of the platform. @default none */
   exempt: z.array(z.string().min(1)).default([]),
+  /**
+   * Allows traffic from all nodes, which includes outside requests that they forward for a Service. With `false`, a pod
+   * only accepts its own node and the API servers. @default true
+   */
+  allowAllNodes: z.boolean().default(true),
 });
 
 const namespaceLabel = "k8s:io.kubernetes.pod.namespace";
 
 export default defineAddon({
   description: "denies traffic of pods outside the platform's namespaces, unless a policy allows it",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/cilium/cilium, v1.18.4: Documentation/security/policy/language.rst, Documentation/network/kubernetes/policy.rst: CiliumClusterwideNetworkPolicy, enableDefaultDeny, entities",
     "https://github.com/cilium/cilium, Documentation/network/servicemesh/default-deny-ingress-policy.rst: gateways",
@@ -37,7 +42,7 @@ export default defineAddon({
 /** Allows DNS, the API server, and traffic from the platform: gateways and metrics. */
 function defaultDeny(
   { vip }: ClusterFacts["addresses"],
-  { deny, exempt }: z.output<typeof settings>,
+  { deny, exempt, allowAllNodes }: z.output<typeof settings>,
   platform?: Platform,
 ): KubernetesObject {
   const system = [
@@ -61,7 +66,7 @@ function defaultDeny(
       ingress: deny.includes("ingress")
         ? [
             // Kubelets probe the pods on their node; traffic from Cilium's gateways has the identity `ingress`.
-            { fromEntities: ["host", "remote-node", "health", "ingress"] },
+            { fromEntities: ["host", allowAllNodes ? "remote-node" : "kube-apiserver", "health", "ingress"] },
             { fromEndpoints: [{ matchExpressions: [{ key: namespaceLabel, operator: "In", values: system }] }] },
             // A control plane with an IPv6 VIP connects from it, for example to webhooks. Cilium does not identify it as a node's.
             ...(vip.includes(":") ? [{ fromCIDR: [`${vip}/128`] }] : []),

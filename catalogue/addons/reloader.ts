@@ -11,7 +11,7 @@ const settings = replicaSettings.extend({
 
 export default defineAddon({
   description: "restarts workloads when their ConfigMaps or Secrets change",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/stakater/Reloader, chart-v2.2.16 (v1.4.21): deployments/kubernetes/chart/reloader/values.yaml, templates/deployment.yaml",
     "https://github.com/stakater/Reloader, chart-v2.2.16: README.md: Kubernetes 1.19 and newer",

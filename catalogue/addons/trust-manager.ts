@@ -26,7 +26,7 @@ const settings = replicaSettings.extend({
 
 export default defineAddon({
   description: "provides trusted certificate authorities to every namespace",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/cert-manager/trust-manager, v0.24.0: deploy/charts/trust-manager (values.yaml, Chart.yaml: Kubernetes 1.25 and newer, CRD of Bundle)",
   ],

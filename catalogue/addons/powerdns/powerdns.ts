@@ -36,7 +36,7 @@ const { name, database, apiSecret, dnsPort, apiPort, podLabels } = powerdnsNames
 
 export default defineAddon({
   description: "authoritative DNS server for your own zones, with an API for external-dns-powerdns",
-  tested: "process",
+  tested: "pods",
   sources: [
     "https://github.com/PowerDNS/pdns, auth-5.0.7: Docker-README.md, Dockerfile-auth, dockerdata/startup.py, docs/settings.rst, modules/gpgsqlbackend/spgsql.cc: what is not said is taken from libpq's environment",
     "https://github.com/PowerDNS/pdns, auth-5.0.7: docs/backends/generic-postgresql.rst: schema, which the image holds; the project has no chart",

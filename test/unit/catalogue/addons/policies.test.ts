@@ -60,6 +60,11 @@ describe("catalogue: network-policies", () => {
     assert.deepEqual(at(spec, "egress", 1), { toEntities: ["kube-apiserver"] });
   });
 
+  it("can deny other nodes, which forward outside requests, and still allows API servers to call webhooks", () => {
+    const spec = planned("terra", name, { settings: { allowAllNodes: false } }).objects[0]?.spec;
+    assert.deepEqual(at(spec, "ingress", 0), { fromEntities: ["host", "kube-apiserver", "health", "ingress"] });
+  });
+
   const directions: ["ingress" | "egress", "ingress" | "egress"][] = [
     ["ingress", "egress"],
     ["egress", "ingress"],
