@@ -95,8 +95,7 @@ function injector({ name: cluster }: ClusterFacts, chosen: Settings): Kubernetes
     ...(authority ? { VAULT_CACERT_BYTES: authority } : {}),
     TLS_AUTO: name,
     TLS_AUTO_HOSTS: `${name}.${name}.svc`,
-    // Revokes the dynamic credentials of a pod when it ends.
-    REVOKE_ON_SHUTDOWN: "true",
+    // REVOKE_ON_SHUTDOWN does not work: its hook needs /bin/vault and the home folder of Vault's image.
   };
   const container = {
     name: "injector",

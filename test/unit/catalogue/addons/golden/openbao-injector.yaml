@@ -124,8 +124,6 @@ sol:
                     value: openbao-injector
                   - name: AGENT_INJECT_TLS_AUTO_HOSTS
                     value: openbao-injector.openbao-injector.svc
-                  - name: AGENT_INJECT_REVOKE_ON_SHUTDOWN
-                    value: "true"
                 readinessProbe:
                   httpGet:
                     path: /health/ready
