@@ -86,7 +86,7 @@ describe("an upgrade of the example with its own FRR image in the lab", () => {
     publish(() => ({}));
     await assert.rejects(
       site.upgrade("luna"),
-      /the upgrade needs images for Talos v1\.12\.11; add a release with Talos 1\.12/,
+      /the upgrade needs images for Talos v1\.12\.12; add a release with Talos 1\.12/,
     );
     publish((stable) => ({
       second: { ...stable, talos: "v1.12.11", kubernetes: "1.32.13" },
