@@ -48,7 +48,6 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
   return [
     ...[
       ...ofNewCluster,
-      ...clusterApiProblems(plan, plan.config, plan.shared),
       ...conditionProblems(plan),
       ...issuerProblems(plan),
       ...repeatedExtensions(plan.config),
@@ -58,6 +57,11 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
     ].map((problem) => ({
       problem,
       isNew,
+    })),
+    // A cluster that has lost all nodes needs the Kubernetes of its snapshots.
+    ...clusterApiProblems(plan, plan.config, plan.shared).map((problem) => ({
+      problem,
+      isNew: isNew && !deployed.hasSecrets,
     })),
     ...plan.addons.flatMap((addon) =>
       (addon.hazards ?? []).map((problem) => ({ problem, isNew: isNewValue(addon, problem.value, deployed) })),

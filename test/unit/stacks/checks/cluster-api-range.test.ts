@@ -20,6 +20,10 @@ describe("a Kubernetes version that Cluster API does not support", () => {
     assert.deepEqual([problems, plan.tolerated?.map(({ path }) => path)], [[], ["release"]]);
   });
 
+  it("does not stop the recovery of one that has lost all nodes", () => {
+    assert.deepEqual(check(management, release, { ...deployedIn({}), hasSecrets: true }).problems, []);
+  });
+
   it("is found in the release of a downstream cluster", () => {
     const config = clusterWith({ release: "older", downstream: { clusters: { dev: { id: 1, release: "stable" } } } });
     const problems = clusterApiProblems(check(management).plan, config, sharedWith(release));
