@@ -6,8 +6,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { Release } from "../../config/shared.ts";
 import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
-import { stagedChanges } from "../../stacks/charts/staged-charts.ts";
-import type { ChangedChart } from "../../stacks/charts/stored-charts.ts";
+import { storedCharts } from "../../stacks/charts/stored-charts.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
@@ -21,6 +20,7 @@ import { runFleet } from "./run.ts";
 import type { RunOptions } from "./run-options.ts";
 import { runningRelease } from "./running-versions.ts";
 import { select } from "./stack-selection.ts";
+import { chartsOfStep } from "./upgrade-charts.ts";
 import { type ReleaseVersions, upgradePath } from "./upgrade-path.ts";
 
 /**
@@ -76,8 +76,6 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
-  // Only the last step obeys `after`, so the others change no chart that Kubernetes does not select.
-  const kept = after === undefined ? [] : stagedChanges(plan, deployed).filter(({ followsRelease }) => !followsRelease);
   const run = (stackFiles?: string) => runFleet(fleet, { ...options, command, stackFiles });
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.
@@ -89,7 +87,8 @@ export async function runUpgrade(
       `step ${index + 1} of ${path.length}: Talos ${release.talos}, Kubernetes ${release.kubernetes}, Cilium ${release.cilium}`,
     );
     if (isLast) return run();
-    const changes = changesFor(request.stack, { ...release, charts: target.charts }, kept);
+    const charts = chartsOfStep(plan, storedCharts(deployed), path.slice(0, index + 1));
+    const changes = changesFor(request.stack, { ...release, charts });
     const outcome = await withChangedStackFiles(foldersOf(project, request.lab), changes, run);
     if (!outcome?.ok) return outcome;
   }
@@ -148,14 +147,12 @@ function releaseFor(step: ReleaseVersions, target: Release, releases: Release[])
 function changesFor(
   stack: string,
   { ciliumOfRelease: _, charts, ...release }: ClusterRelease,
-  kept: readonly ChangedChart[],
 ): Parameters<typeof withChangedStackFiles>[1] {
   const name = `upgrade-of-${stack}`;
   return {
     [sharedStack]: (config) => {
       const shared = config[sharedKey] as { releases: Record<string, unknown> };
-      const versions = { ...Object.fromEntries(kept.map(({ addon, from }) => [addon, from])), ...charts };
-      shared.releases[name] = Object.keys(versions).length > 0 ? { ...release, charts: versions } : release;
+      shared.releases[name] = charts ? { ...release, charts } : release;
     },
     [stack]: (config) => {
       const cluster = config[clusterKey] as { release: string; after?: string; soak?: string };

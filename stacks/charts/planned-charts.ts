@@ -13,7 +13,7 @@ import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-
 import { type ClusterConfig, pathOf } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { mergeAddons } from "../plan/downstream/addons.ts";
-import type { ClusterPlan } from "../plan/plan.ts";
+import type { Downstream } from "../plan/downstream/downstream.ts";
 
 export interface ChartId {
   addon: string;
@@ -39,7 +39,12 @@ export interface PlannedChart extends ChartId {
   allowFrom: string[];
 }
 
-export type ChartsPlan = Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">;
+export interface ChartsPlan {
+  facts: ClusterFacts;
+  config: ClusterConfig;
+  addons: readonly AddonPlan[];
+  downstream?: Downstream;
+}
 
 /** Returns `cert-manager`, or `media/cert-manager` in a downstream cluster. */
 export function chartKey({ addon, cluster }: ChartId): string {

@@ -42,7 +42,8 @@ export function stagedChanges(
       if (versionGroup(addon).some((each) => isSameVersion(stored({ addon: each, cluster }), chart.version)))
         return false;
       if (!followsRelease) return true;
-      if (deployed.upgradingTo) return false;
+      // An interrupted upgrade does not wait for the release, whose `charts` can have changed since.
+      if (deployed.upgradingTo && (source !== "release" || releaseKeys.has(addon))) return false;
       // The network of a downstream cluster changes with its machines.
       return cluster === undefined || (releaseName === plan.facts.releaseName && !releaseKeys.has(addon));
     },

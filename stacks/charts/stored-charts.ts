@@ -1,8 +1,10 @@
 /** Reads the versions of charts from a state or from rendered files, and records when they change. */
 
+import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import type { Release } from "../../config/shared.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
@@ -50,6 +52,24 @@ export function storedCharts(deployed: Deployed): VersionOf {
   );
   const finished = finishedCharts(deployed);
   return (chart) => (chart.cluster === undefined ? own : downstream)?.(chart) ?? finished(chart);
+}
+
+/**
+ * Returns versions for the charts that only the next release names, while a cluster keeps its current one. An own add-on
+ * would have none, and a new add-on would get that of the catalogue, from which it may be unable to go back.
+ */
+export function newlyNamedCharts(
+  current: Release,
+  next: Release | undefined,
+  deployed: Deployed,
+): Record<string, string> {
+  const stored = storedCharts(deployed);
+  const entries = Object.entries(next?.charts ?? {}).flatMap(([name, version]) => {
+    const group = versionGroup(name);
+    if (group.some((addon) => current.charts?.[addon])) return [];
+    return [[name, group.map((addon) => stored({ addon })).find(Boolean) ?? version]];
+  });
+  return Object.fromEntries(entries);
 }
 
 export interface ChartChange {

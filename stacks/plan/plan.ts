@@ -36,6 +36,7 @@ import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import type { DataBackups } from "../../operations/backup/data/record.ts";
+import { newlyNamedCharts } from "../charts/stored-charts.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
 import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
@@ -241,6 +242,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { domain, purpose, owner, contacts, labels, machine } = config;
   const { dnsDomain, problems: domainProblems } = planDnsDomain(config, nodes, deployed);
   problems.push(...domainProblems);
+  const heldCharts = {
+    ...(isHeld && deployed ? newlyNamedCharts(release, site.shared.releases[config.release], deployed) : {}),
+    ...existing.heldCharts,
+  };
   const ofRelease: ClusterFacts = {
     name: config.name ?? stack,
     ...(domain === undefined ? {} : { domain }),
@@ -251,7 +256,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
     ...keptIssuer(deployed, addresses.plan.endpoint),
     ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
-    ...(existing.heldCharts ? { heldCharts: existing.heldCharts } : {}),
+    ...(Object.keys(heldCharts).length > 0 ? { heldCharts } : {}),
   };
   const facts = withOverrides(ofRelease, config);
   // Another ID or suffix, or an invalid network, also changes addresses.

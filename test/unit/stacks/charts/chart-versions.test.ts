@@ -10,6 +10,7 @@ import { describe as describeProblem } from "../../../../config/problems.ts";
 import { validPart } from "../../../../config/valid-part.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
+import { chartsOfStep } from "../../../../fleet/run/upgrade-charts.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { chartStepProblems, chartStepRefusal } from "../../../../stacks/charts/chart-steps.ts";
 import { lostValueWarnings, olderGatewayWarnings, untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
@@ -272,6 +273,46 @@ describe("staging of charts", () => {
       assert.match(warnings[0].text, new RegExp(`cluster luna ${reason}`));
     });
   }
+
+  it("holds a version that the release gets during an interrupted upgrade", async () => {
+    const plan = planOf({ after: "luna", addons: { reloader: true } }, { charts: { reloader: "3.0.0" } });
+    const changes = stagedChanges(plan, { ...old(), upgradingTo: stable });
+    assert.deepEqual((await holdCharts(plan.config, changes, async () => old())).heldCharts, { reloader: "1.0.0" });
+  });
+
+  it("has versions for the add-ons that only the waiting release names", () => {
+    const source = { repository: "https://charts.example.net" };
+    const before = planOf({ addons: { shop: at("1.0.0", source) } });
+    const addons = { shop: { chart: source }, blog: { chart: source }, "rook-ceph": true };
+    const site = siteOf({ addons }, { charts: { shop: "2.0.0", blog: "3.0.0", "rook-ceph": "1.18.0" } });
+    const published = { releases: before.shared.releases, images: {} };
+    const plan = planCluster("sol", site, { published, isHeld: true, deployed: stateOf(before) });
+    assert.deepEqual(versionsOf(plan, ...Object.keys(addons)), ["1.0.0", "3.0.0", "v1.18.0"]);
+  });
+
+  it("leaves named versions to the last step of an upgrade", () => {
+    const plan = planOf(
+      { addons: { "cert-manager": true, reloader: true } },
+      { charts: { "cert-manager": "v1.21.92", reloader: "3.0.0" } },
+    );
+    const stored = versionsIn([
+      { name: "cert-manager", version: "v1.18.0" },
+      { name: "reloader", version: "1.0.0" },
+    ]);
+    const [older] = versionsOf(planOf({ addons: { "cert-manager": true } }, { kubernetes: "1.32.13" }), "cert-manager");
+    const steps = ["1.32.13", "1.33.13"].map((kubernetes) => ({ ...plan.facts.release, kubernetes }));
+    assert.deepEqual(chartsOfStep(plan, stored, steps), { "cert-manager": older, reloader: "1.0.0" });
+  });
+
+  it("does not give a cluster the older chart of its downstream cluster during an upgrade", () => {
+    const config = platformConfig({ clusters: { one: { id: 1 } }, addons: { reloader: true } }, { reloader: true });
+    const charts = chartsOfStep(
+      planOf({ ...config, after: "luna" }),
+      ({ addon, cluster }) => (addon === "reloader" ? (cluster ? "1.0.0" : "1.1.0") : undefined),
+      [],
+    );
+    assert.deepEqual(charts, { reloader: "1.1.0" });
+  });
 
   it("only warns about a chart that the other cluster lacks, with a hint that holds it", async () => {
     const { heldCharts, warnings } = await hold(withReloader(true), () => stateOf(withReloader(false)));
