@@ -17,6 +17,7 @@ import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import type { Outputs } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
+import { runningPeers } from "./shared/evpn-routing.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
 import { checkRepeatedEntries } from "./shared/repeated-entries.ts";
@@ -40,6 +41,7 @@ export async function shared(
   // An import rebuilds a lost state, so clusters already run these releases.
   const running = project?.isImport ? config.releases : (previous.releases as SharedConfig["releases"] | undefined);
   if (!project?.destroying) await checkRepeatedEntries(config, running);
+  const peers = project?.isImport ? await runningPeers(config, context.api) : undefined;
   const { current, retired } = imagesToKeep(config, previous, project?.usedFiles);
   const published = Object.values((previous.images ?? {}) as Record<string, PublishedImage>);
   const installers = published.map(({ installer }) => installer);
@@ -64,7 +66,7 @@ export async function shared(
     ready[name] = new TalosImage(`talos-${name}`, args).ready;
   }
 
-  const zone = evpnZone(config, context, opts);
+  const zone = evpnZone(config, context, opts, peers);
   for (const group of groups.length + former.length > 0 ? groups : [{ hosts: [], suffix: "" }]) {
     clusterFirewall(config, { ...context, api: context.api.of(group.hosts[0]) }, group);
     hardwareMappings(config, group);

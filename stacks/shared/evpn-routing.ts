@@ -1,5 +1,6 @@
 import type { SharedConfig } from "../../config/index.ts";
 import { familyOf } from "../../facts/ranges.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 
 type Settings = Pick<SharedConfig, "sdn" | "proxmox">;
 
@@ -17,6 +18,13 @@ export function evpnPeers({ sdn, proxmox: { hosts } }: Settings, deployed: reado
     return [...addresses.filter((address) => familyOf(address) === family), ...addresses].slice(0, 1);
   };
   return sdn?.peers ?? Object.keys(hosts).sort().flatMap(peersOf);
+}
+
+/** Returns the peers of the controller in Proxmox VE, by which an import recognizes it. */
+export async function runningPeers({ sdn }: Settings, api: ProxmoxApi): Promise<string[] | undefined> {
+  if (!sdn || sdn.peers) return undefined;
+  const all = await api.call<{ controller: string; peers?: string }[]>("GET", "/cluster/sdn/controllers");
+  return all.find(({ controller }) => controller === sdn.controller)?.peers?.split(/[,;\s]+/);
 }
 
 export function zoneWarnings({ sdn, proxmox }: Settings, peers: readonly string[]): string[] {

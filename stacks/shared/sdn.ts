@@ -12,21 +12,21 @@ import { otherVnets } from "./vnets.ts";
 /**
  * Creates the EVPN zone that all clusters in SDN mode share, and its controller. Proxmox VE keeps SDN changes pending
  * until they are applied: one applier runs after the zone was created or changed, the other after it was deleted.
+ * @param importedPeers those of a controller that the state does not have yet
  * @returns zone and MTU, known once they are applied; undefined without an SDN configuration
  */
 export function evpnZone(
   config: SharedConfig,
   context: ApiContext,
   opts: pulumi.CustomResourceOptions,
+  importedPeers?: string[],
 ): pulumi.Output<{ zone: string; mtu: number }> | undefined {
   const { sdn, proxmox } = config;
   const resources = new SdnResources(context, sdn ? [sdn.zone, sdn.controller] : []);
   if (!sdn) return undefined;
   const hosts = Object.keys(proxmox.hosts).sort();
-  const peers = evpnPeers(
-    config,
-    outputsOf(context, types.sdnController, "sdn-controller")?.peers as string[] | undefined,
-  );
+  const stored = outputsOf(context, types.sdnController, "sdn-controller")?.peers as string[] | undefined;
+  const peers = evpnPeers(config, importedPeers ?? stored);
   for (const warning of zoneWarnings(config, peers)) pulumi.log.warn(warning);
 
   const finalizer = resources.finalizer("sdn-finalizer", { onDestroy: true }, opts);

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import type { ProxmoxState, SdnObject } from "../../../lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
+import { changesOf, importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the SDN of a data center with a zone of its own in the lab", () => {
@@ -126,5 +129,24 @@ describe("the SDN of a data center with a zone of its own in the lab", () => {
       await site.succeed(`destroy ${name} --yes`);
     }
     assert.deepEqual([sdn().applied, sdn().wanted], Array(2).fill({ "zone/office": zone }));
+  });
+});
+
+describe("an EVPN controller with two addresses of a host, as version 1.1 created it", () => {
+  const site = new TestSite(["shared"]);
+  after(() => site.remove());
+
+  it("keeps its peers, also after the import of a lost state", async () => {
+    const addresses = ["10.255.0.1", "fd00:255::1"];
+    site.edit("shared", (config) => {
+      Object.assign(Object(config.proxmox).hosts, { pve01: { addresses } });
+      config.sdn = { peers: addresses };
+    });
+    await site.succeed("up shared");
+    site.edit("shared", (config) => Object.assign(config, { sdn: {} }));
+    assert.deepEqual(changesOf((await site.succeed("preview shared")).shared), []);
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    assert.deepEqual((await importOf(site, "shared")).warnings, []);
+    assert.deepEqual(changesOf((await site.succeed("preview shared")).shared), []);
   });
 });
