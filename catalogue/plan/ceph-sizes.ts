@@ -47,9 +47,13 @@ export function withCephSizes(
     return { ...add(addon), ...(addon.template && { template: add(addon.template) }) };
   };
   const isSmall = osdNodes(facts, ceph.values).some(({ vm }) => vm && vm.memoryMiB < roomyMiB);
+  // Otherwise, more memory for the VMs would also double the requests for CPU, which may not fit.
+  const running = valueAt(deployed?.chartOf?.(ceph.name)?.values, ["cephClusterSpec", "resources"]);
+  const wasSmall = leavesOf(smallDaemons).some(({ path, leaf }) => valueAt(running, path) === leaf);
   const hasFileSystem = listAt(ceph.values, "cephFileSystems").length > 0;
   return addons.map((addon) => {
-    if (addon === ceph && isSmall) return withDefault(addon, "cephClusterSpec", "resources", smallDaemons);
+    if (addon === ceph && (isSmall || wasSmall))
+      return withDefault(addon, "cephClusterSpec", "resources", smallDaemons);
     return addon.name === "rook-ceph" && !hasFileSystem
       ? withDefault(addon, "csi", "enableCephfsDriver", false)
       : addon;

@@ -24,6 +24,8 @@ const memorySteps: Steps = [
   [3072, 2048],
   [2048, 2048],
 ];
+/** With less, a control plane has no room for Cilium's operator and the add-ons. */
+const withoutWorkersMiB = 3072;
 const diskSteps: Steps = [
   [32, 64],
   [32, 32],
@@ -45,7 +47,9 @@ export function clusterSize(all: Capacity[]): ClusterSize {
     const others = usable.filter((host) => !controlPlanes.includes(host));
     const spread = usable.length === 1 ? [...usable, ...usable] : usable;
     const fewer = others.length > 0 ? [others] : [spread.slice(0, 2), spread.slice(0, 1)];
-    const size = [spread, ...fewer, []].map((workers) => sizeOn(controlPlanes, workers)).find(Boolean);
+    const size = [spread, ...fewer, []]
+      .map((workers) => sizeOn(controlPlanes, workers))
+      .find((each) => each && (each.workers.hosts.length > 0 || each.controlPlanes.memoryMiB >= withoutWorkersMiB));
     if (size) return size;
   }
   const found = all.map(
@@ -53,7 +57,7 @@ export function clusterSize(all: Capacity[]): ClusterSize {
       `${name} has ${threads}, ${Math.floor(freeMiB)} MiB and ${Math.floor(disks.freeGiB)} GiB on ${disks.name}`,
   );
   throw new Error(
-    `a node needs a host with 2 threads, ${2048 + spareMiB} MiB of free memory and 10 GiB of free storage, but ${found.join("; ")}; ` +
+    `a node needs a host with 2 threads, ${withoutWorkersMiB + spareMiB} MiB of free memory and 10 GiB of free storage, but ${found.join("; ")}; ` +
       "stop other guests, limit the cache of ZFS (it counts as used memory), or choose another storage",
   );
 }

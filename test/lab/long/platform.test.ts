@@ -73,7 +73,7 @@ describe("a platform in the lab", () => {
       config.addons = addons;
       config.domain = "luna.example.net";
       config.controlPlanes = { count: 1 };
-      config.workers = { wk: { count: 2 } };
+      config.workers = { wk: { count: 2, memoryMiB: 12_288 } };
       // OpenBAO requires three nodes, and only the router can resolve the names in PowerDNS.
       config.machine = { scheduleOnControlPlanes: true, dnsServers: ["10.102.0.254"] };
     });

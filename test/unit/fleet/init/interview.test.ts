@@ -261,6 +261,7 @@ describe("init with endpoints", function () {
     assert.equal(size([14]), "a 2 4096 32, aa 2 4096 64");
     assert.equal(size([3, 4]), "b 2 3072 32, a 2 2048 64");
     assert.equal(size([4]), "a 2 3072 32, -");
-    assert.throws(() => size([2]), /3072 MiB of free memory .* but a has 2, 2048 MiB/);
+    assert.equal(size([3, 3, 3]), "a 2 2048 32, bc 2 2048 64");
+    assert.throws(() => size([3]), /4096 MiB of free memory .* but a has 2, 3072 MiB/);
   });
 });

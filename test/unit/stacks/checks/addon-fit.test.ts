@@ -4,6 +4,7 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { withCephSizes } from "../../../../catalogue/plan/ceph-sizes.ts";
 import { quantityOf } from "../../../../catalogue/requests.ts";
 import { readStackFiles } from "../../../../config/index.ts";
+import { clusterSize } from "../../../../fleet/init/cluster-size.ts";
 import { fitWarnings } from "../../../../stacks/checks/addon-fit.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 
@@ -53,6 +54,31 @@ describe("the requests of add-ons", () => {
     assert.deepEqual(withCephSizes(addons, config, facts, stateOf(small)), small);
   });
 
+  it("stay small when the workers get more memory", () => {
+    const small = planned();
+    const { config, facts } = planned(({ workers }) => Object.assign(workers.wk, { memoryMiB: 16_384 }));
+    const deployed = { chartOf: (name) => ({ values: valuesOf(small, name) }) };
+    const addons = withCephSizes(planAddons(config, facts).addons, config, facts, deployed);
+    assert.equal(valuesOf({ addons }, "rook-ceph-cluster").cephClusterSpec.resources?.osd.requests.memory, "2Gi");
+  });
+
+  it("fit in the smallest clusters that init proposes", () => {
+    const disks = { name: "lvm", freeGiB: 500 };
+    const pool = ({ hosts, cores, memoryMiB }) => ({ count: hosts.length, cores, memoryMiB });
+    for (const free of [[4], [5], [7], [3, 3], [3, 3, 3], [4, 4, 4], [5, 3, 3], [5, 5, 5]]) {
+      const size = clusterSize(
+        free.map((gib, index) => ({ name: `pve${index}`, threads: 2, freeMiB: gib * 1024, disks })),
+      );
+      const plan = planned((config) => {
+        Object.assign(config.controlPlanes, pool(size.controlPlanes));
+        Object.assign(config.workers.wk, pool(size.workers));
+        const enabled = config.addons["rook-ceph"];
+        config.addons = { coredns: enabled, "metrics-server": enabled, "kubelet-csr-approver": enabled };
+      });
+      assert.equal(warningsOf(plan), "", `${free} GiB`);
+    }
+  });
+
   it("are compared with the node that has the disks", () => {
     const plan = planned(({ workers, addons }) => {
       workers.wk.count = 6;
@@ -79,7 +105,7 @@ describe("the requests of add-ons", () => {
   });
 
   it("fit in all examples", () => {
-    for (const folder of ["examples/fleet", "examples/home"]) {
+    for (const folder of ["examples/fleet", "examples/frr", "examples/home", "examples/platform", "."]) {
       const files = readStackFiles(resolve(root, folder));
       for (const stack of Object.keys(files.clusters)) assert.equal(warningsOf(planCluster(stack, files)), "", stack);
     }
