@@ -1,6 +1,7 @@
 /** Checks the addresses of nodes from this machine, with one connection to the port of Talos' API. */
 import { connect } from "node:net";
 import type { NodePlan } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { run } from "../../machines/tools/run-tool.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -66,13 +67,14 @@ export async function checkAddresses({ facts }: ClusterPlan, guests: Guest[] | u
     return [error(`Talos does not answer at ${metal.maintenanceAddress} of ${name}`, fix)];
   };
   const { vip } = facts.addresses;
-  const isNew = facts.nodes.filter(({ role }) => role === "controlplane").every(isNewVm);
+  const nodes = onlineNodes(facts.nodes);
+  const isNew = nodes.filter(({ role }) => role === "controlplane").every(isNewVm);
   const findings = await Promise.all([
     ...(isNew && vip ? [free(vip, `the endpoint of ${facts.name}`, true)] : []),
-    ...facts.nodes
+    ...nodes
       .filter(isNewVm)
       .flatMap(({ name, addresses }) => addresses.map((address, index) => free(address, name, index === 0))),
-    ...facts.nodes.map(booted),
+    ...nodes.map(booted),
   ]);
   return findings.flat();
 }

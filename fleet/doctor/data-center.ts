@@ -54,10 +54,11 @@ export async function checkDataCenter(
   const [{ version }, hosts, guests] = found;
   const [major = 0, minor = 0] = version.split(".").map(Number);
   const isOld = major < 8 || (major === 8 && minor < 2);
-  const online = Object.keys(planned.files.shared.proxmox.hosts).filter((name) =>
-    hosts.some(({ node, status }) => node === name && status === "online"),
+  const configured = planned.files.shared.proxmox.hosts;
+  const online = Object.keys(configured).filter(
+    (name) => !configured[name]?.offline && hosts.some(({ node, status }) => node === name && status === "online"),
   );
-  const vms = plannedVms(planned);
+  const vms = plannedVms(planned).filter(({ node }) => !node.isOffline);
   const added = vms.filter(
     ({ vmId, node }) => !guests.some((guest) => guest.vmId === vmId && guest.name === node.name),
   );

@@ -16,8 +16,11 @@ export async function checkGroups(
 ): ReturnType<typeof checkDataCenter> {
   const { proxmox } = planned.files.shared;
   const groups = hostGroups(proxmox);
+  const online = groups.filter(
+    ({ hosts }) => groups.length === 1 || hosts.some((host) => !proxmox.hosts[host]?.offline),
+  );
   const parts = await Promise.all(
-    groups.map(async (group) => {
+    online.map(async (group) => {
       const get: Get = (path) => api.of(group.hosts[0]).call("GET", path);
       const own = groups.length > 1 ? partOf(planned, group) : planned;
       return { group, ...(await checkDataCenter(own, get, accountOf(groupVariables(proxmox, group, env)))) };

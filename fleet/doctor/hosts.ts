@@ -48,6 +48,7 @@ function correct(key: string, name: string, existing: string[]): string {
 export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]): Finding[] {
   const names = hosts.map(({ node }) => node).sort();
   return Object.keys(files.shared.proxmox.hosts).flatMap((name): Finding | Finding[] => {
+    if (files.shared.proxmox.hosts[name]?.offline) return [];
     const host = hosts.find(({ node }) => node === name);
     if (!host) return error(`host ${name} does not exist`, correct("proxmox.hosts in Pulumi.shared.yaml", name, names));
     if (host.status === "unknown") {

@@ -77,6 +77,22 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "",
 describe("doctor", () => {
   it("finds nothing with the token of the manual", async () => assert.deepEqual(await findings(), []));
 
+  it("leaves out a host and a machine that wait for repair", async () => {
+    const metal = [
+      { role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true },
+    ];
+    const shared = testShared({
+      proxmox: { ...proxmox, hosts: { pve01: {}, pve02: { offline: true } } },
+      sdn: undefined,
+    });
+    const sol = testCluster({ network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {}, metal });
+    const files = { shared, clusters: { sol } };
+    const plans = { sol: planCluster("sol", files) };
+    const answers = { "/nodes": [host("pve01"), { node: "pve02", status: "offline" }] };
+    assert.deepEqual(await findings(answers, "", { files, plans }), []);
+    assert.deepEqual(await checkAddresses(plans.sol, [], async () => "silent"), []);
+  });
+
   it("names missing privileges and the command that grants them", async () => {
     assert.deepEqual(await findings({}, "OrreryDisks"), [
       "error: orrery@pve!pulumi lacks Datastore.AllocateSpace, Datastore.Audit on /storage/local-lvm, needed to create disks; " +
