@@ -39,6 +39,8 @@ export interface Circumstances {
   isRestoring?: boolean;
   /** Whether VMs of its downstream clusters exist, which an empty cluster would create a second time. @default false */
   hasDownstreamVms?: boolean;
+  /** Nodes that wait for repair. An empty etcd would not know their volumes. @default none */
+  offline?: string[];
 }
 
 export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {
@@ -62,9 +64,10 @@ export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circums
   const etcd = given.etcd ?? (those("alive").length > 0 || given.hasDownstreamVms ? "latest" : undefined);
   const unknown = those("unknown", etcd ? "controlplane" : undefined);
   if (unknown.length > 0) return blocked(unknown.map(({ reason }) => reason).join("; "));
-  if (etcd || those("idle").length === 0) return { action: "rebuild", lostNodes, etcd: etcd ?? noSnapshot };
+  const kept = [...namesOf(those("idle")), ...(given.offline ?? [])];
+  if (etcd || kept.length === 0) return { action: "rebuild", lostNodes, etcd: etcd ?? noSnapshot };
   return blocked(
-    `etcd is lost, but volumes can still exist on ${namesOf(those("idle")).join(", ")}; ` +
+    `etcd is lost, but volumes can still exist on ${kept.join(", ")}; ` +
       `add --etcd latest if they do, or --etcd ${noSnapshot} if these nodes were installed again`,
   );
 }

@@ -4,7 +4,7 @@ import { orrery } from "../../config/command-name.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { clusterKey, type StackFiles, sharedKey, stackFileName } from "../../config/load.ts";
 import { readYaml } from "../../config/yaml-text.ts";
-import { onlineNodes } from "../../facts/offline.ts";
+import { offlineNames, splitOffline } from "../../facts/offline.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { gateNodesOf, once } from "../../operations/nodes/node-operations.ts";
@@ -49,7 +49,7 @@ export async function lookAt(
   const cluster = await (saved ? locatedCluster(name, stored, async () => saved.talosconfig ?? "") : picture.running());
   // The stack file has the MAC addresses of new machines, and where they wait.
   const planned = new Map((plan ? gateNodesOf(plan.facts) : []).map((node) => [node.name, node]));
-  const nodes = onlineNodes(cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })));
+  const { nodes, offline } = splitOffline(cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })));
   const vms = new Map(
     stored.nodes.flatMap((node) => {
       const vm = node.vmId === undefined ? node.formerVm : node;
@@ -73,6 +73,7 @@ export async function lookAt(
   const guests = listed?.isKnown ? listed.value.guests.filter(({ status }) => status === "running") : [];
   const step = clusterStep(remains, {
     etcd,
+    offline: [cluster, { offline }].flatMap(offlineNames),
     journal: saved ? saved.journal : readRecord(engine.folders, name, "recovering"),
     isRestoring: readProgress(restoreRecordIn(join(engine.folders.root, name)))?.isOutdated === false,
     hasDownstreamVms: guests.some((guest) => downstream.some((each) => guest.name?.startsWith(`${each}-`))),

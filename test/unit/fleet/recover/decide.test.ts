@@ -17,6 +17,8 @@ describe("the plan of a recovery", () => {
     ["alive alive lost", true, {}, "deploy"],
     ["lost lost lost", false, {}, "rebuild none"],
     ["lost lost lost", false, { hasDownstreamVms: true }, "rebuild latest"],
+    ["lost lost lost", false, { offline: ["wk"] }, "blocked"],
+    ["lost lost lost", false, { offline: ["wk"], etcd: "none" }, "rebuild none"],
     ["lost idle alive", false, {}, "rebuild latest"],
     ["lost alive lost", false, { etcd: "none" }, "blocked"],
     ["lost unknown lost", false, { etcd: "none" }, "blocked"],
