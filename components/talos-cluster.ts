@@ -8,7 +8,7 @@ import { unfinished } from "../facts/canaries.ts";
 import { withEndpoint } from "../facts/endpoint.ts";
 import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
-import { frozenIfOffline, hasResource, onlineNodes, splitOffline } from "../facts/offline.ts";
+import { hasResource, onlineNodes, splitOffline } from "../facts/offline.ts";
 import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
@@ -34,6 +34,7 @@ import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../
 import type { PlannedSystems } from "../operations/upgrade/catch-up.ts";
 import { type ConfigurationArgs, renderConfigurations } from "./talos-cluster/configurations.ts";
 import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
+import { frozenConfiguration } from "./talos-cluster/frozen-configuration.ts";
 import { metalEndpoint } from "./talos-cluster/metal-endpoint.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
@@ -264,6 +265,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     };
     for (const node of [...waves.flat(), ...offline]) {
       const vm = machines.get(node.name);
+      const frozen = frozenConfiguration(node);
       const apply = new ConfigurationApply(
         node.name,
         {
@@ -276,13 +278,14 @@ export class TalosCluster extends pulumi.ComponentResource {
           // node.
           clientConfigurationWo: pulumi.secret(secrets.clientConfiguration),
           machineConfigurationInputWo: configurations.get(node.name),
+          ...frozen.inputs,
         },
         {
           parent: this,
           dependsOn: dependenciesOf(node),
           hooks: hooks.configuration,
           ...(vm ? { deletedWith: vm } : {}),
-          ...frozenIfOffline(node),
+          ...frozen.options,
         },
       );
       configured.set(node.name, apply);

@@ -26,7 +26,11 @@ export function urnsOfNodes({ urns }: Deployed, names: readonly string[]): strin
 
 /** Returns whether a resource of a node is registered. An offline node keeps those in the state, and gets no others. */
 export function hasResource({ name, isOffline }: NodePlan, type: string, deployed: Deployed | undefined): boolean {
-  return !isOffline || !deployed || urnsOfNodes(deployed, [name]).some((urn) => fullTypeOf(urn) === type);
+  if (!isOffline || !deployed) return true;
+  // An import only finds the machines that the program registers, and creates none.
+  const isImport = deployed.urns.some((urn) => fullTypeOf(urn) === types.unfinishedImport);
+  if (isImport && type !== types.configurationApply) return true;
+  return urnsOfNodes(deployed, [name]).some((urn) => fullTypeOf(urn) === type);
 }
 
 /**

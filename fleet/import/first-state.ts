@@ -106,7 +106,9 @@ export function requireBootableImages(stack: string, plan: ClusterPlan, survey: 
 /** A node that does not answer counts as installed with its planned image. */
 function nodeRecordsOf({ nodes }: ClusterPlan["facts"], survey: Survey): Map<string, DeployedNode> {
   const planned = (name: string) => nodes.find((node) => node.name === name)?.image;
-  const records = new Map<string, DeployedNode>(survey.silent.map(({ name }) => [name, { image: planned(name) }]));
+  const records = new Map<string, DeployedNode>(
+    survey.silent.map(({ name, isOffline }) => [name, { image: planned(name), ...(isOffline && { isOffline }) }]),
+  );
   for (const node of survey.nodes) {
     records.set(node.name, { image: recordedImage(node, planned(node.name)), ...timeRecordOf(node.configuration) });
   }

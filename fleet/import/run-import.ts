@@ -6,6 +6,7 @@ import { orrery } from "../../config/command-name.ts";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts";
@@ -119,7 +120,12 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const hosts = isNew || request.dryRun ? undefined : await locateVms(run, written.facts.nodes);
   const plan = hosts?.size ? (planOn(hosts, run) ?? written) : written;
   log(`${name}: reading the nodes`);
-  const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
+  const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({
+    name,
+    role,
+    address,
+    ...(isOffline && { isOffline }),
+  }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
   requireSecrets(survey.nodes);
   requireBootableImages(name, plan, survey);
@@ -138,9 +144,10 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);
   }
-  if (survey.silent.length > 0) {
+  const silent = onlineNodes(survey.silent);
+  if (silent.length > 0) {
     warn(
-      `nodes do not answer, so the next \`up\` configures them again: ${survey.silent.map((node) => node.name).join(", ")}`,
+      `nodes do not answer, so the next \`up\` configures them again: ${silent.map((node) => node.name).join(", ")}`,
     );
   }
   if (!survey.releases) {

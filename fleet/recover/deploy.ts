@@ -20,6 +20,7 @@ import {
   withValues,
 } from "../state/format.ts";
 import { asSecret } from "../state/secrets.ts";
+import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { settle } from "../state-repair/settle.ts";
 import type { Session } from "./session.ts";
@@ -60,6 +61,7 @@ function deployProgram(
       );
     };
     await pulumi("refresh", ...(untilRestore ? ["--target", "**$proxmoxve:**"] : []));
+    await completeFrozenInputs(stack);
     await pulumi("up").catch((error: unknown) => {
       // This run always fails. `restore` checks whether it has configured the control planes.
       if (!untilRestore) throw new Error(`${messageOf(error)}; for the cause, run ${orrery(`up ${name}`)}`);

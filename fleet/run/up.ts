@@ -19,6 +19,7 @@ import { deployedOf } from "../state/deployed.ts";
 import { resourcesOf } from "../state/format.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireRightEndpoints, requireSameGroups, withoutMisreadVms } from "../state-repair/endpoints.ts";
+import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { leftToGit } from "../state-repair/git-managed.ts";
 import { handBack, takeOver } from "../state-repair/runner-tag.ts";
 import { settle, settleFailed } from "../state-repair/settle.ts";
@@ -131,6 +132,7 @@ async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
 }
 
 async function deploy(run: StackRun, stack: EngineStack): Promise<StackOutputs> {
+  await completeFrozenInputs(stack, run.plan?.facts.nodes);
   if (run.fleet.options.previewFirst && !(await hasChanges(run, stack))) return outputsOf(run, stack);
   if (run.stack === sharedStack) await checkClusters(run);
   await clearLastUp(run, stack);

@@ -1,8 +1,9 @@
 /** Finds the nodes of a running cluster. All requests only read. */
 import type { KubernetesObject as TypedObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { canonicalAddress } from "../../facts/ranges.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { type AnyNode, ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects } from "../clients/kubectl.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
@@ -16,8 +17,8 @@ export interface Survey {
   credentials?: TypedObject[];
   /** Nodes that accept the credentials; at least one control plane. */
   nodes: RunningNode[];
-  /** Nodes of the cluster that do not answer. */
-  silent: GateNode[];
+  /** Nodes of the cluster that do not answer, or are offline. */
+  silent: AnyNode[];
   /** Helm releases as `<namespace>/<name>`; undefined if Kubernetes does not answer. */
   releases?: Set<string>;
 }
@@ -41,13 +42,14 @@ const atOnce = 4;
  * Asks the planned nodes. Those that neither answer nor are in Kubernetes have not been deployed.
  * @throws Error if the running cluster has other nodes than the stack file
  */
-export function surveyCluster(access: Access, planned: GateNode[], file: string): Promise<Survey> {
-  return new ClusterTools({ ...access, nodes: planned }).use(async (tools) => {
-    const answers = await inBatches(planned, (node) => readNode(tools.talosctl, node).catch(messageOf));
+export function surveyCluster(access: Access, planned: AnyNode[], file: string): Promise<Survey> {
+  const asked = onlineNodes(planned);
+  return new ClusterTools({ ...access, nodes: asked }).use(async (tools) => {
+    const answers = await inBatches(asked, (node) => readNode(tools.talosctl, node).catch(messageOf));
     const nodes = answers.filter((answer) => typeof answer !== "string");
-    if (!nodes.some(({ role }) => role === "controlplane")) throw noControlPlane(planned, answers);
+    if (!nodes.some(({ role }) => role === "controlplane")) throw noControlPlane(asked, answers);
     for (const [index, answer] of answers.entries()) {
-      const { name, role, address } = planned[index] as GateNode;
+      const { name, role, address } = asked[index] as GateNode;
       if (typeof answer === "string" || (answer.name === name && answer.role === role)) continue;
       throw new Error(`${address} is the ${answer.role} ${answer.name}, but ${file} has the ${role} ${name} there`);
     }
@@ -61,7 +63,9 @@ export function surveyCluster(access: Access, planned: GateNode[], file: string)
       );
     }
     // A machine in maintenance mode needs a configuration, even if Kubernetes remembers it.
-    const stages = await inBatches(missing, (node) => tools.talosctl.stage(node).catch(() => "unknown"));
+    const stages = await inBatches(missing, async (node) =>
+      node.isOffline ? "unknown" : tools.talosctl.stage(node).catch(() => "unknown"),
+    );
     const silent = missing.filter(
       ({ name }, index) => stages[index] !== "maintenance" && (names?.includes(name) ?? true),
     );

@@ -42,7 +42,9 @@ export function configurationApplyResource(api: TalosApi): ResourceType {
       inputs: news,
       failures: [...checkInputs(token, news), ...failuresOf(writeOnly, news), ...unsupported(news, others)],
     }),
-    diff(_id, oldInputs, oldOutputs, news) {
+    diff(_id, oldInputs, oldOutputs, news, context) {
+      // The bridge takes ignored inputs from the outputs, which have no configuration.
+      if (context?.ignoreChanges?.includes("*")) return { changed: [], replaces: [] };
       const changed = changedKeys(oldInputs, news).filter((name) => !name.endsWith("Wo"));
       const text = news.machineConfigurationInputWo as string | undefined;
       // The provider reports no change if the configuration is unknown or missing. Source: github.com/siderolabs/terraform-provider-talos,
