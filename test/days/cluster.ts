@@ -4,9 +4,11 @@ import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { rebootNodes } from "../../fleet/hosts/reboot.ts";
+import { withCluster } from "../../fleet/picture/with-cluster.ts";
 import type { StackOutcome } from "../../fleet/run/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
+import { Defragment } from "../../operations/etcd/defragment.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";
@@ -184,6 +186,7 @@ export class DaysCluster {
     try {
       if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
       if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
+      if (command.run === "fleet defragment") await this.defragment();
       if (command.run === "fleet import") await this.importState(mishaps);
       if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
       if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
@@ -226,6 +229,14 @@ export class DaysCluster {
     const request = { cluster: stack, nodes: [node], lab: true, folder: this.site.folder };
     const { error } = await rebootNodes(request, { display: () => silent, stop: neverStopped, ...mishaps }, () => {});
     if (error) throw new Error(error);
+  }
+
+  private async defragment(): Promise<void> {
+    const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
+    const request = { lab: true, folder: this.site.folder, action: "defragment" } as const;
+    await withCluster(stack, request, terminal, ({ cluster, config, log }) =>
+      new Defragment({ ...config.rollout, cluster, log }).run(),
+    );
   }
 
   private async withProgram(verb: "refresh" | "destroy"): Promise<void> {

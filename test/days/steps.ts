@@ -44,6 +44,7 @@ export interface Command {
     | "fleet reboot"
     | "fleet rotate"
     | "fleet backup"
+    | "fleet defragment"
     | "fleet restore"
     | "fleet import"
     | "fleet upgrade"

@@ -46,6 +46,7 @@ const examples: Record<Action, { steps: Step[]; needs?: Partial<Record<Column, "
   // The test of two conditions has this row.
   "rotate, to continue": [],
   backup: [{ steps: [{ run: "fleet backup" }], needs: { shutdown: "no", drained: "yes" } }],
+  defragment: [{ steps: [{ run: "fleet defragment" }], needs: { shutdown: "no", drained: "yes" } }],
   restore: [{ steps: [{ run: "fleet restore" }], needs: { shutdown: "no", drained: "no" } }],
   // colleagues.test.ts has this row.
   credentials: [],
@@ -104,6 +105,7 @@ describe("conditions of a cluster in the lab", () => {
               assert.deepEqual([adviceIn(failure), events(site, mark)], [[waysOut[column]], []], failure);
               assert.deepEqual(await kinds(), [kind]);
             } else if (action === "restore" && column !== "restore") assert.match(failure ?? "", /etcd has a quorum/);
+            else if (action === "defragment" && column === "drained") assert.match(failure ?? "", /only 1 would be/);
             // The health checks decide whether a cluster with an unfinished operation can lose a node.
             else if (/^(restore|upgrade)$/.test(column)) assert.deepEqual(adviceIn(failure), [], failure);
             else assert.equal(failure, undefined);
