@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { aboutStack } from "../../config/hint-context.ts";
+import { splitOffline } from "../../facts/offline.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import type { Folders } from "../project/folders.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
@@ -12,8 +13,18 @@ export async function checkEtcd(plans: Planned["plans"], folders: Folders): Prom
   const reading = Object.entries(plans).map(async ([name, { facts }]): Promise<Finding[]> => {
     const file = clusterFiles(folders, name).talosconfig;
     if (!existsSync(file)) return [];
-    const nodes = facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
-    const cluster = { name, talos: facts.release.talos, nodes, talosconfig: () => readFile(file, "utf8") };
+    const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({
+      name,
+      role,
+      address,
+      isOffline,
+    }));
+    const cluster = {
+      name,
+      talos: facts.release.talos,
+      ...splitOffline(nodes),
+      talosconfig: () => readFile(file, "utf8"),
+    };
     const { advice, alarms = [] } = (await aboutStack({ name }, () => readEtcdSummary(cluster))) ?? {};
     return advice ? [(alarms.length > 0 ? error : warning)(`${name}: ${advice.problem}`, advice.remedy)] : [];
   });

@@ -51,10 +51,7 @@ export class Backup extends Operation<BackupOptions> {
     const controlPlanes = controlPlanesOf(cluster.nodes);
     return this.tools.use(async (tools) => {
       const { talosctl, write } = tools;
-      const [working, etcd] = await Promise.all([
-        withQuorum(controlPlanes, talosctl),
-        readEtcd(controlPlanes, talosctl),
-      ]);
+      const [working, etcd] = await Promise.all([withQuorum(controlPlanes, talosctl), readEtcd(cluster, talosctl)]);
       const [alarm, corrupt] = [alarmIn(etcd, cluster.name), corruptIds(etcd.members)];
       const isCorrupt = ({ name }: NodeAddress) =>
         etcd.members.some(({ id, node }) => node.name === name && corrupt.includes(id));

@@ -126,7 +126,7 @@ export class Restore extends Operation<RestoreOptions> {
   /** Returns the control planes whose quorum forbids a restore. */
   private async working({ talosctl }: Tools): Promise<NodeAddress[]> {
     const { cluster, discardsCorrupt } = this.options;
-    if (discardsCorrupt && corruptIds((await readEtcd(cluster.nodes, talosctl)).members).length > 0) return [];
+    if (discardsCorrupt && corruptIds((await readEtcd(cluster, talosctl)).members).length > 0) return [];
     return withQuorum(controlPlanesOf(cluster.nodes), talosctl);
   }
 

@@ -2,7 +2,7 @@
 import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { alarmTypes, sizeText } from "../clients/etcd-status.ts";
-import { corruptIds, type EtcdState, fits, type Member, quotaSetting } from "./members.ts";
+import { corruptIds, type EtcdState, fits, type Member, needsAllMembers, quotaSetting } from "./members.ts";
 
 /** Share of the quota from which Orrery warns. */
 const warningShare = 0.6;
@@ -31,7 +31,7 @@ export function adviceFor(state: EtcdState, cluster: string): Advice | undefined
       problem: `etcd has the alarm NOSPACE and refuses writes: ${size}`,
       remedy: fits(usedBytes, quotaBytes)
         ? `${defragment}, which defragments each member and disarms the alarm`
-        : `defragmenting would not free enough, so ${largerQuotaHint(state.members, stack)}, which also disarms the alarm`,
+        : `defragmenting would not free enough, so ${largerQuotaHint(state, stack)}, which also disarms the alarm`,
     };
   }
   if (sizeBytes < warningShare * quotaBytes) return undefined;
@@ -40,7 +40,7 @@ export function adviceFor(state: EtcdState, cluster: string): Advice | undefined
     remedy:
       usedBytes < warningShare * quotaBytes
         ? defragment
-        : `delete objects that you do not need and ${defragment} ten minutes later, or ${largerQuotaHint(state.members, stack)}`,
+        : `delete objects that you do not need and ${defragment} ten minutes later, or ${largerQuotaHint(state, stack)}`,
   };
 }
 
@@ -57,9 +57,12 @@ export function usageText({ sizeBytes, usedBytes, quotaBytes }: Usage): string {
   return `${sizeText(sizeBytes)}${quota} (${sizeText(usedBytes)} in use)`;
 }
 
-export function largerQuotaHint(members: Member[], stack: string): string {
-  const sizes = members.flatMap(({ quotaBytes, sizeBytes }) => [quotaBytes, sizeBytes]).filter(Number.isFinite);
+export function largerQuotaHint(state: EtcdState, stack: string): string {
+  const sizes = state.members.flatMap(({ quotaBytes, sizeBytes }) => [quotaBytes, sizeBytes]).filter(Number.isFinite);
   const bytes = 2 ** Math.round(Math.log2(2 * Math.max(...sizes)));
+  if (needsAllMembers(state)) {
+    return `set ${quotaSetting} to "${bytes}" by hand, because each reboot costs the quorum: follow docs/recovery.md#raise-the-quota-by-hand`;
+  }
   return `set ${quotaSetting} to "${bytes}" in a patch in machine.controlPlanePatches and run \`${orrery(`up ${stack}`)}\``;
 }
 
@@ -70,7 +73,7 @@ function restoreHint({ members, silent }: EtcdState, stack: string): string {
 }
 
 function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice {
-  const { members, silent } = state;
+  const { members, silent, offline } = state;
   const ids = corruptIds(members);
   const nameOf = (id?: string): string | undefined => members.find((member) => member.id === id)?.node.name;
   const names = ids.map((id) => nameOf(id) ?? (id ? `member ${id}` : "an unknown member"));
@@ -79,17 +82,23 @@ function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice
   // An interrupted `replace` has removed the member, which no longer reports its ID.
   const node = id && (nameOf(id) ?? (silent.length === 1 ? silent[0]?.name : undefined));
   const restore = restoreHint(state, stack);
-  if (node && members.length + silent.length > 2) {
+  const { address } = witness.node;
+  if (id && !nameOf(id) && offline.length > 0) {
+    const remedy = `that member is offline or down, so remove it with \`${cli("talosctl")} -n ${address} -e ${address} etcd remove-member ${id}\`, and once it is gone, run \`${cli("talosctl")} -n ${address} -e ${address} etcd alarm disarm\``;
+    return { problem, remedy: `${remedy}, which keeps the data of the other members` };
+  }
+  const count = members.length + silent.length + offline.length;
+  if (node && count > 2) {
     const replace = stackFileCommand(`replace ${stack} ${node}`);
     const others = members.filter((member) => member.node.name !== node).length;
     const down = silent.flatMap(({ name }) => (name === node ? [] : name));
-    const start = 2 * others > members.length + silent.length ? "" : `start ${down.join(", ")} and `;
+    const absent = [...down, ...offline.map(({ name }) => `${name} (remove its \`offline\`)`)];
+    const start = 2 * others > count ? "" : `start ${absent.join(", ")} and `;
     return {
       problem,
       remedy: `${start}run ${replace}, which keeps the data of the other members; otherwise, ${restore}`,
     };
   }
-  const { address } = witness.node;
   const disarm = `; only if you have already removed that member, run \`${cli("talosctl")} -n ${address} -e ${address} etcd alarm disarm\` instead`;
   return { problem, remedy: `${restore}${id && !node ? disarm : ""}` };
 }

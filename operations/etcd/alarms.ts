@@ -7,7 +7,7 @@ import type { Talosctl } from "../clients/talosctl.ts";
 import { adviceFor } from "./advice.ts";
 import { type EtcdState, fits, readEtcd } from "./members.ts";
 
-type Cluster = Pick<RunningCluster, "name" | "nodes">;
+type Cluster = Pick<RunningCluster, "name" | "nodes" | "offline">;
 
 /** Time in which Kubernetes writes, so that a full etcd raises its alarm again. */
 const writeSeconds = 10;
@@ -21,8 +21,8 @@ export function alarmIn(state: EtcdState, cluster: string): AlarmError | undefin
 }
 
 /** Returns undefined if no member reports an alarm. */
-export async function readAlarm({ name, nodes }: Cluster, talosctl: Talosctl): Promise<AlarmError | undefined> {
-  return alarmIn(await readEtcd(nodes, talosctl), name);
+export async function readAlarm(cluster: Cluster, talosctl: Talosctl): Promise<AlarmError | undefined> {
+  return alarmIn(await readEtcd(cluster, talosctl), cluster.name);
 }
 
 export function isOnlyFull({ members }: EtcdState): boolean {
@@ -33,8 +33,8 @@ export function isOnlyFull({ members }: EtcdState): boolean {
  * Disarms NOSPACE if all members have room. Talos can only disarm all alarms together, so it must be the only one.
  * @returns the state afterwards
  */
-export async function disarmNoSpace({ nodes }: Cluster, talosctl: Talosctl): Promise<EtcdState> {
-  const state = await readEtcd(nodes, talosctl);
+export async function disarmNoSpace(cluster: Cluster, talosctl: Talosctl): Promise<EtcdState> {
+  const state = await readEtcd(cluster, talosctl);
   const voter = state.members.find(({ votes }) => votes);
   const hasRoom = state.members.every(({ sizeBytes, quotaBytes }) => fits(sizeBytes, quotaBytes));
   if (!voter || !hasRoom || !isOnlyFull(state)) return state;
@@ -43,5 +43,5 @@ export async function disarmNoSpace({ nodes }: Cluster, talosctl: Talosctl): Pro
     await talosctl.disarmEtcd(voter.node);
     await pause(writeSeconds);
   }
-  return readEtcd(nodes, talosctl);
+  return readEtcd(cluster, talosctl);
 }

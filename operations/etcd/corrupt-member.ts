@@ -20,7 +20,7 @@ export async function removeCorruptMember(
   { cluster, healthTimeoutSeconds, log }: Pick<OperationOptions, "cluster" | "healthTimeoutSeconds" | "log">,
   talosctl: Talosctl,
 ): Promise<void> {
-  const state = await readEtcd(cluster.nodes, talosctl);
+  const state = await readEtcd(cluster, talosctl);
   const alarm = alarmIn(state, cluster.name);
   if (!alarm) return;
   const [id, ...more] = corruptIds(state.members);
@@ -32,7 +32,8 @@ export async function removeCorruptMember(
   // The alarm outlasts its member, which an interrupted run can have removed.
   const isOwn = own ? own.id === id : !members.some((member) => member.id === id);
   if (!id || more.length > 0 || !isOwn || 2 * voters.length <= members.length) {
-    const all = own ? await readEtcd([...cluster.nodes, { ...node, role: "controlplane" }], talosctl) : state;
+    const nodes = [...cluster.nodes, { ...node, role: "controlplane" as const }];
+    const all = own ? await readEtcd({ ...cluster, nodes }, talosctl) : state;
     throw alarmIn(all, cluster.name) ?? alarm;
   }
   log(`etcd has the alarm CORRUPT: removing the member of ${node.name}, and disarming the alarm`);

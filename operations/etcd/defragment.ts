@@ -38,7 +38,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     let state: EtcdState;
     // The leader can change in the meantime.
     for (;;) {
-      state = this.checked(await readEtcd(cluster.nodes, tools.talosctl));
+      state = this.checked(await readEtcd(cluster, tools.talosctl));
       const next = leaderLast(state.members).find(({ node }) => isLeft(node.name));
       if (!next) break;
       const afterBytes = await this.defragment(next, state, tools);
@@ -48,7 +48,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     if (disarmed) state = this.checked(await disarmNoSpace(cluster, tools.talosctl));
     const advice = adviceFor(state, cluster.name);
     if (isOnlyFull(state)) {
-      const hint = largerQuotaHint(state.members, hintedStack(cluster.name));
+      const hint = largerQuotaHint(state, hintedStack(cluster.name));
       throw new Error(`cluster ${cluster.name} was defragmented, but ${advice?.problem}; ${hint}`);
     }
     if (advice) log(adviceText(advice));

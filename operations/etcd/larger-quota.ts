@@ -21,6 +21,7 @@ import {
   fits,
   leaderLast,
   type Member,
+  needsAllMembers,
   quotaIn,
   quotaSetting,
   readEtcd,
@@ -46,7 +47,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
    */
   run(): Promise<void> {
     this.started ??= this.tools.use(async (tools) => {
-      const state = await readEtcd(this.options.cluster.nodes, tools.talosctl);
+      const state = await readEtcd(this.options.cluster, tools.talosctl);
       const alarm = alarmIn(state, this.options.cluster.name);
       if (!alarm) return;
       const members = await this.plan(state);
@@ -66,7 +67,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const { cluster, log } = this.options;
     const describe = async ({ talosctl }: Tools): Promise<void> => {
       if (alarmTypes(await readEtcdHealth(cluster.nodes, talosctl)).length === 0) return;
-      const state = await readEtcd(cluster.nodes, talosctl);
+      const state = await readEtcd(cluster, talosctl);
       const [alarm, members] = [alarmIn(state, cluster.name), await this.plan(state)];
       if (!alarm) return;
       if (this.mayRemoveCorrupt(state)) return log(`${alarm.problem}; only the node of that member can leave`);
@@ -98,6 +99,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
         plannedBytes: quotaIn(await this.options.machineConfiguration(member.node.name)),
       })),
     );
+    if (members.some(grows) && needsAllMembers(state)) return undefined;
     // After an interruption, all members can already have their quota.
     const isRequested = members.some((member) => grows(member) || member.plannedBytes !== defaultQuota);
     return isRequested && members.every((each) => fits(each.sizeBytes, each.plannedBytes)) ? members : undefined;

@@ -1,5 +1,6 @@
 /** Reads the size, the quota and the alarms of each member of etcd. */
 import { settingAt } from "../../machines/config/stack-patches.ts";
+import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { EtcdStatus } from "../clients/etcd-status.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
@@ -19,6 +20,8 @@ export interface EtcdState {
   members: Member[];
   /** Control planes that did not answer. */
   silent: GateNode[];
+  /** Control planes that wait for repair, and were not asked. */
+  offline: GateNode[];
 }
 
 /** Returns undefined if a member does not answer. */
@@ -26,7 +29,10 @@ export function statusOf(node: NodeAddress, talosctl: Talosctl): Promise<EtcdSta
   return talosctl.etcdStatus(node).catch(() => undefined);
 }
 
-export async function readEtcd(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdState> {
+export async function readEtcd(
+  { nodes, offline = [] }: Pick<RunningCluster, "nodes" | "offline">,
+  talosctl: Talosctl,
+): Promise<EtcdState> {
   const controlPlanes = controlPlanesOf(nodes);
   const reading = controlPlanes.map(async (node): Promise<Member[]> => {
     const status = await statusOf(node, talosctl);
@@ -34,7 +40,15 @@ export async function readEtcd(nodes: GateNode[], talosctl: Talosctl): Promise<E
     return status && running ? [{ ...status, node, quotaBytes: quotaIn(running) }] : [];
   });
   const members = (await Promise.all(reading)).flat();
-  return { members, silent: controlPlanes.filter((node) => !members.some((member) => member.node === node)) };
+  const silent = controlPlanes.filter((node) => !members.some((member) => member.node === node));
+  return { members, silent, offline: controlPlanesOf(offline) };
+}
+
+/** Returns whether the gate refuses every reboot of a control plane, even after the silent ones have started. */
+export function needsAllMembers({ members, silent, offline }: EtcdState): boolean {
+  const online = members.length + silent.length;
+  const all = online + offline.length;
+  return all > 1 && 2 * (online - 1) <= all;
 }
 
 /** Returns the quota in a machine configuration, in bytes. A negative value disables it. */

@@ -16,7 +16,7 @@ export interface EtcdSummary {
 /** Returns undefined if no member answers. */
 export async function readEtcdSummary(cluster: RunningCluster): Promise<EtcdSummary | undefined> {
   const state = await new ClusterTools(cluster)
-    .use(({ talosctl }) => readEtcd(cluster.nodes, talosctl))
+    .use(({ talosctl }) => readEtcd(cluster, talosctl))
     .catch(() => undefined);
   if (!state?.members.length) return undefined;
   const members = state.members.map(({ node, isLeader, sizeBytes, usedBytes, quotaBytes }) => ({

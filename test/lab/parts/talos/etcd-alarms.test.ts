@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { Restore } from "../../../../operations/backup/restore.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { Defragment } from "../../../../operations/etcd/defragment.ts";
 import { LargerQuota } from "../../../../operations/etcd/larger-quota.ts";
 import { readEtcdSummary } from "../../../../operations/etcd/summary.ts";
@@ -133,6 +134,38 @@ describe("the space and the alarms of etcd", () => {
     powerOff("node11");
     await assert.rejects(remove("node13"), /start node11 and run .* replace luna node13/);
     assert.deepEqual(subjects("etcd.leave", "etcd.disarm"), []);
+  });
+
+  function withOffline(name: string) {
+    powerOff(name);
+    const { cluster } = rig.options;
+    const offline = cluster.nodes.filter((node) => node.name === name);
+    return { ...cluster, offline, nodes: cluster.nodes.filter((node) => node.name !== name) };
+  }
+
+  it("previews the refusal of a larger quota while a control plane is offline", async () => {
+    fill(2 ** 31, 2.1e9);
+    const lines: string[] = [];
+    const options = { ...rig.optionsWith(withQuota(2 ** 32)), cluster: withOffline("node13") };
+    await new LargerQuota({ ...options, log: (line) => lines.push(line) }).preview();
+    assert.match(lines.join(), /^`up` will not change .*NOSPACE.*#raise-the-quota-by-hand/);
+  });
+
+  it("names an offline control plane that the repair of a corrupt member needs", async () => {
+    corrupt("node12");
+    const { advice } = (await readEtcdSummary(withOffline("node13"))) ?? {};
+    assert.match(advice?.remedy ?? "", /^start node13 .* replace luna node12.* --wipe node11 --wipe node12`/);
+  });
+
+  it("needs no restore if the corrupt member is offline", async () => {
+    corrupt("node13");
+    const cluster = withOffline("node13");
+    const { advice } = (await readEtcdSummary(cluster)) ?? {};
+    await new ClusterTools(cluster).use(async ({ talosctl }) => {
+      for (const [, address = "", line = ""] of advice?.remedy.matchAll(/-e (\S+) (etcd [^`]+)/g) ?? [])
+        await talosctl.call({ name: address, address }, line.split(" "));
+    });
+    assert.deepEqual([(await summary()).alarms, etcd().members.length], [[], 2]);
   });
 
   it("keeps snapshots of a corrupt etcd out of the store", async () => {
