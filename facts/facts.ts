@@ -301,6 +301,8 @@ interface DeployedRelease extends Partial<ClusterRelease> {
   published?: PublishedImage;
   /** Date and time of the `up` that deployed the release. */
   since?: string;
+  /** Nodes that are more than one minor version behind another node. Never stored. @default none are known */
+  farBehind?: Record<keyof Versions, string[]>;
 }
 
 export interface Versions {

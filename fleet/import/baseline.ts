@@ -1,6 +1,6 @@
 /** Generates the configuration that a node in `kept` has before the import adds its patches. It needs no valid stack file. */
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
-import { documentForm } from "../../machines/config/forms/versions.ts";
+import { documentForm, olderForm } from "../../machines/config/forms/versions.ts";
 import { requestedPatches } from "../../machines/config/kept-nodes.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { generate } from "../../machines/config/talosctl-generate.ts";
@@ -25,8 +25,12 @@ export function baseline(description: Description, node: FoundNode, format: stri
 }
 
 /** Returns the Talos version that generates the most similar configuration. A cluster keeps the format that it was created with. */
-export function closestFormat(description: Description, node: FoundNode): string {
-  if (documentsOf(node.configuration).some(({ kind }) => kind === "KubeAPIServerCAConfig")) return documentForm;
+export function closestFormat(description: Description, nodes: readonly FoundNode[]): string {
+  const node = nodes[0] as FoundNode;
+  const hasDocuments = ({ configuration }: FoundNode): boolean =>
+    documentsOf(configuration).some(({ kind }) => kind === "KubeAPIServerCAConfig");
+  // Only the older form can describe nodes of both. In the newer one, the older nodes would lose discovery and authorizers.
+  if (hasDocuments(node)) return nodes.every(hasDocuments) ? documentForm : olderForm;
   const formats = olderFormats(node.talos);
   const distances = formats.map((format) => differencesOf(node.documents, baseline(description, node, format)).length);
   return formats[distances.indexOf(Math.min(...distances))] ?? node.talos;

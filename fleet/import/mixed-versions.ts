@@ -5,6 +5,7 @@
 import { cli, orrery } from "../../config/command-name.ts";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { Versions } from "../../facts/facts.ts";
+import { controlPlanesOf } from "../../operations/health/health.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 
 const parts = { talos: "Talos", kubernetes: "Kubernetes" } as const;
@@ -28,11 +29,14 @@ export function mixedVersionWarnings(stack: string, nodes: readonly RunningNode[
       const found = `${parts[part]} ${version} runs on ${group.map(({ name }) => name).join(", ")}, and ${newest[part]} on other nodes`;
       const up = `\`${orrery(`up ${stack}`)}\``;
       const previous = minorNumber(newest[part]) - 1;
+      const upgrade = (node?: RunningNode): string =>
+        `\`${cli("talosctl", stack)} upgrade --nodes ${node?.address} --image <installer>\``;
+      const ofPair = controlPlanesOf([...nodes]).length === 2 && controlPlanesOf(group)[0];
+      if (part === "talos" && ofPair) {
+        return `${found}; ${up} reboots neither of two control planes, so first upgrade these nodes, one minor version at a time, with ${upgrade(ofPair)}, which interrupts the Kubernetes API; save a snapshot of etcd before, and add --force if Talos refuses two members`;
+      }
       if (minorNumber(version) >= previous) return `${found}; ${up} brings all nodes to the versions of the release`;
-      const way =
-        part === "talos"
-          ? `with \`${cli("talosctl", stack)} upgrade --nodes ${group[0]?.address} --image <installer>\``
-          : "with your old tool";
+      const way = part === "talos" ? `with ${upgrade(group[0])}` : "with your old tool";
       return `${found}; ${up} skips no minor version, so first upgrade each of these nodes to 1.${previous}, one minor version at a time, ${way}`;
     });
   });

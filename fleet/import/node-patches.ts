@@ -27,7 +27,7 @@ export function addPatches(
   secrets: Map<string, string>,
 ): void {
   const { settings, entries } = description;
-  const format = closestFormat(description, nodes[0] as FoundNode);
+  const format = closestFormat(description, nodes);
   const files = placeFiles(description, nodes, format, given);
   const found = nodes.map((node, index) => {
     const used = files.filter((file) => file.nodes.includes(node));

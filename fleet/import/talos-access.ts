@@ -49,12 +49,12 @@ function certificateProblem(crt: string, cluster: string): string | undefined {
     return "cannot be read; if the file is encrypted, decrypt it first";
   }
   if (end.getTime() > Date.now()) return undefined;
-  const options = `${cluster} https://localhost:6443 --with-secrets secrets.yaml --output-types talosconfig --output talosconfig.new`;
+  const options = `${cluster} https://localhost:6443 --with-secrets secrets.yaml --output-types talosconfig --output new.talosconfig`;
   return [
     `expired on ${end.toISOString().slice(0, 10)}; issue a new one from the cluster's secrets, and import again with --talosconfig and --node:`,
     `talosctl: ${cliWithoutStack("talosctl")} gen config ${options}`,
     "talhelper: talhelper genconfig",
-    "topf: topf talosconfig > talosconfig.new",
+    "topf: topf talosconfig > new.talosconfig",
     "Terraform, or only a machine configuration: docs/migrate.md#an-expired-talosconfig",
   ].join("\n  ");
 }

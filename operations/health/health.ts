@@ -100,12 +100,12 @@ export async function quorumReasons(
   // Existing nodes change before new ones join and old ones leave.
   const isPlanned =
     etcd.length === states.length && states.every(({ name }) => etcd.some(({ node }) => node.name === name));
-  const isPair = isPlanned && unhealthy.length === 0;
+  const isPair = all.length === 2 && unhealthy.length === 0;
   if (isPair && !interrupts) return [];
   return [
     `etcd has ${members.length} members and needs ${needed}; without ${leaving.name} only ${remaining} would be healthy` +
       (unhealthy.length > 0 ? ` (not healthy: ${unhealthy.join(", ")})` : "") +
-      (isPair ? "; revert this change, and first add or remove a control plane" : "") +
+      (isPair && isPlanned ? "; revert this change, and first add or remove a control plane" : "") +
       (isPlanned
         ? ""
         : "; to add and remove control planes first, restore the previous settings of all others and run `up`"),

@@ -82,6 +82,16 @@ export async function withRunningVersions(deployed: Deployed, next?: Versions, i
     return minorNumber(next[part]) < minorNumber(newest) ? newest : oldest;
   };
   const [talos, kubernetes] = [farthest("talos"), farthest("kubernetes")];
+  // Returns the nodes that no single release fits together with the newest one.
+  const behind = (part: keyof Versions): string[] => {
+    const newest = Math.max(...versions.map((each) => minorNumber(each[part])));
+    return [...systems]
+      .flatMap(([name, system]) => (system[part] && minorNumber(system[part]) < newest - 1 ? name : []))
+      .sort();
+  };
+  const farBehind = { talos: behind("talos"), kubernetes: behind("kubernetes") };
+  if (Object.values(farBehind).flat().length > 0)
+    return { ...deployed, release: { ...release, talos, kubernetes, farBehind } };
   if (!upgradingTo && talos === release.talos && kubernetes === release.kubernetes) return deployed;
   return { ...deployed, release: { ...release, talos, kubernetes } };
 }

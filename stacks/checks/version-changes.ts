@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { overridesOf, withCilium } from "../../catalogue/versions/chart-version.ts";
-import { deployCommand, stackFileCommand } from "../../config/command-name.ts";
+import { cli, deployCommand, stackFileCommand } from "../../config/command-name.ts";
 import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { type ClusterConfig, type Release, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
@@ -83,6 +83,15 @@ export function versionProblems(
       const between = `to upgrade through all versions between them, run ${stackFileCommand(`upgrade ${hintedStack("<cluster>")}`)}`;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
+      // A release between them would downgrade the other nodes.
+      const behind = part !== "cilium" && before.farBehind?.[part].join(", ");
+      if (behind) {
+        const way =
+          part === "talos"
+            ? `\`${cli("talosctl")} upgrade --nodes <address> --image <installer>\``
+            : "the tool that has configured them";
+        problem.hint = `the nodes are too far apart; first upgrade only ${behind} with ${way}, one minor version at a time`;
+      }
       if (part === "cilium" && cilium) return [{ ...problem, path: "addons.cilium.chart.version", value: cilium }];
       if (before.name !== name)
         return [{ ...problem, path: "release", value: `${name}, with ${parts[part]} ${version}` }];

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { parse, stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
+import { openLab, siteOf } from "../../../lab/lab.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { issueCertificate } from "../../../operations/access/client-certificate.ts";
 import { startForeignMetal } from "../support/foreign-metal.ts";
@@ -48,7 +50,7 @@ describe("import of four control planes and a worker with older versions", funct
 
   it("changes nothing, and warns of both", async () => {
     const mark = site.mark();
-    const { warnings } = await importOf(site, "home", { talosconfig: join(cwd, "talosconfig.new"), nodes });
+    const { warnings } = await importOf(site, "home", { talosconfig: join(cwd, "new.talosconfig"), nodes });
     assert.match(warnings.join("\n"), /4 control planes tolerate no more failures than 3.*; add or remove one/);
     assert.match(warnings.join("\n"), /Talos v1\.13\.9 runs on \S+, and v1\.14\.\d+ on other nodes; `.*up home/);
     assert.match(warnings.join("\n"), /Kubernetes 1\.34\.3 runs on/);
@@ -78,18 +80,34 @@ describe("import of four control planes and a worker with older versions", funct
   });
 });
 
-describe("import of two control planes", () => {
+describe("import of two control planes, and a worker that is two minor versions older and has the older keys", function () {
+  this.timeout(600_000);
   const site = new TestSite(["shared"]);
   after(() => site.remove());
 
-  it("can be deployed, and reduced to one", async function () {
-    this.timeout(600_000);
+  it("names the worker that no upgrade of the cluster can reach", async () => {
     await site.succeed("up shared");
-    const talosconfig = await startForeignMetal(site, [machine("controlplane", 50), machine("controlplane", 51)]);
-    await importOf(site, "home", { talosconfig, nodes });
-    const { home } = await site.succeed("up home --only");
-    assert.match(home.warnings.join("\n"), /2 control planes .* reboots and upgrades neither/);
+    const talosconfig = await startForeignMetal(site, [
+      ...[50, 51].map((suffix) => machine("controlplane", suffix, { format: "v1.14" })),
+      machine("worker", 60, { talos: "v1.12.0" }),
+    ]);
+    const { warnings } = await importOf(site, "home", { talosconfig, nodes });
+    assert.match(warnings.join("\n"), /2 control planes .* reboots and upgrades neither/);
+    assert.doesNotMatch(warnings.join("\n"), /the first `up` changes (?!machine\.install\.image)/);
+    assert.match(JSON.stringify(await site.run("preview home --only")), /first upgrade only \S+ with .*talosctl/);
+  });
+
+  it("upgrades the worker after that hint, and removes a control plane in the first up", async () => {
+    const lab = await openLab({ folder: join(site.folder, ".orrery/lab"), site: siteOf(readStackFiles(site.folder)) });
+    try {
+      const line = "upgrade --nodes 192.168.1.60 --image ghcr.io/siderolabs/installer:v1.13.9";
+      const args = ["--talosconfig", join(site.folder, ".orrery/lab/home/talosconfig"), ...line.split(" ")];
+      await promisify(execFile)("talosctl", args, { env: { ...process.env, ...lab.env } });
+      await lab.world.clock.sleep(300_000);
+    } finally {
+      await lab.close();
+    }
     remove(site, "192.168.1.51");
-    assert.equal((await site.succeed("up home --only")).home.summary.nodes.length, 1);
+    assert.equal((await site.succeed("up home --only")).home.summary.nodes.length, 2);
   });
 });

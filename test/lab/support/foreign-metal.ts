@@ -23,6 +23,8 @@ export interface ForeignMachine {
   installer?: string;
   /** Its own version. The configurations have the format of the oldest one. @default that of the release */
   talos?: string;
+  /** Of its own configuration. @default see `talos` */
+  format?: string;
   /** @default that of the release */
   kubernetes?: string;
   patches: object[];
@@ -48,6 +50,7 @@ export async function startForeignMetal(site: TestSite, machines: ForeignMachine
       writeFileSync(join(cwd, `${address}-${index}.yaml`), stringify(patch));
       return `--config-patch @${address}-${index}.yaml`;
     });
+    if (own.format) flags.push(`--talos-version ${own.format}`);
     if (own.kubernetes) flags.push(`--kubernetes-version ${own.kubernetes}`);
     if (own.talos) flags.push(`--install-image ghcr.io/siderolabs/installer:${own.talos}`);
     if (installer) flags.push(`--install-image ${installer}:${talos}`);

@@ -195,6 +195,12 @@ describe("the stack file of an import", function () {
     });
   });
 
+  it("does not leave the older one of two control planes to `up`", async () => {
+    const older = { ...nodeOf(12, "controlplane", []), talos: "v1.13.2" };
+    const { warnings } = await stackFileOf([nodeOf(11, "controlplane", []), older]);
+    assert.match(warnings.join("\n"), /v1.13.2 runs on node-12.* first upgrade .* --nodes 192.168.1.12/);
+  });
+
   it("refuses what it cannot describe", async () => {
     const [first, worker] = [nodeOf(11, "controlplane", []), nodeOf(21, "worker", [])];
     const refused = (nodes: NodeDetails[], message: RegExp, peers?: Map<string, string>) =>
