@@ -43,7 +43,7 @@ const name = "minio";
 
 export default defineAddon({
   description: "object storage with the S3 API; no longer maintained, use seaweedfs for new projects",
-  tested: "objects",
+  tested: "pods",
   retired: "MinIO is archived and gets no security fixes; copy the buckets to the add-on seaweedfs",
   sources: [
     "https://github.com/minio/minio, RELEASE.2025-10-15T17-29-55Z: helm/minio: Chart.yaml (5.4.0), values.yaml, templates/",

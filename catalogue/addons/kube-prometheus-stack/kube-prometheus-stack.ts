@@ -73,7 +73,7 @@ const reportSecret = "metrics-receiver";
 
 export default defineAddon({
   description: "Prometheus, Alertmanager and Grafana, or an agent that sends metrics to another cluster",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/prometheus-community/helm-charts, kube-prometheus-stack-88.5.3: charts/kube-prometheus-stack/values.yaml, templates/, charts/crds/crds/",
     "https://github.com/prometheus-community/helm-charts, kube-prometheus-stack-88.5.3: Chart.yaml: Kubernetes 1.25 and newer",
@@ -134,7 +134,7 @@ export default defineAddon({
     prometheus: prometheusValues(facts, { ...chosen, reportSecret }),
     ...(chosen.report ? reporting : central(facts, chosen)),
   }),
-  valuesOfOthers: () => ({ cilium: networkMetrics }),
+  valuesOfOthers: () => ({ cilium: networkMetrics, volsync: openMetrics, "volsync-kopia": openMetrics }),
   objects: (facts, chosen) => (chosen.receive ? metricsReceiver(facts, namespace, chosen.receive) : []),
   needs: (_, { storageGiB, storageClass, receive: taken }) => [
     ...(storageGiB > 0 ? [storage(storageClass)] : []),
@@ -177,6 +177,9 @@ function storage(storageClass: string | undefined): Need {
   const inMemory = "or set addons.kube-prometheus-stack.settings.storageGiB to 0";
   return { ...need, otherwise: [need.otherwise, inMemory].filter(Boolean).join(", ") };
 }
+
+/** The ServiceMonitor in VolSync's chart sends no token. */
+const openMetrics: Values = { metrics: { disableAuth: true } };
 
 const small = { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } };
 

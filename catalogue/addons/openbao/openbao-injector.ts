@@ -20,7 +20,7 @@ const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: "quay.i
 
 export default defineAddon({
   description: "injects secrets and dynamic credentials from an OpenBAO or Vault outside the cluster into pods",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/openbao/openbao-helm, openbao-0.29.2: charts/openbao/templates/injector-*.yaml: it cannot read the server's authority from a Secret, so the entry has no chart",
     "https://github.com/hashicorp/vault-k8s, v1.7.2: subcommand/injector/flags.go, agent-inject/agent/annotations.go",
