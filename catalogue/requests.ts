@@ -1,4 +1,4 @@
-/** What the pods of add-ons request from the scheduler. */
+/** Memory and CPU requests of the add-ons' pods. */
 import { valueAt } from "../config/schema-tree.ts";
 
 export interface Requests {

@@ -1,5 +1,5 @@
 /**
- * Lets a new Rook fit on small VMs. One that runs keeps the defaults of its charts: a change restarts its daemons, and it
+ * Reduces the requests of a new Rook on small VMs. One that runs keeps the defaults of its charts: a change restarts its daemons, and it
  * can have file systems that the stack file does not name.
  */
 import type { ClusterConfig } from "../../config/index.ts";

@@ -12,7 +12,7 @@ interface CephCluster {
   status?: { message?: string };
 }
 
-/** Each node pulls Ceph's image, and the monitors start one after the other. */
+/** Each node pulls Ceph's image, and the monitors start one at a time. */
 const timeoutSeconds = 1200;
 
 /** @throws Error with the reason after the timeout */

@@ -8,7 +8,7 @@ type Demand = PodRequests & { addon: string };
 type Resource = keyof Requests;
 
 /**
- * What Talos reserves, the kubelet's threshold for evictions, and the requests of the static pods.
+ * Talos' reservation, the kubelet's threshold for evictions, and the requests of the static pods.
  * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/constants (`KubeletSystemReserved`),
  * internal/app/machined/pkg/controllers/k8s.
  */
