@@ -78,9 +78,7 @@ describe("doctor", () => {
   it("finds nothing with the token of the manual", async () => assert.deepEqual(await findings(), []));
 
   it("leaves out a host and a machine that wait for repair", async () => {
-    const metal = [
-      { role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true },
-    ];
+    const metal = [{ role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true }];
     const shared = testShared({
       proxmox: { ...proxmox, hosts: { pve01: {}, pve02: { offline: true } } },
       sdn: undefined,
