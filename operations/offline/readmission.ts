@@ -2,7 +2,7 @@
  * Ends the cordon of nodes that are no longer offline. The rollout upgrades and configures them like all others, and
  * keeps that cordon like a user's. Their mark in Kubernetes is removed last, so the next run continues an interrupted one.
  */
-import { RunError } from "@pulumi/pulumi/errors.js";
+import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
