@@ -10,7 +10,7 @@ interface Frozen {
 
 /**
  * Returns what keeps the configuration of an offline node unchanged. The state can lack its write-only inputs, which only
- * `up` repairs (`completeFrozenInputs`). A preview passes an unknown configuration instead, which is no change.
+ * `up` repairs (`completeFrozenInputs`). A preview passes an unknown configuration instead, which is not a change.
  * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_machine_configuration_apply_resource.go
  * (`ModifyPlan`).
  */
