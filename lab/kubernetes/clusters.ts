@@ -17,7 +17,7 @@ import { pushSecrets } from "./external-secrets.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
 import { electionsOf, isElection, takeLease } from "./leader-election.ts";
 import { runLonghorn } from "./longhorn.ts";
-import { nodesOf } from "./nodes.ts";
+import { isNode, nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
 import { runRook } from "./rook.ts";
 import { publishRootCa } from "./root-ca.ts";
@@ -153,7 +153,7 @@ export class Clusters {
     else api.apply(object);
     const { name, annotations = {} } = object.metadata;
     // Talos only removes a cordon that has its annotation.
-    if (object.kind === "Node" && api.state.cordonedByTalos?.[name] && !annotations["talos.dev/cordoned"]) {
+    if (isNode(object) && api.state.cordonedByTalos?.[name] && !annotations["talos.dev/cordoned"]) {
       delete api.state.cordonedByTalos[name];
       this.setUnschedulable(clusterId, name, true);
     }
@@ -165,7 +165,7 @@ export class Clusters {
   deleteObject(clusterId: string, object: KubernetesObject): void {
     const api = this.api(clusterId);
     api.deleteObject(object);
-    if (object.kind === "Node") {
+    if (isNode(object)) {
       const { name } = object.metadata;
       api.state.unschedulable = api.state.unschedulable.filter((node) => node !== name);
       api.state.deletedNodes[name] = this.world.clock.nowMs;

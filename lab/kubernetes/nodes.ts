@@ -7,6 +7,11 @@ import type { ClusterApi } from "./api.ts";
 /** Time after a boot in which Talos removes its own cordon. */
 const uncordonMs = 15_000;
 
+/** Longhorn also has a kind with this name. */
+export function isNode({ apiVersion, kind }: KubernetesObject): boolean {
+  return apiVersion === "v1" && kind === "Node";
+}
+
 /**
  * Node objects of a cluster. A running kubelet registers its node. If the machine is deleted, the object stays with the
  * status unknown until it is deleted too.
