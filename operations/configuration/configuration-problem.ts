@@ -32,7 +32,7 @@ export async function configurationProblem(
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await endpointNameProblem(node, running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
-    (await smallerQuotaProblem(node, running, next, talosctl)) ??
+    (isNew ? undefined : await smallerQuotaProblem(node, running, next, talosctl)) ??
     (await advertisementProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;

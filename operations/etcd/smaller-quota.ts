@@ -13,9 +13,16 @@ export async function smallerQuotaProblem(
   talosctl: Talosctl,
 ): Promise<string | undefined> {
   if (node.role === "worker") return undefined;
-  const quotaBytes = quotaIn(next);
-  const status = quotaBytes < quotaIn(running) ? await statusOf(node, talosctl) : undefined;
-  if (!status || fits(status.sizeBytes, quotaBytes)) return undefined;
+  const [currentBytes, quotaBytes] = [quotaIn(running), quotaIn(next)];
+  if (quotaBytes >= currentBytes) return undefined;
+  const status = await statusOf(node, talosctl);
+  if (!status) {
+    return (
+      `its member of etcd does not answer, so it is unknown whether the database fits a quota of ${sizeText(quotaBytes)}; ` +
+      `keep ${quotaSetting} at "${currentBytes}" until it answers`
+    );
+  }
+  if (fits(status.sizeBytes, quotaBytes)) return undefined;
   const defragment = `, or first run \`${orrery(`defragment ${hintedStack()}`)}\``;
   return (
     `its database of etcd has ${sizeText(status.sizeBytes)}, so a quota of ${sizeText(quotaBytes)} would raise the alarm NOSPACE; ` +

@@ -5,6 +5,7 @@ import { Restore } from "../../../../operations/backup/restore.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { Defragment } from "../../../../operations/etcd/defragment.ts";
 import { LargerQuota } from "../../../../operations/etcd/larger-quota.ts";
+import { smallerQuotaProblem } from "../../../../operations/etcd/smaller-quota.ts";
 import { readEtcdSummary } from "../../../../operations/etcd/summary.ts";
 import { Gate } from "../../../../operations/health/gate.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
@@ -100,6 +101,15 @@ describe("the space and the alarms of etcd", () => {
     );
     assert.equal(await remedy(), "");
     await assert.rejects(rig.change("node12"), /a quota of 2.1 GB would raise the alarm NOSPACE/);
+  });
+
+  it("keeps the quota of a member that does not answer", async () => {
+    const [node] = rig.options.cluster.nodes;
+    const silent = { etcdStatus: () => Promise.reject(new Error("connection refused")) } as never;
+    const text = (bytes: number) => JSON.stringify({ version: "v1alpha1", ...withQuota(bytes) });
+    const problem = (bytes: number) => smallerQuotaProblem(node, text(2 ** 32), text(bytes), silent);
+    assert.match((await problem(2 ** 31)) ?? "", /does not answer.* at "4294967296"/);
+    assert.equal(await problem(2 ** 32), undefined);
   });
 
   it("does not give up the quorum for a larger quota", async () => {
