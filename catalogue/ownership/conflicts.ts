@@ -22,6 +22,8 @@ export interface Conflict {
   subject: string;
   /** True if it has another name or namespace than the add-on, and keeps running next to it. @default false */
   isElsewhere?: boolean;
+  /** Of its chart. @default unknown */
+  version?: string;
   obstacle?: Obstacle;
 }
 
@@ -76,7 +78,8 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
     const isElsewhere = releaseId(found) !== releaseId(planned);
     if (isElsewhere && (found.chart !== planned.chart || owners.ownsRelease(releaseId(found)))) return [];
     const subject = `${title} (chart ${[found.chart, found.version].filter(Boolean).join(" ") || "unknown"})`;
-    return [{ subject, isElsewhere, obstacle: isElsewhere ? secondDriver(found.namespace) : obstacle }];
+    const version = found.chart === planned.chart ? found.version : undefined;
+    return [{ subject, isElsewhere, version, obstacle: isElsewhere ? secondDriver(found.namespace) : obstacle }];
   };
   const charts = [
     ...releases.flatMap((each) => ofRelease(`Helm release ${releaseId(each)}`, each)),

@@ -85,6 +85,16 @@ describe("the owners of what an add-on would write", () => {
     });
   }
 
+  it("warns of a takeover that skips a version, until the stack file names the one that runs", async () => {
+    installByHand(rig.api, planned("longhorn"), { release: "longhorn", version: "1.9.2" });
+    const skip = /one minor version at a time; first set addons\.longhorn\.chart\.version to 1\.9\.2/;
+    const warning = async (entry = {}) =>
+      (await find(planned("longhorn", entry), { adopt: ["longhorn"] })).warnings[0].message;
+    assert.match(await refusal(planned("longhorn")), skip);
+    assert.match(await warning(), skip);
+    assert.doesNotMatch(await warning({ chart: { version: "1.9.2" } }), skip);
+  });
+
   it("never installs a second storage driver", async () => {
     installByHand(rig.api, planned("longhorn"), { release: "longhorn", namespace: "storage" });
     assert.match(await refusal(planned("longhorn"), { adopt: ["longhorn"] }), /uninstall the driver/);
