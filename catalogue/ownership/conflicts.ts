@@ -5,6 +5,7 @@ import { idOfObject, placeOf } from "../../operations/addons/git-readers.ts";
 import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/picture/owner-inventory.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
+import { refusedStep } from "../versions/upgrade-rules.ts";
 import { type Footprint, type PlannedRelease, releaseId } from "./footprints.ts";
 import { type Owners, releaseIdOf } from "./owners.ts";
 
@@ -15,15 +16,15 @@ export type Obstacle =
   /** The object would deploy something else, and prune what it has deployed. */
   | { kind: "redirected"; field: string }
   /** Two installations would serve the same volumes. */
-  | { kind: "second driver" };
+  | { kind: "second driver" }
+  /** The software does not support the change from the version that runs. */
+  | { kind: "version"; addon: string; running: string; reason: string };
 
 export interface Conflict {
   /** `Helm release longhorn-system/longhorn (chart longhorn 1.9.2)`. */
   subject: string;
   /** True if it has another name or namespace than the add-on, and keeps running next to it. @default false */
   isElsewhere?: boolean;
-  /** Of its chart. @default unknown */
-  version?: string;
   obstacle?: Obstacle;
 }
 
@@ -78,8 +79,8 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
     const isElsewhere = releaseId(found) !== releaseId(planned);
     if (isElsewhere && (found.chart !== planned.chart || owners.ownsRelease(releaseId(found)))) return [];
     const subject = `${title} (chart ${[found.chart, found.version].filter(Boolean).join(" ") || "unknown"})`;
-    const version = found.chart === planned.chart ? found.version : undefined;
-    return [{ subject, isElsewhere, version, obstacle: isElsewhere ? secondDriver(found.namespace) : obstacle }];
+    const ofPlace = isElsewhere ? secondDriver(found.namespace) : obstacle;
+    return [{ subject, isElsewhere, obstacle: ofPlace ?? unsupportedStep(found, planned) }];
   };
   const charts = [
     ...releases.flatMap((each) => ofRelease(`Helm release ${releaseId(each)}`, each)),
@@ -99,6 +100,11 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
     return obstacle || (charts.length === 0 && !isOfTalos) ? [{ subject: describe(live), isElsewhere, obstacle }] : [];
   });
   return [...charts, ...parts];
+}
+
+function unsupportedStep({ chart, version: running = "" }: ChartPlace, planned: PlannedRelease): Obstacle | undefined {
+  const step = chart === planned.chart && refusedStep(planned.name, running, planned.version ?? "");
+  return step ? { kind: "version", addon: planned.name, running, reason: step.reason } : undefined;
 }
 
 function isSameSoftware({ metadata: { name, labels = {} } }: LiveObject, planned: PlannedRelease): boolean {

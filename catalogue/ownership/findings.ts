@@ -6,7 +6,6 @@ import { engineNames } from "../../operations/addons/git-readers.ts";
 import type { Inventory, InventoryReader } from "../../operations/picture/owner-inventory.ts";
 import { engineNamespace } from "../delivery/argocd.ts";
 import { fluxNamespaceName } from "../delivery/flux.ts";
-import { refusedStep } from "../versions/upgrade-rules.ts";
 import { type Conflict, conflictsOf, withoutOwn } from "./conflicts.ts";
 import { type Footprint, type StoredObjects, storedIds } from "./footprints.ts";
 import { Owners } from "./owners.ts";
@@ -94,22 +93,21 @@ function stepBefore({ subject, obstacle }: Conflict): string[] {
       return [`keep the ${obstacle.field} of the ${subject}, because a change would prune what it has deployed`];
     case "second driver":
       return ["move the data and uninstall the driver in the other namespace"];
+    case "version": {
+      const { addon, running, reason } = obstacle;
+      return [`set addons.${addon}.chart.version to ${running}, because ${addon} ${reason}`];
+    }
     default:
       return [];
   }
 }
 
-function effectOf({ name, path, release }: Footprint, conflicts: Conflict[]): string {
+function effectOf({ release }: Footprint, conflicts: Conflict[]): string {
   if (!release) return `\`up\` overwrites these objects, and deletes them when they leave ${settingsPlace()}`;
   const installs = `\`up\` installs chart ${release.chart} ${release.version} with the stack's values`;
-  if (conflicts.some(({ isElsewhere }) => isElsewhere)) {
-    return `${installs} as a second installation, which takes over all objects with the same names`;
-  }
-  const running = conflicts.find(({ version }) => version)?.version;
-  const step = running && release.version && refusedStep(name, running, release.version);
-  return step
-    ? `${installs} over them, although ${name} ${running} ${step.reason}; first set ${path}.chart.version to ${running}`
-    : `${installs} over them, and does not check whether the software supports this change of its version`;
+  return conflicts.some(({ isElsewhere }) => isElsewhere)
+    ? `${installs} as a second installation, which takes over all objects with the same names`
+    : `${installs} over them, so check that the software supports this change of its version`;
 }
 
 /** Reports an Argo CD or Flux in `provided` that the cluster does not have. */

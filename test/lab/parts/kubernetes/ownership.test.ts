@@ -76,23 +76,23 @@ describe("the owners of what an add-on would write", () => {
 
   for (const delivery of ["direct", "argocd", "flux", "sveltos"]) {
     it(`only lets ${delivery} take over a Helm release that adopt names`, async () => {
-      const addon = planned("longhorn", { delivery });
+      const addon = planned("longhorn", { delivery, chart: { version: "1.10.1" } });
       assert.equal(await refusal(addon), "");
-      installByHand(rig.api, addon, { release: "longhorn", version: "1.9.2" });
+      installByHand(rig.api, planned("longhorn"), { release: "longhorn", version: "1.9.2" });
       assert.match(await refusal(addon), /longhorn 1\.9\.2.*add longhorn to adopt/);
       const { refusals, warnings } = await find(addon, { adopt: ["longhorn"] });
       assert.deepEqual([refusals.length, warnings.length], [0, 1]);
     });
   }
 
-  it("warns of a takeover that skips a version, until the stack file names the one that runs", async () => {
+  it("refuses a takeover that skips a version, until the stack file names the one that runs", async () => {
     installByHand(rig.api, planned("longhorn"), { release: "longhorn", version: "1.9.2" });
-    const skip = /one minor version at a time; first set addons\.longhorn\.chart\.version to 1\.9\.2/;
-    const warning = async (entry = {}) =>
-      (await find(planned("longhorn", entry), { adopt: ["longhorn"] })).warnings[0].message;
-    assert.match(await refusal(planned("longhorn")), skip);
-    assert.match(await warning(), skip);
-    assert.doesNotMatch(await warning({ chart: { version: "1.9.2" } }), skip);
+    const adopt = ["longhorn"];
+    assert.match(
+      await refusal(planned("longhorn"), { adopt }),
+      /set addons\.longhorn\.chart\.version to 1\.9\.2, because longhorn is upgraded one minor version at a time/,
+    );
+    assert.equal(await refusal(planned("longhorn", { chart: { version: "1.9.2" } }), { adopt }), "");
   });
 
   it("never installs a second storage driver", async () => {
