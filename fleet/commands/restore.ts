@@ -6,7 +6,8 @@ export default defineCommand({
   names: "<cluster>",
   details:
     "--from restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
-    "or if the snapshot is damaged or from another cluster. Workers that still run pods are rebooted afterwards.\n" +
+    "unless you pass --discard-corrupt. It refuses a snapshot that is damaged or from another cluster.\n" +
+    "Workers that still run pods are rebooted afterwards.\n" +
     "--volume, --database and --openbao list the backups of that data. With --at, they test one beside the original,\n" +
     "and then replace the data. Argo CD and Flux can keep running.\n" +
     "After an interruption, run the same command again.",
