@@ -8,6 +8,7 @@
  * k8s/pkg/apis/longhorn/v1beta2/volume.go.
  */
 import { valueAt } from "../../../config/schema-tree.ts";
+import { listAt } from "../../../machines/config/stack-patches.ts";
 import { type DataBackups, itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
 import type { AddonPlan, Values } from "../../addon.ts";
@@ -40,7 +41,7 @@ function rule(
   return { alert, expr, for: duration, labels: { severity, ...labels }, annotations: { summary } };
 }
 
-const sources: readonly Source[] = [
+const backupSources: readonly Source[] = [
   {
     groupVersionKind: { group: "volsync.backube", version: "v1alpha1", kind: "ReplicationSource" },
     name: "spec.sourcePVC",
@@ -68,6 +69,7 @@ const sources: readonly Source[] = [
       database_archiving: state("status.conditions.[type=ContinuousArchiving].status", "False"),
     },
     rules: [
+      // A backup that waits for the WAL archive does not count as failed (pkg/management/postgres/backup.go).
       rule(
         "DatabaseBackupFailed",
         "orrery_database_backup_failure_time > orrery_database_backup_time",
@@ -84,6 +86,9 @@ const sources: readonly Source[] = [
       ),
     ],
   },
+];
+
+const storageSources: readonly Source[] = [
   {
     groupVersionKind: { group: "ceph.rook.io", version: "v1", kind: "CephCluster" },
     metrics: { ceph_health: state("status.ceph.health", "HEALTH_WARN", "HEALTH_ERR") },
@@ -130,20 +135,27 @@ const sources: readonly Source[] = [
 export function withDataAlerts(
   addons: AddonPlan[],
   cluster: string,
-  backups: DataBackups,
+  backups: DataBackups | undefined,
   external: readonly string[],
 ): AddonPlan[] {
   const provided = [...external, ...addons.flatMap(({ provides }) => provides)];
+  const sources = [...(backups ? backupSources : []), ...storageSources];
   const used = sources.filter(({ groupVersionKind: { group } }) => provided.includes(`crd:${group}`));
+  if (!backups && used.length === 0) return addons;
   // Other clusters can report their metrics to this one, so it gets the rules of all sources.
   const rules = [
     ...sources.flatMap((each) => each.rules),
-    ...backups.items.flatMap((item) => rulesOf(item, cluster, backups)),
+    ...(backups?.items.flatMap((item) => rulesOf(item, cluster, backups)) ?? []),
   ];
-  const alerts = { additionalPrometheusRulesMap: { data: { groups: [{ name: "data", rules }] } } };
+  const data = { groups: [{ name: "data", rules }] };
   return withContent(addons, "kube-prometheus-stack", ({ values }) => ({
-    values: withMetrics(mergeValues(alerts, values), used),
+    values: withMetrics(mergeValues({ additionalPrometheusRulesMap: { data, ...listedRules(values) } }, values), used),
   }));
+}
+
+/** Returns the stack file's list of rules as a map, because the chart ignores the list if the map is set. */
+function listedRules(values: Values): Values {
+  return Object.fromEntries(listAt(values, "additionalPrometheusRules").map((each) => [each.name, each]));
 }
 
 /** Keeps the entries of the stack file, which a merge would replace. */

@@ -17,7 +17,7 @@ export function planBackups(
 ): { backups?: DataBackups; addons: AddonPlan[]; problems: Problem[] } {
   const { backups, problems } = planItems(config, shared, addons);
   const bucket = backups && bucketOf(config);
-  if (!backups || !bucket) return { addons, problems };
+  if (!backups || !bucket) return { addons: withDataAlerts(addons, cluster, undefined, config.provided), problems };
   const ordered = withRestoreOrder(withBucketPolicies(addons, backups.items, bucket.endpoint), backups.items);
   return {
     backups,

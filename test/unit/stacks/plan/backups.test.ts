@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ownedByGit } from "../../../../catalogue/delivery/from-git.ts";
 import { exampleKey, siteBackup } from "../../../../config/backup.ts";
 import { clusterSchema, describe as line, readStackFiles } from "../../../../config/index.ts";
+import { leavesOf } from "../../../../config/leaves.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { itemId } from "../../../../operations/backup/data/record.ts";
 import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
@@ -129,6 +130,27 @@ describe("the setting backup", () => {
     const { config, error, changes } = await importForeign(spec, { ...sharedWith(), backup });
     assert.deepEqual([config.backup, error], [false, undefined]);
     assert.match(changes.join("\n"), /^the cluster has no backups yet.*$/);
+  });
+
+  it("is not needed for the alerts of Ceph and Longhorn", () => {
+    function monitoring(...provided: string[]): unknown[] {
+      const { addons } = planOf({ addons: { ...services, "kube-prometheus-stack": true }, provided }, false);
+      const { values } = addons.find(({ name }) => name === "kube-prometheus-stack") ?? assert.fail();
+      return leavesOf(values).flatMap(({ path, leaf }) =>
+        /\.(alert|groupVersionKind\.kind)$/.test(path.join(".")) ? [leaf] : [],
+      );
+    }
+    assert.deepEqual(monitoring(), []);
+    const alerts = ["CephDegraded", "CephFailed", "LonghornVolumeDegraded", "LonghornVolumeFaulted"];
+    assert.deepEqual(monitoring("crd:ceph.rook.io"), [...alerts, "CephCluster"]);
+    assert.deepEqual(monitoring("crd:longhorn.io"), [...alerts, "Volume"]);
+  });
+
+  it("keeps the user's list of alerts, which the chart ignores beside a map", () => {
+    const shop = { name: "shop", groups: [{ name: "shop", rules: [{ alert: "ShopDown", expr: "up == 0" }] }] };
+    const addons = { ...services, "kube-prometheus-stack": { values: { additionalPrometheusRules: [shop] } } };
+    const { values } = planOf({ addons }).addons.find(({ name }) => name === "kube-prometheus-stack") ?? assert.fail();
+    assert.deepEqual(valueAt(values, ["additionalPrometheusRulesMap", "shop", "groups"]), shop.groups);
   });
 
   it("has an alert for each item, and keeps the user's rules for kube-state-metrics", () => {
