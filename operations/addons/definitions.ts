@@ -3,11 +3,14 @@ import { cli } from "../../config/command-name.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 
+/** A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions. */
+export const definitionsTimeoutSeconds = 600;
+
 export async function applyDefinitions(addon: string, items: readonly unknown[], kubeconfig: string): Promise<void> {
   await withKubectl(kubeconfig, `cannot update the definitions of add-on ${addon}`, async (kubectl, write) => {
     const file = await write("definitions.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-    // A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions.
-    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, "--timeout=600s", "--filename", file);
+    const timeout = `--timeout=${definitionsTimeoutSeconds}s`;
+    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, timeout, "--filename", file);
   });
 }
 

@@ -36,7 +36,7 @@ export function checkChart(planned: PlannedChart, chart: ChartFiles, helm: strin
   const keys = listedKeys(chart, planned);
   const problems = new Map<string, string[]>();
   const rendered: ObjectSet[] = [];
-  for (const { clusters, kubernetes, values, workloads = [], isIpv6First } of planned.uses) {
+  for (const { clusters, kubernetes, values, workloads = [], isIpv6First, apiVersions } of planned.uses) {
     const found = unknownValues(chart, values).map((path) => `the chart has no value ${path}`);
     if (chart.schema) {
       const whole = mergeValues(chart.values, values);
@@ -46,7 +46,7 @@ export function checkChart(planned: PlannedChart, chart: ChartFiles, helm: strin
       found.push(`the chart supports Kubernetes ${chart.kubeVersion}, but the release has ${kubernetes}`);
     }
     if (helm) {
-      const { objects, problems: failed } = render(planned, chart, helm, kubernetes, values, missing);
+      const { objects, problems: failed } = render(planned, chart, helm, kubernetes, values, missing, apiVersions);
       found.push(...failed);
       // With older versions, the plan refuses Spegel on such nodes.
       if (isIpv6First && inRange(kubernetes, ">=1.34.0")) found.push(...nodeUrlProblems(objects));
@@ -90,6 +90,7 @@ export function render(
   kubernetes: string,
   values: Bag,
   missing: string[],
+  apiVersions: readonly string[] = [],
 ): { objects: Bag[]; problems: string[] } {
   const folder = mkdtempSync(join(tmpdir(), "orrery-charts-"));
   try {
@@ -98,6 +99,7 @@ export function render(
     const source = missing.length > 0 ? without(chart, missing, join(folder, "chart")) : chart.folder;
     const place = ["--namespace", planned.namespace, "--kube-version", kubernetes];
     const args = ["template", planned.entry, source, ...place, "--include-crds", "--values", file];
+    args.push(...apiVersions.map((version) => `--api-versions=${version}`));
     const run = (more: string[]) =>
       spawnSync(helm, [...args, ...more], { encoding: "utf8", maxBuffer: 256 * 1024 * 1024 });
     let { status, stdout, stderr } = run([]);

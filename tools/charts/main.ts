@@ -12,11 +12,13 @@ import { definitionUrls } from "./api/definition-sources.ts";
 import type { OpenApi } from "./api/openapi.ts";
 import { checkChart, topLevelKeys } from "./check.ts";
 import { downstreamObjects, entryObjects } from "./own-objects.ts";
-import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "./planned.ts";
+import { casesOf, entriesOf, monitoredCases, type PlannedChart, plannedCharts } from "./planned.ts";
+import { checkPrograms } from "./programs/check-programs.ts";
 import { checkProviders, type ReadManifests } from "./providers.ts";
 import { checkPublished, type ImageUser } from "./published.ts";
 import { type Counts, chartText, objectsText, unavailableText, verdict } from "./report.ts";
 import {
+  clusterWithServices,
   named,
   olderReleases,
   otherClusters,
@@ -76,6 +78,8 @@ async function main(): Promise<number> {
   if (values.published) {
     const versioned = entriesOf(positionals).filter(({ chart }) => typeof chart?.version === "function");
     cases.push(...casesOf([], versioned, olderReleases()));
+  } else {
+    cases.push(...monitoredCases(plans, entriesOf(positionals)));
   }
   const whole = positionals.length === 0;
   const makers = whole ? [...named(plans), ...variedDownstream(root)] : [];
@@ -96,7 +100,9 @@ async function main(): Promise<number> {
     const rendered = await checkCharts(charts, read, counts);
     const manifests = async (url: string) => (folder ? readRelease(folder, url) : fetchDefinitions(cache, url));
     const installed = await checkOperators(charts, [...rendered, ...own], manifests, counts);
-    await checkAll([...rendered, ...own, ...installed], charts, folder, counts);
+    const sets = [...rendered, ...own, ...installed];
+    console.log(verdict("known behavior of programs", checkPrograms(sets, cases, clusterWithServices()), counts));
+    await checkAll(sets, charts, folder, counts);
   }
   console.log(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.unavailable} unavailable`);
   return counts.failed > 0 ? 1 : counts.unavailable > 0 ? 2 : 0;

@@ -30,6 +30,8 @@ export interface PlannedChart {
     values: Values;
     workloads?: Workload[] | undefined;
     isIpv6First?: boolean;
+    /** APIs of another add-on, for which a chart can render more objects. @default none */
+    apiVersions?: string[];
   }[];
 }
 
@@ -81,6 +83,15 @@ export function casesOf(
   ]);
 }
 
+/** Returns each chart beside Prometheus, because some charts only render their monitors there. */
+export function monitoredCases(plans: readonly ClusterPlan[], entries: readonly Addon[]): Case[] {
+  const [cluster] = plans;
+  const [beside] = entriesOf(["kube-prometheus-stack"]);
+  if (!cluster || !beside) return [];
+  const title = `${cluster.facts.name} with ${beside.name}`;
+  return entries.filter((entry) => entry.chart && entry !== beside).map((entry) => ({ cluster, entry, title, beside }));
+}
+
 /** Returns the add-ons that set values of another one. */
 function addonsWithValuesFor({ name }: Addon, { facts }: ClusterPlan): Addon[] {
   return catalogue().filter(({ valuesOfOthers, settings, example }) => {
@@ -109,8 +120,13 @@ export function planOf({ cluster, entry, settings, beside }: Case, delivery?: De
   return planAddons({ ...config, addons } as typeof config, facts).addons.find(({ name }) => name === entry.name);
 }
 
+/** Returns the settings of a case, with their defaults. */
+export function settingsOf({ entry, cluster, settings }: Case): unknown {
+  return entry.settings.parse(settings ?? configurationOf(entry, cluster).settings ?? {});
+}
+
 /** Returns the configuration of an add-on in a cluster, or its example if it is disabled. */
-function configurationOf({ name, example }: Addon, { config }: ClusterPlan): object {
+function configurationOf({ name, example }: Addon, { config }: ClusterPlan): { settings?: unknown } {
   const configured = config.addons[name] || (example ? { settings: example } : {});
   return configured === true ? {} : configured;
 }
@@ -123,7 +139,8 @@ export function plannedCharts(cases: readonly Case[], makers: readonly NamedClus
   const charts = new Map<string, PlannedChart>();
   for (const one of cases) {
     const plan = planOf(one);
-    if (plan) add(charts, usedBy(plan), one.cluster.facts.release, one.title, isIpv6First(one.cluster.facts));
+    const { facts } = one.cluster;
+    if (plan) add(charts, usedBy(plan), facts.release, one.title, isIpv6First(facts), apiVersionsOf(one.beside));
   }
   for (const { cluster, title } of makers) {
     const { facts, config, shared, downstream } = cluster;
@@ -138,6 +155,14 @@ export function plannedCharts(cases: readonly Case[], makers: readonly NamedClus
     }
   }
   return [...charts.values()];
+}
+
+/** Returns the custom resources of an add-on in the format of Helm's `.Capabilities.APIVersions`. */
+function apiVersionsOf(addon: Addon | undefined): string[] {
+  return Object.entries(addon?.definitions ?? {}).flatMap(([version, { namespaced = [], clusterWide = [] }]) => [
+    version,
+    ...[...namespaced, ...clusterWide].map((kind) => `${version}/${kind}`),
+  ]);
 }
 
 /** It runs in the cluster that makes others. */
@@ -159,14 +184,15 @@ function add(
   { kubernetes }: Release,
   title: string,
   isIpv6First = false,
+  apiVersions: string[] = [],
 ): void {
   for (const { values, workloads, ...about } of all) {
     const key = `${about.entry} ${about.chart.version}`;
     const planned: PlannedChart = charts.get(key) ?? { ...about, uses: [] };
     charts.set(key, planned);
-    const text = JSON.stringify(values);
-    const same = planned.uses.find((use) => use.kubernetes === kubernetes && JSON.stringify(use.values) === text);
-    const use: PlannedChart["uses"][number] = same ?? { clusters: [], kubernetes, values, workloads };
+    const text = JSON.stringify([kubernetes, values, apiVersions]);
+    const same = planned.uses.find((use) => JSON.stringify([use.kubernetes, use.values, use.apiVersions]) === text);
+    const use: PlannedChart["uses"][number] = same ?? { clusters: [], kubernetes, values, workloads, apiVersions };
     if (!same) planned.uses.push(use);
     use.clusters.push(title);
     if (isIpv6First) use.isIpv6First = true;

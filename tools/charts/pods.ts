@@ -116,20 +116,20 @@ function podCount(value: unknown, replicas: number): number {
   return share === undefined ? Number(value ?? 0) : Math.ceil((Number(share) * replicas) / 100);
 }
 
-function templateOf({ kind, spec }: Bag): { metadata?: unknown; spec: Bag } {
+export function templateOf({ kind, spec }: Bag): { metadata?: unknown; spec: Bag } {
   const jobOrWorkload = kind === "CronJob" ? bag(bag(bag(spec).jobTemplate).spec) : bag(spec);
   const template = bag(jobOrWorkload.template);
   return { metadata: template.metadata, spec: bag(template.spec) };
 }
 
-function nameOf({ kind, metadata }: Bag): string {
+export function nameOf({ kind, metadata }: Bag): string {
   return `${kind} ${bag(metadata).name}`;
 }
 
-function bag(value: unknown): Bag {
+export function bag(value: unknown): Bag {
   return typeof value === "object" && value !== null ? (value as Bag) : {};
 }
 
-function list(value: unknown): Bag[] {
+export function list(value: unknown): Bag[] {
   return Array.isArray(value) ? value.map(bag) : [];
 }

@@ -1,7 +1,7 @@
 /** Clusters for the catalogue check: those of the stack files, and variations with other nodes. */
 import { join } from "node:path";
 import type { DownstreamConfig } from "../../config/downstream.ts";
-import type { ClusterConfig } from "../../config/index.ts";
+import { type ClusterConfig, clusterSchema } from "../../config/index.ts";
 import { readStackFiles } from "../../config/load.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 
@@ -46,6 +46,23 @@ export function olderReleases(): NamedCluster[] {
 
 export function platformExample(): ClusterPlan {
   return planCluster("sol", readStackFiles(join(examples, "platform")));
+}
+
+/** Returns a cluster with Spegel beside a registry mirror, and with a zone of PowerDNS above its domain. */
+export function clusterWithServices(): NamedCluster {
+  const { shared } = readStackFiles(join(examples, "fleet"));
+  const addons = {
+    spegel: true,
+    openebs: { settings: { defaultClass: true } },
+    "cloudnative-pg": true,
+    powerdns: { settings: { zones: ["example.net"] } },
+    "external-dns-powerdns": { settings: { url: "http://powerdns-api.powerdns.svc:8081" } },
+  };
+  const network = { mode: "vlan" };
+  const sol = clusterSchema.parse({ id: 101, release: "stable", domain: "sol.example.net", network, addons });
+  const registryMirrors = { "docker.io": ["https://mirror.example.net"] };
+  const cluster = planCluster("sol", { shared: { ...shared, registryMirrors }, clusters: { sol } });
+  return { cluster, title: "sol with a mirror and a name server" };
 }
 
 /** The cluster of `examples/frr` by the name of the folder, because the project's own have its name. */

@@ -156,6 +156,13 @@ dependencies:
     assert.deepEqual(found.problems, ["the chart has no value resources.requests.memori (sol)"]);
   });
 
+  it("are rendered with the APIs of another add-on", () => {
+    write({});
+    const uses = [{ clusters: ["sol"], kubernetes: "1.31.4", values: {}, apiVersions: ["example.net/v1"] }];
+    const program = helm('echo "$@" | grep -q -e --api-versions=example.net/v1');
+    assert.deepEqual(checkChart({ ...planned(), uses }, readChart(join(folder, "app")), program).problems, []);
+  });
+
   it("fail if Helm cannot render the chart, or renders invalid YAML", () => {
     write({});
     const chart = readChart(join(folder, "app"));

@@ -3,7 +3,7 @@ import { before, describe, it } from "mocha";
 import type { z } from "zod";
 import type { Addon } from "../../../../catalogue/addon.ts";
 import { definitionOf } from "../../../../config/schema-tree.ts";
-import { type Case, casesOf, entriesOf } from "../../../../tools/charts/planned.ts";
+import { type Case, casesOf, entriesOf, settingsOf } from "../../../../tools/charts/planned.ts";
 import { plannedClusters } from "../../../../tools/charts/sample-clusters.ts";
 import { variations } from "../../../../tools/charts/variations.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -31,12 +31,6 @@ function pathsIn(value: unknown, path = ""): string[] {
     // A map with names as keys.
     ...pathsIn(inner, `${path}[]`),
   ]);
-}
-
-function settingsOf({ entry, cluster, settings }: Case): unknown {
-  const there = cluster.config.addons[entry.name];
-  const chosen = typeof there === "object" ? (there.settings ?? {}) : there ? {} : (entry.example ?? {});
-  return entry.settings.parse(settings ?? chosen);
 }
 
 describe("other settings", () => {
