@@ -5,6 +5,7 @@
  */
 
 import { cli } from "../../config/command-name.ts";
+import { minorNumber } from "../../config/compatibility.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
@@ -65,12 +66,20 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       !node.isKept && (await otherSystemDisk(waiting ?? node, this.options.plan.metal?.installDisk, talosctl));
     if (!disk) return undefined;
     // Talos accepts no reset in maintenance mode.
-    const erase = waiting
-      ? "take that disk out or erase it"
-      : `erase that disk and all volumes on it with \`${cli("talosctl")} -n ${node.address} -e ${node.address} reset --wipe-mode system-disk --reboot --wait=false\``;
+    const erase = waiting ? "take that disk out or erase it" : eraseHint(node);
     return (
       `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
       `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again, which erases the new \`installDisk\``
+    );
+  }
+
+  /** Returns why the installed Talos, which a reset keeps, could not be upgraded afterwards. */
+  private async versionProblem(node: GateNode, { talosctl }: Tools): Promise<string | undefined> {
+    const [running, { talos }] = [await talosctl.version(node), this.options.cluster];
+    if (minorNumber(talos) - minorNumber(running) <= 1) return undefined;
+    return (
+      `a reset keeps Talos ${running} on its system disk, and one upgrade cannot get to ${talos}; ` +
+      `${eraseHint(node)}, boot the machine from the image of Talos ${talos}, then run \`replace\` again`
     );
   }
 
@@ -101,10 +110,12 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       isReplaced: true,
       keepsDataDisks: isSame ? plan : undefined,
     } as const;
-    const otherDisk = await this.diskProblem(node, (await findWaiting(node, tools))?.at, tools);
+    const problem =
+      (await this.diskProblem(node, (await findWaiting(node, tools))?.at, tools)) ??
+      (isSame ? await this.versionProblem(node, tools) : undefined);
     // Its hint erases the disk without any check.
-    if (otherDisk && !cluster.isNew) await removal.refuseLoss(leaving, tools);
-    this.refuse(otherDisk);
+    if (problem && !cluster.isNew) await removal.refuseLoss(leaving, tools);
+    this.refuse(problem);
     beforeStep(`removing ${node.name} from its cluster`);
     await removal.leave(leaving);
     // The drain can take minutes.
@@ -138,6 +149,10 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
   private refuse(problem: string | undefined): void {
     if (problem) throw new Error(`cannot replace ${this.options.plan.name}: ${problem}`);
   }
+}
+
+function eraseHint({ address }: GateNode): string {
+  return `erase that disk and all volumes on it with \`${cli("talosctl")} -n ${address} -e ${address} reset --wipe-mode system-disk --reboot --wait=false\``;
 }
 
 async function nameProblem(node: GateNode, { talosctl }: Tools): Promise<string | undefined> {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { versionsIn } from "../../../operations/upgrade/node-versions.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
@@ -143,6 +144,65 @@ describe("workers that wait for repair, in the lab", () => {
     await assert.rejects(site.succeed("up x --only"), /another Kubernetes certificate authority.*replace x metal/);
     await site.replace("x", metal);
     assert.ok((await status())[0].includes("metal: ready"));
+  });
+});
+
+describe("workers that have missed two minor versions of Talos, in the lab", () => {
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/longhorn-last-replica");
+  const macAddress = "02:00:00:00:00:31";
+  const machine = { name: "metal", role: "worker", suffix: 31, macAddress, installDisk: "/dev/sda" };
+  const setOffline = (...names: string[]) =>
+    site.edit("x", (config) => {
+      config.addons = {};
+      config.workers = { wk: { count: 2 } };
+      config.overrides = Object.fromEntries(
+        ["xwk01", "xwk02"].map((name) => [name, { offline: names.includes(name) }]),
+      );
+      const offline = names.includes("metal");
+      config.metal = [{ ...machine, releaseExtensions: false, maintenanceAddress: "10.50.0.31", offline }];
+    });
+  const talosctl = `talosctl --talosconfig ${site.folder}/.orrery/lab/x/talosconfig`;
+  const deploy = (talos: string) => {
+    site.edit("shared", ({ releases }: Open) => Object.assign(releases.stable, { talos }));
+    return site.succeed("up x");
+  };
+  const requireReturned = (name: string) =>
+    byHand(site, "x", async ({ shell }) => {
+      const { spec, status } = JSON.parse(((await shell(`kubectl get node ${name} -o json`)) as Open).stdout);
+      assert.deepEqual([status.nodeInfo.osImage, Boolean(spec.unschedulable)], ["Talos (v1.14.1)", false]);
+    });
+
+  before(async () => {
+    setOffline();
+    await deploy("v1.12.11");
+    setOffline("xwk01", "xwk02", "metal");
+    await deploy("v1.13.9");
+    await deploy("v1.14.1");
+  });
+  after(() => site.remove());
+
+  it("return with the commands of the hints", async () => {
+    setOffline("xwk02");
+    await assert.rejects(site.succeed("up x --only"), /one upgrade cannot get .*replace x xwk01.*replace x metal/);
+    await assert.rejects(site.replace("x", "xwk01"), /metal runs Talos v1.12.11.*or replace it/);
+    const erase = "-n fd00:50::31 -e fd00:50::31 reset --wipe-mode system-disk --reboot --wait=false";
+    await assert.rejects(site.replace("x", "metal"), new RegExp(`a reset keeps Talos v1.12.11.*${erase}`));
+    await byHand(site, "x", ({ shell }) => shell(`${talosctl} ${erase}`));
+    await site.pass(300);
+    await site.replace("x", "metal");
+    for (const name of ["xwk01", "metal"]) await requireReturned(name);
+  });
+
+  it("keep the system disk after an upgrade by hand", async () => {
+    await byHand(site, "x", async ({ shell }) => {
+      const { stdout } = (await shell(`${talosctl} -n 10.50.0.22 get machineconfig v1alpha1 -o json`)) as Open;
+      const image = versionsIn(JSON.parse(stdout).spec).installer.replace(/:v1.*/, ":v1.13.9");
+      await shell(`${talosctl} -n 10.50.0.22 upgrade --image ${image} --drain=false`);
+    });
+    setOffline();
+    await site.succeed("up x --only");
+    await requireReturned("xwk02");
+    assert.equal((await site.succeed("preview x --only")).x?.result, "unchanged");
   });
 });
 
