@@ -21,6 +21,8 @@ export interface NodeView {
   isDown: boolean;
   /** Why it is not available on purpose: `in maintenance` or `shut down`. @default it should work */
   absence?: string;
+  /** Set if it is marked as offline. */
+  offline?: boolean;
 }
 
 export interface Note {
@@ -93,6 +95,12 @@ export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number):
     hosts: [...hosts, ...[...unlisted].sort().map((name) => ({ name, state: "unknown" as const, addresses: [] }))],
     others: guests.filter(({ vmId, host }) => !places.has(`${host} ${vmId}`)),
   };
+}
+
+/** Returns whether a host is off, and all its nodes are marked as offline. Without nodes, its own mark decides. */
+export function waitsForRepair({ name, state, offline }: HostStatus, { clusters }: FleetView): boolean {
+  const nodes = clusters.flatMap((cluster) => cluster.nodes.filter((node) => isDeployed(node) && node.host === name));
+  return state === "offline" && (nodes.length > 0 ? nodes.every((node) => node.offline) : offline === true);
 }
 
 function clusterOf(

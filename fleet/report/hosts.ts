@@ -1,5 +1,5 @@
 import type { HostStatus } from "../summary/data-center.ts";
-import { type FleetView, isControlPlane, isDeployed, type NodeView } from "./fleet-view.ts";
+import { type FleetView, isControlPlane, isDeployed, type NodeView, waitsForRepair } from "./fleet-view.ts";
 import { type Impact, impactsOf } from "./host-failure.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines } from "./html.ts";
 
@@ -37,7 +37,7 @@ function hostCard(host: HostStatus, view: FleetView): Html {
   const shown = rows.length > shownClusters + 1 ? shownClusters : rows.length;
   const more = rows.slice(shown);
   return html`<article class="card" id="${idOf("host", host.name)}">
-    <header><h3>${host.name}</h3>${states[host.state]}</header>
+    <header><h3>${host.name}</h3>${waitsForRepair(host, view) ? badge("info", "Waits for repair") : states[host.state]}</header>
     <p class="dim">${facts.filter(Boolean).join(" · ")}</p>
     ${meter("Memory assigned", memory, memoryMiB, host.memoryMiB, true)}
     ${meter("CPU assigned", cpu, cores, host.threads, false)}

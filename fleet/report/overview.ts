@@ -1,7 +1,7 @@
 /** The top of the page: totals, and what needs attention. */
 
 import { factsOfState } from "../../operations/health/node-states.ts";
-import { expectedNodes, type FleetView, isDeployed, type Note } from "./fleet-view.ts";
+import { expectedNodes, type FleetView, isDeployed, type Note, waitsForRepair } from "./fleet-view.ts";
 import { impactsOf } from "./host-failure.ts";
 import { badge, count, type Html, html, idOf, message } from "./html.ts";
 
@@ -44,10 +44,12 @@ export function overviewSection(view: FleetView): Html {
 
 /** Returns errors before warnings. */
 export function findingsOf(view: FleetView): Finding[] {
-  const ofHosts = view.hosts.flatMap(({ name, state }): Finding[] => {
+  const ofHosts = view.hosts.flatMap((host): Finding[] => {
+    const { name, state } = host;
     const about = { subject: name, id: idOf("host", name) };
     const isMaintained = view.clusters.some(({ conditions }) => conditions.some(({ host }) => host === name));
     if (isMaintained) return [{ ...about, level: "info", text: "is in maintenance" }];
+    if (waitsForRepair(host, view)) return [{ ...about, level: "info", text: "waits for repair" }];
     if (state === "offline") return [{ ...about, level: "bad", text: "is offline" }];
     // A single control plane is a choice of the stack file.
     const atRisk = impactsOf(name, view).filter(({ losesQuorum, etcd }) => losesQuorum && etcd.members > 1);

@@ -12,6 +12,8 @@ import type { Host } from "../doctor/hosts.ts";
 export interface HostStatus {
   name: string;
   state: "online" | "offline" | "unknown";
+  /** Set if the stack file marks it as offline. */
+  offline?: true;
   addresses: string[];
   /** Capacity: the limits in the stack file, or else the hardware. */
   threads?: number;
@@ -88,10 +90,11 @@ async function readGroup(connect: () => Promise<Get>): Promise<Omit<DataCenter, 
 }
 
 function hostsOf({ proxmox }: SharedConfig, found: Host[]): HostStatus[] {
-  return Object.entries(proxmox.hosts).map(([name, { addresses, threads, memoryMiB }]) => {
+  return Object.entries(proxmox.hosts).map(([name, { addresses, threads, memoryMiB, offline }]) => {
     const host = found.find(({ node }) => node === name);
     return {
       ...{ name, state: host?.status ?? "unknown", addresses },
+      ...(offline ? { offline } : {}),
       threads: threads ?? host?.maxcpu,
       memoryMiB: memoryMiB ?? inMiB(host?.maxmem),
       usedMemoryMiB: inMiB(host?.mem),

@@ -41,6 +41,19 @@ describe("the failure of a host in the report", () => {
     assert.equal(findings(notReady)[0], "luna has 1 node down: lunacp01");
   });
 
+  it("is no error once all its nodes are marked as offline, or the host itself if it has none", () => {
+    const status = statusOf(1);
+    const { hosts } = status.stacks[0].dataCenter;
+    const levelOf = (host) => findingsOf(viewOf(status, now)).find(({ subject }) => subject === host).level;
+    hosts[0].state = "offline";
+    for (const node of clusterIn(status, "luna").summary.nodes.filter(({ host }) => host === "pve01")) {
+      assert.equal(levelOf("pve01"), "bad");
+      Object.assign(node, { offline: true, state: "offline" });
+    }
+    hosts.push({ ...hosts[0], name: "empty" }, { ...hosts[0], name: "marked", offline: true });
+    assert.deepEqual(["pve01", "empty", "marked"].map(levelOf), ["info", "bad", "info"]);
+  });
+
   it("needs more than half of the members", () => {
     const status = statusOf(1);
     clusterIn(status, "luna").summary.nodes.splice(2, 1);
