@@ -57,6 +57,8 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };
   /** State of the stack. @default empty */
   deployedStack?: DeployedStack;
+  /** Whether the fleet program corrects the state before it deploys. @default false */
+  correctsState?: boolean;
   /** @deprecated Use `deployedStack`. */
   destroying?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. @default nothing */
@@ -231,7 +233,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private configureNodes(
-    { facts, config, cilium, network, deployed }: TalosClusterArgs,
+    { facts, config, cilium, network, deployed, correctsState }: TalosClusterArgs,
     secrets: Secrets,
     configurations: Map<string, pulumi.Output<string>>,
     hooks: NodeHooks,
@@ -265,7 +267,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     };
     for (const node of [...waves.flat(), ...offline]) {
       const vm = machines.get(node.name);
-      const frozen = frozenConfiguration(node);
+      const frozen = frozenConfiguration(node, correctsState);
       const apply = new ConfigurationApply(
         node.name,
         {

@@ -27,6 +27,8 @@ export interface Purpose {
   afterRefresh?: boolean;
   /** Whether the command has `--refresh`. No provider reads the nodes, so the program asks them. @default false */
   isRefreshed?: boolean;
+  /** Whether the caller corrects the state before it deploys. Plain Pulumi does not. @default false */
+  correctsState?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

@@ -28,7 +28,8 @@ export function machineDrift(
       const stored = storedSystem(deployed, name);
       // An imported node can keep another installer than that of its release.
       const system = stored && { ...stored, installer: versionsIn(configuration).installer };
-      return { name, system, address: String(revealed(inputs.node ?? "")), configuration };
+      const hash = deployed.nodes.get(name)?.configurationHash;
+      return { name, hash, system, address: String(revealed(inputs.node ?? "")), configuration };
     });
   return manualChanges(nodes, talos, talosconfig);
 }

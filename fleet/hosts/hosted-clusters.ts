@@ -187,7 +187,9 @@ function clusterOf(
     const { hosts: ofPool = all } =
       (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
     const { shared } = files;
-    const hosts = ofPool.filter((host) => !shared || !migrationObstacle(shared.proxmox, [node.host ?? host, host]));
+    const hosts = ofPool
+      .filter((host) => !shared?.proxmox.hosts[host]?.offline)
+      .filter((host) => !shared || !migrationObstacle(shared.proxmox, [node.host ?? host, host]));
     const address = node.address ?? (node.isUnfinished ? undefined : node.addresses[0]) ?? wanted?.addresses[0] ?? "";
     // A program that only uses the components never has the outputs that tell a finished `up`.
     const isUnfinished = node.isUnfinished && (config !== undefined || state?.hasOutputs);

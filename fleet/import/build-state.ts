@@ -26,6 +26,7 @@ import {
   withResources,
   withValues,
 } from "../state/format.ts";
+import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import {
   candidateOf,
   finishedWork,
@@ -91,6 +92,7 @@ export async function buildState(run: Import): Promise<string[]> {
   const exclude = unreadable(run, resourcesOf(state));
   await step("recording the guards", (options) => engine.refresh({ ...options, ...quiet, runProgram: true, exclude }));
   await stack.state.edit((current) => completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config));
+  await completeFrozenInputs(stack, cluster?.plan.facts.nodes ?? []);
   delete stack.purpose.importing;
   return warnings;
 }

@@ -76,6 +76,7 @@ export async function previewStack(
   afterShared = false,
   refresh = run.fleet.request.refresh,
 ): Promise<void> {
+  stack.purpose.correctsState = true;
   const plan = () =>
     stack.preview(
       { ...run.begin("planning"), exclude: refresh ? unrefreshedUrns(run, stack) : undefined },

@@ -19,7 +19,7 @@ import { deployedOf } from "../state/deployed.ts";
 import { resourcesOf } from "../state/format.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireRightEndpoints, requireSameGroups, withoutMisreadVms } from "../state-repair/endpoints.ts";
-import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
+import { completeFrozenInputs, lacksWriteOnlyInputs } from "../state-repair/frozen-inputs.ts";
 import { leftToGit } from "../state-repair/git-managed.ts";
 import { handBack, takeOver } from "../state-repair/runner-tag.ts";
 import { settle, settleFailed } from "../state-repair/settle.ts";
@@ -177,6 +177,9 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
   report(run);
   const { unchanged, hasOutdatedRecords } = run.tracker;
   const hasUncheckedNodes = run.tracker.warningsWith("unchecked-nodes").length > 0;
+  // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
+  const isRefreshed = run.plan !== undefined && run.fleet.request.refresh;
+  if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
   return !unchanged || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
 }

@@ -8,6 +8,7 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { urnsOfNodes } from "../../facts/offline.ts";
 import { types } from "../../facts/resource-types.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { deployedOf } from "../state/deployed.ts";
 import { type DeploymentResource, resourcesOf, withResources } from "../state/format.ts";
 
 const empty = {
@@ -15,17 +16,18 @@ const empty = {
   machineConfigurationInputWo: "",
 };
 
+export function lacksWriteOnlyInputs({ type, inputs }: DeploymentResource): boolean {
+  return type === types.configurationApply && !(inputs?.clientConfigurationWo ?? inputs?.clientConfiguration);
+}
+
 /** @param planned nodes in the stack file. @default those in the state */
 export async function completeFrozenInputs(stack: EngineStack, planned?: readonly NodePlan[]): Promise<void> {
   const nodes = planned ?? [...stack.deployed.nodes].map(([name, { isOffline }]) => ({ name, isOffline }));
   const offline = nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []));
   if (offline.length === 0) return;
-  const urns = urnsOfNodes(stack.deployed, offline);
-  const isIncomplete = ({ urn, type, inputs }: DeploymentResource): boolean =>
-    type === types.configurationApply &&
-    urns.includes(urn) &&
-    !(inputs?.clientConfigurationWo ?? inputs?.clientConfiguration);
   const state = await stack.state.read();
+  const urns = urnsOfNodes(deployedOf(state), offline);
+  const isIncomplete = (each: DeploymentResource): boolean => urns.includes(each.urn) && lacksWriteOnlyInputs(each);
   if (!resourcesOf(state).some(isIncomplete)) return;
   const completed = resourcesOf(state).map((each) =>
     isIncomplete(each) ? { ...each, inputs: { ...each.inputs, ...empty } } : each,

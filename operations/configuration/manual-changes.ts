@@ -1,9 +1,11 @@
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { observeRunning } from "../picture/running.ts";
 import { type ExpectedSystem, systemDifference } from "../picture/running-differences.ts";
 import { changedPathsOf } from "./configuration-diff.ts";
 
-type AppliedNode = NodeAddress & { configuration: string; system?: ExpectedSystem };
+/** After a refresh or an import, the configuration is empty, and the state only has its hash. */
+type AppliedNode = NodeAddress & { configuration: string; hash?: string; system?: ExpectedSystem };
 
 /**
  * Compares the system and the machine configuration that each node runs with those that it was given. The provider never
@@ -12,13 +14,16 @@ type AppliedNode = NodeAddress & { configuration: string; system?: ExpectedSyste
  */
 export async function manualChanges(nodes: AppliedNode[], talos: string, talosconfig: string): Promise<string[]> {
   const answers = await observeRunning(nodes, new Talosctl(talos, talosconfig));
-  return nodes.flatMap(({ name, configuration, system }) => {
+  return nodes.flatMap(({ name, configuration, hash, system }) => {
     const answer = answers.get(name);
     if (!answer?.isKnown) return [`${name}: the machine configuration cannot be read: ${answer?.reason}`];
     const difference = system && systemDifference(answer.value, system);
-    const paths = changedPathsOf(configuration, answer.value.configuration());
+    const running = answer.value.configuration();
+    const paths = configuration ? changedPathsOf(configuration, running) : [];
+    const isUnknown = !configuration && sha256(running) !== hash;
     return [
       ...(difference ? [`${name}: ${difference.text}`] : []),
+      ...(isUnknown ? [`${name}: the machine configuration cannot be compared until \`up\` has stored it again`] : []),
       ...(paths.length > 0 ? [`${name}: the machine configuration was changed by hand: ${paths.join(", ")}`] : []),
     ];
   });

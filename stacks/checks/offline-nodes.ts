@@ -1,9 +1,9 @@
 /** Checks an upgrade without the offline nodes, and the return of nodes that were offline. */
-import { orrery, settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { correctionHint, orrery, settingsPlace, stackFileCommand } from "../../config/command-name.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { WarningLog } from "../../facts/effects.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
-import { splitOffline } from "../../facts/offline.ts";
+import { offlineNames, splitOffline } from "../../facts/offline.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { controlPlanesOf, type GateNode } from "../../operations/health/health.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
@@ -19,7 +19,7 @@ interface Context {
   plan: ClusterPlan;
   deployed: Deployed;
   canaries?: Canaries;
-  run: { emptiedNode?: string };
+  run: { emptiedNode?: string; correctsState?: boolean };
   isPreview: boolean;
   warn: WarningLog;
 }
@@ -36,12 +36,23 @@ export async function offlineProblem(context: Context): Promise<string | undefin
     ...returningNodes(context).map((node) => () => returnProblems(node, context)),
   ];
   if (!isPreview) return (await Promise.all(checks.map((check) => check()))).flat().join("\n");
+  if (!run.correctsState) warnOfRefresh(context);
   // Previews often run without access to the nodes.
   const found = await Promise.all(checks.map((check) => whileAnswering(check).catch(() => undefined)));
   for (const problem of found.flatMap((problems) => problems ?? [])) warn(problem, { effects: ["refusal"] });
   if (found.includes(undefined))
     warn("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
   return undefined;
+}
+
+/** A program can read no inputs from its state, so only the provider knows whether a refresh has dropped them. */
+function warnOfRefresh({ stack, plan, deployed, warn }: Context): void {
+  const names = offlineNames(splitOffline(plan.facts.nodes)).filter((name) => deployed.nodes.get(name)?.address);
+  if (names.length === 0) return;
+  warn(
+    `if Pulumi reports "Missing machine configuration input" for ${names.join(", ")}, ` +
+      `a refresh has dropped an input that offline nodes need; ${correctionHint(stack)}`,
+  );
 }
 
 async function upgradeProblems({ plan: { facts }, deployed, isPreview }: Context): Promise<string[]> {

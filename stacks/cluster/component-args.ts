@@ -99,6 +99,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     deployedStack,
     beforeChanges,
     emptiedNode,
+    correctsState: plan.correctsState,
   };
 }
 

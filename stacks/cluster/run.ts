@@ -10,7 +10,10 @@ import type { ProxmoxProvider } from "../proxmox-provider.ts";
 /** Purpose of the run, and the state of the stack before it. */
 export interface ClusterRun
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
-    Pick<ProgramOptions, "afterRefresh" | "isRefreshed" | "emptiedNode" | "importing" | "own" | "signal"> {
+    Pick<
+      ProgramOptions,
+      "afterRefresh" | "isRefreshed" | "correctsState" | "emptiedNode" | "importing" | "own" | "signal"
+    > {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;

@@ -105,6 +105,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       afterShared,
       afterRefresh: options.afterRefresh,
       isRefreshed: options.isRefreshed || options.afterRefresh,
+      correctsState: options.correctsState || importing !== undefined,
       folder,
       providers,
       groups,

@@ -63,7 +63,13 @@ export function configurationApplyResource(api: TalosApi): ResourceType {
       resolvedApplyMode: unknown,
     }),
     create: async (inputs) => ({ id: "machine_configuration_apply", outputs: await apply(inputs) }),
-    read: async (id, _inputs, outputs) => ({ id, outputs }),
+    // A refresh drops the inputs that are not outputs. Source: github.com/pulumi/pulumi-terraform-bridge, v3.135.0:
+    // pkg/tfbridge/schema.go (`extractInputsObject`).
+    read: async (id, inputs, outputs) => ({
+      id,
+      outputs,
+      inputs: Object.fromEntries(Object.entries(inputs).filter(([name]) => name in outputs)),
+    }),
     update: (_id, _oldInputs, _oldOutputs, news) => apply(news),
     async delete() {},
   };
