@@ -41,7 +41,7 @@ describe("the failure of a host in the report", () => {
     assert.equal(findings(notReady)[0], "luna has 1 node down: lunacp01");
   });
 
-  it("is no error once all its nodes are marked as offline, or the host itself if it has none", () => {
+  it("is not an error once all its nodes are marked as offline, or the host itself if it has none", () => {
     const status = statusOf(1);
     const { hosts } = status.stacks[0].dataCenter;
     const levelOf = (host) => findingsOf(viewOf(status, now)).find(({ subject }) => subject === host).level;
