@@ -102,7 +102,9 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
   return [...charts, ...parts];
 }
 
-function unsupportedStep({ chart, version: running = "" }: ChartPlace, planned: PlannedRelease): Obstacle | undefined {
+function unsupportedStep({ chart, version = "" }: ChartPlace, planned: PlannedRelease): Obstacle | undefined {
+  // Flux appends the digest of an OCI chart, and no repository has that version.
+  const running = version.replace(/\+.*/, "");
   const step = chart === planned.chart && refusedStep(planned.name, running, planned.version ?? "");
   return step ? { kind: "version", addon: planned.name, running, reason: step.reason } : undefined;
 }

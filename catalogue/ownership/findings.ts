@@ -1,11 +1,14 @@
 /** Compares new add-ons with the running cluster, and words the refusals. */
+import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
 import { engineNames } from "../../operations/addons/git-readers.ts";
 import type { Inventory, InventoryReader } from "../../operations/picture/owner-inventory.ts";
 import { engineNamespace } from "../delivery/argocd.ts";
 import { fluxNamespaceName } from "../delivery/flux.ts";
+import { versionGroup } from "../versions/upgrade-rules.ts";
 import { type Conflict, conflictsOf, withoutOwn } from "./conflicts.ts";
 import { type Footprint, type StoredObjects, storedIds } from "./footprints.ts";
 import { Owners } from "./owners.ts";
@@ -18,6 +21,8 @@ export interface Question {
   provided: readonly string[];
   /** Add-ons that have this key. @default none */
   existingSecrets?: readonly string[];
+  /** The key `addons` of the stack file. @default none */
+  entries?: Readonly<Record<string, unknown>>;
   /** @default false */
   isImport?: boolean;
 }
@@ -53,7 +58,7 @@ export async function findForeign(read: InventoryReader, question: Question): Pr
       findings.warnings.push({ path, message: `${message}; removing the add-on will delete it with its Secrets` });
       continue;
     }
-    const steps = [...new Set(conflicts.flatMap(stepBefore))];
+    const steps = [...new Set(conflicts.filter((each) => !isAllowedStep(each, question)).flatMap(stepBefore))];
     const effect = effectOf(footprint, conflicts);
     if (adopt.includes(name) && steps.length === 0) {
       findings.warnings.push({ path, message: `${message}; adopt has ${name}, so ${effect}` });
@@ -83,6 +88,13 @@ function keepHint({ name, path, release }: Footprint): string {
   if (!release) return `to leave them unchanged, revert the change of ${path}`;
   const use = name in engineNames ? `add delivery:${name} to provided` : "list what other add-ons need in provided";
   return `to leave them unchanged, set ${path} to false and ${use}`;
+}
+
+function isAllowedStep({ obstacle }: Conflict, { entries }: Question): boolean {
+  if (obstacle?.kind !== "version") return false;
+  return versionGroup(obstacle.addon)
+    .map((addon) => valueAt(entries, [addon, "chart", "allowFrom"]))
+    .some((version) => typeof version === "string" && plainVersion(version) === plainVersion(obstacle.running));
 }
 
 function stepBefore({ subject, obstacle }: Conflict): string[] {

@@ -44,7 +44,7 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
   ];
   const { addons: entries, adopt = [], provided } = plan.config;
   const existingSecrets = Object.keys(entries).filter((name) => valueAt(entries, [name, "existingSecrets"]));
-  return { footprints, stored, adopt, provided, existingSecrets };
+  return { footprints, stored, adopt, provided, existingSecrets, entries };
 }
 
 /** Only queries the cluster if the plan has a Helm release or an object that the state does not have. */

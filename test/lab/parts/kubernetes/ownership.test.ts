@@ -95,6 +95,21 @@ describe("the owners of what an add-on would write", () => {
     assert.equal(await refusal(planned("longhorn", { chart: { version: "1.9.2" } }), { adopt }), "");
   });
 
+  it("names the version of a takeover without the digest that Flux has added", async () => {
+    installByHand(rig.api, planned("longhorn"), { release: "longhorn", version: "1.9.2+0123456789ab" });
+    assert.match(await refusal(planned("longhorn")), /chart\.version to 1\.9\.2, because/);
+  });
+
+  it("allows a takeover from the version in allowFrom of the same group", async () => {
+    const addon = planned("rook-ceph");
+    installByHand(rig.api, addon, { release: "rook-ceph", version: "v1.16.2" });
+    const refusalWith = (name: string, allowFrom: string) =>
+      refusal(addon, { adopt: ["rook-ceph"], entries: { [name]: { chart: { allowFrom } } } });
+    assert.equal(await refusalWith("rook-ceph-cluster", "1.16.2"), "");
+    assert.match(await refusalWith("rook-ceph", "1.16.1"), /one minor version at a time/);
+    assert.match(await refusalWith("longhorn", "1.16.2"), /one minor version at a time/);
+  });
+
   it("never installs a second storage driver", async () => {
     installByHand(rig.api, planned("longhorn"), { release: "longhorn", namespace: "storage" });
     assert.match(await refusal(planned("longhorn"), { adopt: ["longhorn"] }), /uninstall the driver/);
