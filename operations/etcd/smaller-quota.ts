@@ -19,7 +19,7 @@ export async function smallerQuotaProblem(
   if (!status) {
     return (
       `its member of etcd does not answer, so it is unknown whether the database fits a quota of ${sizeText(quotaBytes)}; ` +
-      `keep ${quotaSetting} at "${currentBytes}" until it answers`
+      `keep ${quotaSetting} at "${Number.isFinite(currentBytes) ? currentBytes : -1}" until it answers`
     );
   }
   if (fits(status.sizeBytes, quotaBytes)) return undefined;

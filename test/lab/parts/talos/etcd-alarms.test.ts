@@ -110,6 +110,7 @@ describe("the space and the alarms of etcd", () => {
     const problem = (bytes: number) => smallerQuotaProblem(node, text(2 ** 32), text(bytes), silent);
     assert.match((await problem(2 ** 31)) ?? "", /does not answer.* at "4294967296"/);
     assert.equal(await problem(2 ** 32), undefined);
+    assert.match((await smallerQuotaProblem(node, text(-1), text(2 ** 31), silent)) ?? "", / at "-1"/);
   });
 
   it("does not give up the quorum for a larger quota", async () => {
