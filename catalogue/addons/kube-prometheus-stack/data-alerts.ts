@@ -14,6 +14,7 @@ import type { BackupItem } from "../../../operations/backup/data/types.ts";
 import type { AddonPlan, Values } from "../../addon.ts";
 import { mergeValues } from "../../merge.ts";
 import { withContent } from "../../plan/addon-content.ts";
+import { withResource } from "./resource-metrics.ts";
 
 interface Source {
   groupVersionKind: { group: string; version: string; kind: string };
@@ -183,7 +184,9 @@ function withMetrics(values: Values, used: readonly Source[]): Values {
       rbac: { extraRules: [...own("rbac.extraRules"), ...extraRules] },
       customResourceState: {
         enabled: true,
-        config: { spec: { resources: [...own("customResourceState.config.spec.resources"), ...resources] } },
+        config: {
+          spec: { resources: resources.reduce(withResource, own("customResourceState.config.spec.resources")) },
+        },
       },
     },
   });

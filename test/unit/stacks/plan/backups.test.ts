@@ -153,6 +153,26 @@ describe("the setting backup", () => {
     assert.deepEqual(valueAt(values, ["additionalPrometheusRulesMap", "shop", "groups"]), shop.groups);
   });
 
+  it("keeps the user's metrics of a kind that has alerts", () => {
+    const groupVersionKind = { group: "longhorn.io", version: "v1beta2", kind: "Volume" };
+    for (const [prefix, name] of [
+      [{}, "kube_customresource_size"],
+      [{ metricNamePrefix: "shop" }, "shop_size"],
+      [{ metricNamePrefix: "" }, "size"],
+    ] as const) {
+      const resources = [{ groupVersionKind, ...prefix, metrics: [{ name: "size" }] }];
+      const own = { "kube-state-metrics": { customResourceState: { config: { spec: { resources } } } } };
+      const addons = { ...services, "kube-prometheus-stack": { values: own } };
+      const plan = planOf({ addons, provided: ["crd:longhorn.io"] }, false);
+      const { values } = plan.addons.find((each) => each.name === "kube-prometheus-stack") ?? assert.fail();
+      const at = (...path: (string | number)[]) =>
+        valueAt(values, ["kube-state-metrics", "customResourceState", "config", "spec", "resources", ...path]);
+      assert.deepEqual([at(1), at(0, "metricNamePrefix"), at(0, "metrics", 0)], [undefined, "", { name }]);
+      assert.match(String(at(0, "metrics", 1, "name")), /^orrery_longhorn/);
+      assert.deepEqual(at(0, "metrics", 1, "labelsFromPath", "name"), ["metadata", "name"]);
+    }
+  });
+
   it("has an alert for each item, and keeps the user's rules for kube-state-metrics", () => {
     const own = { apiGroups: ["example.net"], resources: ["shops"], verbs: ["list"] };
     const monitoring = { values: { "kube-state-metrics": { rbac: { extraRules: [own] } } } };
