@@ -4,7 +4,7 @@ import { istioEntry, istioValidation } from "./common.ts";
 export default defineAddon({
   ...istioEntry({ name: "base", folder: "base" }),
   description: "custom resource definitions of the service mesh Istio",
-  tested: "objects",
+  tested: "pods",
   settings: noSettings,
   values: () => ({
     profile: "ambient",

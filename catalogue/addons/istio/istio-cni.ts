@@ -9,7 +9,7 @@ export default defineAddon({
     "https://github.com/siderolabs/pkgs, v1.12.0: kernel/build/config-amd64: what it asks of the kernel is built in",
   ),
   description: "redirects the traffic of pods in the mesh to the node's ztunnel",
-  tested: "objects",
+  tested: "pods",
   settings: noSettings,
   // The chart's default paths match those of Talos. It already sets the priority system-node-critical and tolerations
   // for all nodes.

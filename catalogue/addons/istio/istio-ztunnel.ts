@@ -4,7 +4,7 @@ import { istioEntry, istioImages } from "./common.ts";
 export default defineAddon({
   ...istioEntry({ name: "ztunnel", folder: "ztunnel" }),
   description: "node proxy that encrypts and authenticates traffic between pods in the mesh",
-  tested: "objects",
+  tested: "pods",
   settings: noSettings,
   // Pods join the mesh with the label `istio.io/dataplane-mode: ambient` on the pod or its namespace.
   values: ({ name }) => ({

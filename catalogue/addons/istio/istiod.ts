@@ -14,7 +14,7 @@ export default defineAddon({
     "https://istio.io/latest/docs/setup/additional-setup/dual-stack/: ISTIO_DUAL_STACK",
   ),
   description: "control plane of the service mesh Istio in ambient mode",
-  tested: "objects",
+  tested: "pods",
   settings,
   values: (facts, { accessLog, ...chosen }) => {
     const replicas = replicasOf(facts, chosen.replicas);
