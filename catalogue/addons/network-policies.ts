@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { listAt } from "../../machines/config/stack-patches.ts";
 import { type ClusterFacts, defineAddon, type KubernetesObject, type Platform } from "../addon.ts";
 
 const settings = z.strictObject({
@@ -38,6 +39,15 @@ export default defineAddon({
   after: [],
   workloads: () => [],
 });
+
+/** Returns the namespaces that a deployed policy does not select; undefined if the objects do not include it. */
+export function exemptNamespaces(objects: readonly Partial<KubernetesObject>[]): string[] | undefined {
+  const policy = objects.find(
+    ({ kind, metadata }) => kind === "CiliumClusterwideNetworkPolicy" && metadata?.name === "default-deny",
+  );
+  const [{ key, operator, values } = {}] = listAt(policy ?? {}, "spec.endpointSelector.matchExpressions");
+  return key === namespaceLabel && operator === "NotIn" ? (values as string[]) : undefined;
+}
 
 /** Allows DNS, the API server, and traffic from the platform: gateways and metrics. */
 function defaultDeny(

@@ -9,6 +9,7 @@ import { fitWarnings } from "../checks/addon-fit.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
+import { leavingPolicyWarnings } from "../checks/leaving-policy.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
@@ -43,6 +44,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
     ...fitWarnings(addons, facts),
+    ...leavingPolicyWarnings(addons, deployed),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
     ...movedVmWarnings(online, guests, deployed, stack),
     ...postponedWarnings(online, deployed, stack),
