@@ -1,6 +1,7 @@
 /** Schemas of `backup`, in `orrery:shared` and in `orrery:cluster`. */
 import { createRequire } from "node:module";
 import { z } from "zod";
+import { pemBundle } from "./certificate.ts";
 
 /** Public key of examples. */
 export const exampleKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
@@ -17,6 +18,8 @@ export const bucketSettings = z.strictObject({
       (url) => /^https?:\/\/[^/?#@\s]+\/?$/.test(url) && URL.canParse(url),
       'a URL with https:// or http:// and without a path, such as "https://s3.example.net"',
     ),
+  /** CA certificate of the S3 server in PEM. @default a public authority */
+  authority: pemBundle.optional(),
   /** Region of the bucket. @default us-east-1 */
   region: z
     .string()

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { downstreamAddon, providedElsewhere } from "./addons.ts";
 import { clusterBackup } from "./backup.ts";
+import { pemCertificate } from "./certificate.ts";
 import {
   apiUrl,
   bridgeName,
@@ -43,10 +44,6 @@ const downstreamNetwork = z.strictObject({
 });
 
 const poolValues = "the name of a resource pool, or false";
-
-export const pemCertificate = z
-  .string()
-  .regex(/^-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----\s*$/, "a certificate in PEM");
 
 const downstreamProxmox = z.strictObject({
   /** API of Proxmox as the management cluster reaches it. */

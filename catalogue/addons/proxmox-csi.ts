@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { pemCertificate } from "../../config/downstream.ts";
+import { pemCertificate } from "../../config/certificate.ts";
 import { tokenIdProblems } from "../../config/token-id.ts";
 import { objectName } from "../../config/values.ts";
 import { defineAddon, type Problem, secretPlaceholder } from "../addon.ts";

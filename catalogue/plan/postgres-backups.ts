@@ -3,7 +3,7 @@
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.27.1: docs/src/appendixes/backup_barmanobjectstore.md,
  * docs/src/recovery.md. CloudNativePG 1.31 replaces `barmanObjectStore` with a plugin.
  */
-import { objectStore, withChecksumVariables } from "../../operations/backup/data/postgres/barman.ts";
+import { objectStore, storeKeys, withChecksumVariables } from "../../operations/backup/data/postgres/barman.ts";
 import { generationFolder } from "../../operations/backup/data/postgres/generations.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
 import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../addons/talos-backup/backup-store.ts";
@@ -55,6 +55,6 @@ export function databaseSecrets(objects: KubernetesObject[], settings: Readonly<
   const scheduled = objects.filter((object) => object.apiVersion === apiVersion && object.kind === "ScheduledBackup");
   return [...new Set(scheduled.map(({ metadata }) => metadata.namespace ?? ""))].map((namespace) => {
     const secret = storeSecret(store, namespace);
-    return { ...secret, keys: { ...secret.keys, AWS_REGION: store.region } };
+    return { ...secret, keys: { ...secret.keys, ...storeKeys(store) } };
   });
 }

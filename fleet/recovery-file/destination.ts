@@ -77,7 +77,7 @@ export function withGivenKey(store: Store | undefined, site: SharedConfig["backu
   const secretAccessKey = process.env[secretVariable];
   if (!store || !secretAccessKey || store.access.endpoint !== site?.endpoint || store.access.bucket !== site.bucket)
     return store;
-  return new Store({ ...store.access, accessKeyId: site.accessKeyId, secretAccessKey });
+  return new Store({ ...store.access, authority: site.authority, accessKeyId: site.accessKeyId, secretAccessKey });
 }
 
 type Login = Pick<BucketAccess, "endpoint" | "accessKeyId">;

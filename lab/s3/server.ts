@@ -1,7 +1,8 @@
 /**
- * The S3 API of the lab's buckets. It checks no signature.
+ * The S3 API of the lab's buckets. It checks no signature, and requires checksums like a bucket with Object Lock.
  * Source: Amazon S3 API Reference: ListObjectsV2, GetObject, PutObject, CopyObject, DeleteObject.
  */
+import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { messageOf } from "../../facts/message.ts";
@@ -32,6 +33,11 @@ async function answer(world: World, request: IncomingMessage): Promise<Reply> {
   const content = source ? bucket.read(decodeURIComponent(source)) : await buffer(request);
   await world.enter(call);
   if (!content) return failure(404, "NoSuchKey");
+  if (operation === "put" && !source) {
+    const digest = request.headers["content-md5"];
+    if (digest !== createHash("md5").update(content).digest("base64"))
+      return failure(400, digest ? "BadDigest" : "InvalidRequest");
+  }
   let body: string | Buffer | undefined = "";
   if (operation === "list") body = listing(bucket, searchParams);
   else if (operation === "put") bucket.write(key, content);

@@ -1,13 +1,18 @@
 /** Objects in an S3 bucket. */
+import { createHash } from "node:crypto";
 import { openAsBlob } from "node:fs";
 import { pipeline } from "node:stream/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import { messageOf } from "../../facts/message.ts";
 import { fileStream } from "../../machines/tools/file-stream.js";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
+import { fetchTrusting } from "./authority.ts";
 
 export interface BucketAccess {
   endpoint: string;
+  /** CA certificate in PEM. @default those that this machine trusts */
+  authority?: string;
   region: string;
   bucket: string;
   accessKeyId: string;
@@ -36,6 +41,15 @@ export class BucketError extends Error {
   }
 }
 
+interface Call {
+  method?: string;
+  headers?: Record<string, string>;
+  body?: Blob;
+  query?: URLSearchParams;
+  timeoutMs?: number;
+}
+
+const attempts = 3;
 const requestMs = 10_000;
 const transferMs = 1_800_000;
 
@@ -79,14 +93,12 @@ export class Bucket {
 
   /** Writes a small object. */
   async write(key: string, content: string | Uint8Array): Promise<void> {
-    await this.request("upload", key, { method: "PUT", body: Buffer.from(content), timeoutMs: 6 * requestMs }, textOf);
+    await this.put(key, new Blob([Buffer.from(content)]), 6 * requestMs);
   }
 
   /** S3 only shows an object after its upload is complete. */
   async upload(key: string, file: string): Promise<void> {
-    // If it may follow a redirect, `fetch` keeps a copy of the whole body in memory.
-    const init = { method: "PUT", body: await openAsBlob(file), redirect: "error", window: null } as const;
-    await this.request("upload", key, { ...init, timeoutMs: transferMs }, textOf);
+    await this.put(key, await openAsBlob(file), transferMs);
   }
 
   /** The server copies the object. It can report a failure with the status 200. */
@@ -108,6 +120,14 @@ export class Bucket {
     await this.request("delete", key, { method: "DELETE" }, textOf);
   }
 
+  /** Object Lock requires a checksum, and MD5 is the one that all services accept. */
+  private async put(key: string, body: Blob, timeoutMs: number): Promise<void> {
+    const hash = createHash("md5");
+    for await (const chunk of body.stream()) hash.update(chunk);
+    const headers = { "content-md5": hash.digest("base64") };
+    await this.request("upload", key, { method: "PUT", headers, body, timeoutMs }, textOf);
+  }
+
   private async entries(name: string, filter: { prefix: string; delimiter?: string }): Promise<string[]> {
     const found: string[] = [];
     let token: string | undefined;
@@ -124,24 +144,31 @@ export class Bucket {
   private async request<T>(
     verb: string,
     key: string,
-    { query, timeoutMs = requestMs, ...init }: RequestInit & { query?: URLSearchParams; timeoutMs?: number },
+    { method = "GET", headers, body, query, timeoutMs = requestMs }: Call,
     read: (response: Response) => Promise<T>,
   ): Promise<T> {
-    const { endpoint, bucket, region, accessKeyId, secretAccessKey } = this.access;
+    const { endpoint, authority, bucket, region, accessKeyId, secretAccessKey } = this.access;
     const failed = `cannot ${verb} ${this.locationOf(key)} at ${endpoint}`;
     const server = serverOf(endpoint);
     if (!server) throw new BucketError(`${failed}: the lab is not running`);
     const path = query ? `?${query}` : pathOf(key);
     const url = `${server.replace(/\/+$/, "")}/${bucket}${path}`;
     useSystemNetwork(url);
-    const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: "s3", retries: 2 });
+    const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: "s3" });
     const broken = (error: Error): never => {
-      throw new BucketError(`${failed}: ${messageOf(error.cause ?? error)}`);
+      const cause = (error.cause ?? error) as NodeJS.ErrnoException;
+      const isUntrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)|CERT_SIGNATURE/.test(String(cause.code));
+      const hint = isUntrusted ? "; set backup.authority to the CA certificate of this server" : "";
+      throw new BucketError(`${failed}: ${messageOf(cause).replace(/; if the root CA.*/, "")}${hint}`);
     };
     const signal = AbortSignal.timeout(timeoutMs);
-    const send = (): Promise<Response> => client.fetch(url, { ...init, signal });
-    // A server can close an idle connection just as it is used again. All requests can be repeated.
-    const response = await send().catch(send).catch(send).catch(broken);
+    const response = await repeated(async () => {
+      const signed = await client.sign(url, { method, headers });
+      if (authority && url.startsWith("https:")) return fetchTrusting(authority, signed, body, signal);
+      // If it may follow a redirect, `fetch` keeps a copy of the whole body in memory.
+      const upload = body && ({ body, redirect: "error", window: null } as const);
+      return fetch(signed.url, { method, headers: signed.headers, signal, ...upload });
+    }).catch(broken);
     if (response.ok) return read(response).catch(broken);
     const code = element(await response.text().catch(broken), "Code");
     throw new BucketError(`${failed}: ${code ?? `status ${response.status}`}`, response.status, code);
@@ -151,6 +178,17 @@ export class Bucket {
 /** Returns the server for an endpoint. The lab replaces all that are not on this machine; undefined if it is closed. */
 export function serverOf(endpoint: string, isLab = "ORRERY_LAB" in process.env): string | undefined {
   return isLab && new URL(endpoint).hostname !== "127.0.0.1" ? process.env.ORRERY_LAB_BUCKETS : endpoint;
+}
+
+/** A server can be busy, or close an idle connection just as it is used again. All requests can be repeated. */
+async function repeated(send: () => Promise<Response>): Promise<Response> {
+  for (let attempt = 1; attempt < attempts; attempt += 1) {
+    const response = await send().catch(() => undefined);
+    if (response && response.status < 500 && response.status !== 429) return response;
+    await response?.body?.cancel().catch(() => {});
+    await sleep(Math.random() * 50 * attempt);
+  }
+  return send();
 }
 
 function pathOf(key: string): string {

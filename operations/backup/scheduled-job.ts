@@ -6,7 +6,8 @@ import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../clients/kubectl.ts";
-import type { Container, CronJobObject, JobObject } from "../clients/objects.ts";
+import type { CronJobObject, JobObject } from "../clients/objects.ts";
+import { authorityOfPod } from "./authority.ts";
 import { endOf, jobFailure } from "./job-result.ts";
 
 const addon = "talos-backup";
@@ -51,7 +52,8 @@ export async function scheduledJobProblem(options: JobOptions): Promise<string |
   return (await jobFailure(kubectl, metadata, timeoutSeconds))?.message;
 }
 
-function settingsOf(job: Pick<JobObject, "spec"> | undefined): Partial<Container>[] {
+function settingsOf(job: Pick<JobObject, "spec"> | undefined): unknown[] {
   const { initContainers = [], containers = [] } = job?.spec.template.spec ?? {};
-  return [...initContainers, ...containers].map(({ image, env, args }) => ({ image, env, args }));
+  const programs = [...initContainers, ...containers].map(({ image, env, args }) => ({ image, env, args }));
+  return [...programs, authorityOfPod(job?.spec.template.metadata)];
 }

@@ -111,7 +111,7 @@ export type WorkloadObject = NamespacedObject & {
 };
 
 export type JobObject = NamespacedObject & {
-  spec: { template: { spec: PodSpec } };
+  spec: { template: { metadata?: { annotations?: Record<string, string> }; spec: PodSpec } };
   status?: { conditions?: ObjectCondition[] };
 };
 

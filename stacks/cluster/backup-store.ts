@@ -14,9 +14,14 @@ export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): 
   const data = bucketOf(config);
   const secret = secrets[backupSecretKey];
   if (!data || !secret || !addons.some(({ name }) => name === backupAddon)) return undefined;
-  const { endpoint, region, bucket, accessKeyId, publicKey } = data;
+  const { endpoint, authority, region, bucket, accessKeyId, publicKey } = data;
   const access = { endpoint, region, bucket, accessKeyId, publicKey, prefix: snapshotPrefix(facts.name) };
   return pulumi.secret(
-    secret.apply((secretAccessKey) => ({ ...access, secretAccessKey, maxAgeHours: maxAgeHours(data) })),
+    secret.apply((secretAccessKey) => ({
+      ...access,
+      ...(authority && { authority }),
+      secretAccessKey,
+      maxAgeHours: maxAgeHours(data),
+    })),
   );
 }

@@ -1,4 +1,5 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
+import { podTrust } from "../../../operations/backup/authority.ts";
 import { rcloneImage, rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
 import type { KubernetesObject, Values } from "../../addon.ts";
 import { type BackupSettings, backupAddon, maxAgeHours, storeSecretName } from "./backup-store.ts";
@@ -18,6 +19,7 @@ interface Job {
 /** talos-backup deletes nothing. rclone only runs after it has succeeded, so the newest snapshot always remains. */
 export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: BackupSettings): KubernetesObject {
   const { endpoint, region, bucket, publicKey, everyHours, keepDays, keepAtLeast } = settings;
+  const trust = podTrust(settings.authority);
   const snapshot = {
     name: "snapshot",
     // A build of the main branch. The last release sends checksums that several S3 services refuse.
@@ -33,10 +35,12 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       AGE_X25519_PUBLIC_KEY: publicKey,
       USE_PATH_STYLE: "true",
       HOME: "/tmp",
+      ...trust.env,
     }),
     volumeMounts: [
       { name: "tmp", mountPath: "/tmp" },
       { name: "talos", mountPath: "/var/run/secrets/talos.dev" },
+      ...trust.volumeMounts,
     ],
   };
   const retention = {
@@ -50,10 +54,12 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       KEEP_DAYS: String(keepDays),
       KEEP_AT_LEAST: String(keepAtLeast),
       TOKEN_FILE: "/account/token",
+      ...trust.env,
     }),
     volumeMounts: [
       { name: "tmp", mountPath: "/tmp" },
       { name: "account", mountPath: "/account" },
+      ...trust.volumeMounts,
     ],
   };
   const talosconfig = fetch && {
@@ -84,8 +90,10 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       { name: "talos", ...(fetch ? { emptyDir: { medium: "Memory" } } : { secret: { secretName: name } }) },
       // Kubernetes does not accept a token with this audience.
       { name: "account", projected: { sources: [{ serviceAccountToken: { path: "token", audience: backupAddon } }] } },
+      ...trust.volumes,
     ],
   };
+  const template = { ...(settings.authority && { metadata: { annotations: trust.annotations } }), spec: pod };
   return {
     apiVersion: "batch/v1",
     kind: "CronJob",
@@ -94,7 +102,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       schedule: everyHours === 24 ? "7 0 * * *" : `7 */${everyHours} * * *`,
       timeZone: "Etc/UTC",
       concurrencyPolicy: "Forbid",
-      jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 3000, template: { spec: pod } } },
+      jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 3000, template } },
     },
   };
 }

@@ -5,6 +5,7 @@
  */
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { shellScript } from "../../../../machines/tools/shell-script.ts";
+import { podTrust } from "../../authority.ts";
 import { rcloneImage, rcloneVariables, thenExpire } from "../../rclone.ts";
 import { passLabels } from "../hold.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
@@ -61,7 +62,7 @@ export function backupJob(item: BackupItem, server: ServerPod, folder: string, c
     ACCOUNT: backupName(item),
     NAMESPACE: namespace,
   });
-  const upload = rcloneContainer("upload", item, thenExpire(new URL("./upload.sh", import.meta.url)), {
+  const upload = rcloneContainer("upload", item, context, thenExpire(new URL("./upload.sh", import.meta.url)), {
     ...rcloneVariables(context.access, folder),
     KEEP_DAYS: String(context.keepDays),
     KEEP_AT_LEAST: String(context.keepAtLeast),
@@ -73,7 +74,7 @@ export function backupJob(item: BackupItem, server: ServerPod, folder: string, c
     secret(`${name}-admin`, "password"),
     secret(tokenSecretName(item), "token"),
   ];
-  return job(item, server, [snapshot, upload], { name: "credentials", projected: { sources } });
+  return job(item, context, server, [snapshot, upload], { name: "credentials", projected: { sources } });
 }
 
 /** Returns the `spec` of a Job that restores a snapshot. @param claim without it, the data is discarded */
@@ -85,7 +86,7 @@ export function restoreJob(
   claim?: string,
 ): object {
   const command = ["sh", "-c", 'rclone copyto "$FOLDER/$SNAPSHOT" snapshot'];
-  const download = rcloneContainer("download", item, command, {
+  const download = rcloneContainer("download", item, context, command, {
     ...rcloneVariables(context.access, point.folder),
     SNAPSHOT: point.id,
   });
@@ -95,10 +96,17 @@ export function restoreJob(
     NODE_ADDRESS: `https://${item.name}-0.${item.name}-internal:8201`,
   });
   const source = claim ? { persistentVolumeClaim: { claimName: claim } } : { emptyDir: {} };
-  return job(item, server, [download, restore], { name: "data", ...source });
+  return job(item, context, server, [download, restore], { name: "data", ...source });
 }
 
-function job(item: BackupItem, server: ServerPod, [first, second]: [object, object], volume: object): object {
+function job(
+  item: BackupItem,
+  { access }: DataContext,
+  server: ServerPod,
+  [first, second]: [object, object],
+  volume: object,
+): object {
+  const { annotations, volumes } = podTrust(access.authority);
   const spec = {
     ...server,
     restartPolicy: "Never",
@@ -106,30 +114,43 @@ function job(item: BackupItem, server: ServerPod, [first, second]: [object, obje
     automountServiceAccountToken: false,
     initContainers: [first],
     containers: [second],
-    volumes: [{ name: "tmp", emptyDir: {} }, volume],
+    volumes: [{ name: "tmp", emptyDir: {} }, volume, ...volumes],
   };
   // After five logins with an outdated password, OpenBAO locks the administrator out.
   return {
     backoffLimit: 1,
     activeDeadlineSeconds: 2 * jobSeconds,
-    template: { metadata: { labels: passLabels }, spec },
+    template: { metadata: { labels: passLabels, annotations }, spec },
   };
 }
 
 function baoContainer(name: string, server: ServerPod, volume: string, env: Record<string, string>): object {
   const command = ["sh", "-c", shellScript(new URL(`./${name}.sh`, import.meta.url))];
-  return { name, image: server.containers?.[0]?.image, command, ...container(env, [volume]) };
+  return {
+    name,
+    image: server.containers?.[0]?.image,
+    command,
+    ...container(env, [{ name: volume, mountPath: `/${volume}` }]),
+  };
 }
 
-function rcloneContainer(name: string, item: BackupItem, command: string[], env: Record<string, string>): object {
-  return { name, image: rcloneImage, command, envFrom: [{ secretRef: { name: backupName(item) } }], ...container(env) };
+function rcloneContainer(
+  name: string,
+  item: BackupItem,
+  { access }: DataContext,
+  command: string[],
+  env: Record<string, string>,
+): object {
+  const trust = podTrust(access.authority);
+  const envFrom = [{ secretRef: { name: backupName(item) } }];
+  return { name, image: rcloneImage, command, envFrom, ...container({ ...env, ...trust.env }, trust.volumeMounts) };
 }
 
-function container(env: Record<string, string>, volumes: string[] = []): object {
+function container(env: Record<string, string>, mounts: object[]): object {
   return {
     workingDir: "/tmp",
     env: Object.entries({ ...env, HOME: "/tmp" }).map(([name, value]) => ({ name, value })),
-    volumeMounts: ["tmp", ...volumes].map((name) => ({ name, mountPath: `/${name}` })),
+    volumeMounts: [{ name: "tmp", mountPath: "/tmp" }, ...mounts],
     terminationMessagePolicy: "FallbackToLogsOnError",
     resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "1Gi" } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },

@@ -2,6 +2,7 @@
  * A database's folder in the bucket, which Barman writes.
  * Source: github.com/EnterpriseDB/barman, 3.20: barman/cloud.py (`backup.info` also exists for running and failed backups).
  */
+import { authorityKey } from "../../authority.ts";
 import { Bucket, type BucketAccess } from "../../bucket.ts";
 import type { RestorePoint } from "../types.ts";
 
@@ -34,15 +35,21 @@ export function withChecksumVariables(own: readonly Variable[] = []): Variable[]
   return [...own, ...checksumVariables.filter((variable) => !own.some(({ name }) => name === variable.name))];
 }
 
-/** @param secret name of the Secret with the access key and the region */
+/** Returns the keys that the Secret of a store needs in addition to the access key. */
+export function storeKeys({ region, authority }: Pick<BucketAccess, "region" | "authority">): Record<string, string> {
+  return { AWS_REGION: region, ...(authority && { [authorityKey]: authority }) };
+}
+
+/** @param secret name of the Secret with the access key, and with {@link storeKeys} */
 export function objectStore(
-  { endpoint, bucket }: Pick<BucketAccess, "endpoint" | "bucket">,
+  { endpoint, authority, bucket }: Pick<BucketAccess, "endpoint" | "authority" | "bucket">,
   folder: string,
   secret: string,
 ): ObjectStore {
   const slash = folder.lastIndexOf("/");
   return {
     endpointURL: endpoint,
+    ...(authority && { endpointCA: { name: secret, key: authorityKey } }),
     destinationPath: `s3://${bucket}/${folder.slice(0, slash)}`,
     serverName: folder.slice(slash + 1),
     s3Credentials: {

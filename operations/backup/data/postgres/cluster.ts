@@ -8,7 +8,7 @@ import { type Kubectl, listObjects, readObject, withKubectl } from "../../../cli
 import type { Incarnation } from "../folders.ts";
 import { mergeInto } from "../objects.ts";
 import type { BackupItem, DataContext } from "../types.ts";
-import type { ObjectStore, Variable } from "./barman.ts";
+import { type ObjectStore, storeKeys, type Variable } from "./barman.ts";
 
 export const apiVersion = "postgresql.cnpg.io/v1";
 export const clusterType = "clusters.postgresql.cnpg.io";
@@ -93,12 +93,12 @@ export function accessSecretName({ name }: Pick<Place, "name">): string {
 }
 
 export function accessSecret(place: Place, { access }: DataContext): KubernetesObject {
-  const { accessKeyId, secretAccessKey, region } = access;
+  const { accessKeyId, secretAccessKey } = access;
   return {
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name: accessSecretName(place), namespace: place.namespace, labels: { "cnpg.io/reload": "true" } },
-    stringData: { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_REGION: region },
+    stringData: { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, ...storeKeys(access) },
   };
 }
 

@@ -38,7 +38,11 @@ export async function schedule(place: Place, live: Database, folder: string, con
   await putObject(kubectl, accessSecret(place, context));
   const store = objectStore(access, folder, accessSecretName(place));
   // Otherwise, PostgreSQL spreads the checkpoint at the start of a backup over several minutes.
-  const barmanObjectStore = { ...store, data: { ...(store.data as object), immediateCheckpoint: true } };
+  const barmanObjectStore = {
+    endpointCA: null,
+    ...store,
+    data: { ...(store.data as object), immediateCheckpoint: true },
+  };
   // A list has one manager, so the owner of the database keeps its own.
   const env = live.spec.env ? {} : { env: checksumVariables };
   const spec = { backup: { barmanObjectStore, retentionPolicy: `${keepDays}d` }, ...env };

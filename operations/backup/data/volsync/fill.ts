@@ -11,7 +11,7 @@ import { itemId } from "../record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 import { nodeOf } from "./claims.ts";
 import { apiVersion, cacheFor, type Mover } from "./mover.ts";
-import { removeStaleLocks, repositorySecret, snapshotsIn } from "./repository.ts";
+import { removeStaleLocks, repositoryFields, repositorySecret, snapshotsIn } from "./repository.ts";
 import { prepareNamespace, type Saved } from "./schedule.ts";
 
 export interface Filling {
@@ -48,7 +48,7 @@ export async function fill(
   await removeStaleLocks(point.folder, context);
   await putObject(kubectl, repositorySecret(mover.metadata, point.folder, context));
   const restic = {
-    repository: mover.metadata.name,
+    ...repositoryFields(mover.metadata.name, context),
     copyMethod: "Direct",
     destinationPVC: target.metadata.name,
     previous,

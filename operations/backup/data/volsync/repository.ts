@@ -4,6 +4,7 @@
  */
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
+import { authorityKey } from "../../authority.ts";
 import { Bucket } from "../../bucket.ts";
 import type { DataContext, RestorePoint } from "../types.ts";
 
@@ -44,6 +45,15 @@ export function repositorySecret(
       AWS_ACCESS_KEY_ID: access.accessKeyId,
       AWS_SECRET_ACCESS_KEY: access.secretAccessKey,
       AWS_DEFAULT_REGION: access.region,
+      ...(access.authority && { [authorityKey]: access.authority }),
     },
   };
+}
+
+/** Returns the fields of `spec.restic` that name such a Secret. */
+export function repositoryFields(
+  secretName: string,
+  { access }: DataContext,
+): { repository: string; customCA?: object } {
+  return { repository: secretName, ...(access.authority && { customCA: { secretName, key: authorityKey } }) };
 }

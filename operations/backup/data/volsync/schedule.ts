@@ -11,7 +11,7 @@ import type { BackupItem, DataContext } from "../types.ts";
 import { snapshotClassFor, unbound } from "./claims.ts";
 import { apiVersion, cacheFor, Mover } from "./mover.ts";
 import { allowRoot, applicationUser, securityContextOf } from "./mover-user.ts";
-import { removeStaleLocks, repositorySecret } from "./repository.ts";
+import { removeStaleLocks, repositoryFields, repositorySecret } from "./repository.ts";
 
 /** Objects that a restore needs in addition to the files. */
 export interface Saved {
@@ -58,7 +58,7 @@ export async function schedule(item: BackupItem, claim: ClaimObject, context: Da
   const owner = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: item.name, uid: claim.metadata.uid };
   const metadata = { ...mover.metadata, ownerReferences: [owner] };
   const restic = {
-    repository: metadata.name,
+    ...repositoryFields(metadata.name, context),
     copyMethod: snapshotClass ? "Snapshot" : "Direct",
     volumeSnapshotClassName: snapshotClass,
     // Restic counts the days from its newest snapshot. `daily` would drop the earlier snapshots of a day.
@@ -75,7 +75,7 @@ export async function schedule(item: BackupItem, claim: ClaimObject, context: Da
   const replaced = { ...unset, ...JSON.parse(JSON.stringify(moverSecurityContext)) };
   await mergeInto(kubectl, mover.place, {
     metadata,
-    spec: { ...spec, restic: { ...restic, moverSecurityContext: replaced } },
+    spec: { ...spec, restic: { customCA: null, ...restic, moverSecurityContext: replaced } },
   });
   return folder;
 }

@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createServer, rootCertificates } from "node:tls";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
 import { World } from "../../../../lab/world/world.ts";
 import { Bucket } from "../../../../operations/backup/bucket.ts";
+import { certificate, key } from "../../../unit/machines/proxmox/test-certificate.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
 describe("a bucket in the lab", () => {
@@ -43,6 +47,30 @@ describe("a bucket in the lab", () => {
     let requests = 0;
     const { url, close } = await serveHttp(({ socket }, response) => (requests++ ? response.end("a") : socket.end()));
     assert.equal(String(await new Bucket({ ...rig.access, endpoint: url }).read("key").finally(close)), "a");
+  });
+
+  it("trusts a private authority, and then no other", async () => {
+    const server = createServer({ cert: certificate, key }, (socket) => {
+      const plain = connect(Number(new URL(rig.access.endpoint).port), "127.0.0.1");
+      socket
+        .on("error", () => plain.destroy())
+        .pipe(plain)
+        .pipe(socket);
+    });
+    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+    const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const trusting = (authority?: string) => new Bucket({ ...rig.access, endpoint, authority });
+    const [bucket, file, content] = [trusting(certificate), join(folder, "file"), "large".repeat(500_000)];
+    writeFileSync(file, content);
+    await bucket.upload("private/a b", file);
+    await bucket.copy("private/a b", "private/copy");
+    await bucket.delete("private/a b");
+    await bucket.download("private/copy", `${file}2`);
+    assert.ok(readFileSync(`${file}2`, "utf8") === content);
+    assert.equal(await bucket.read("private/a b"), undefined);
+    for (const authority of [undefined, rootCertificates[0]])
+      await assert.rejects(trusting(authority).list(""), /self-signed certificate; set backup.authority to/);
+    server.close();
   });
 
   it("replaces any other endpoint", async () => {

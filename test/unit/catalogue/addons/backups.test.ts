@@ -3,6 +3,7 @@ import { generateX25519Identity } from "age-encryption";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { ConfigError } from "../../../../config/problems.ts";
+import { certificate, key as privateKey } from "../../machines/proxmox/test-certificate.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at, planned, refused, storage } from "./planned.ts";
 
@@ -17,6 +18,24 @@ describe("catalogue: backups", () => {
       JSON.stringify(at(pod, "containers", 0, "env")),
       /":s3:backups\/etcd\/luna".*"KEEP_DAYS","value":"30"/,
     );
+  });
+
+  it("gives a private authority to both programs of the job, and refuses anything but certificates", () => {
+    const [, job] = planned("luna", "talos-backup", backup({ authority: certificate })).objects;
+    const pod = at(job, "spec", "jobTemplate", "spec", "template");
+    assert.deepEqual(at(pod, "metadata", "annotations"), { "orrery/bucket-authority": certificate });
+    for (const list of ["initContainers", "containers"])
+      assert.match(JSON.stringify(at(pod, "spec", list)), /FILE","value":"(\/[\w-]+)\/ca.crt".*"mountPath":"\1"/);
+    for (const authority of [
+      "ca.pem",
+      certificate.replace(/\n.*\n/, "\n"),
+      [certificate, privateKey, certificate].join("\n"),
+    ]) {
+      const { problems } = planAddons(configOf({ addons: { "talos-backup": backup({ authority }) } }), factsOf("luna"));
+      const { message } = new ConfigError(problems);
+      assert.match(message, /^1 problem.*\n.*settings.authority: .* in PEM/);
+      assert.ok(!message.includes(privateKey.slice(40, 60)));
+    }
   });
 
   it("adds an alert to Prometheus", () => {
