@@ -15,6 +15,8 @@ export const types = {
   deletionGuard: "orrery:index:DeletionGuard",
   /** Is in a state until a rotation has finished. */
   rotation: "orrery:index:Rotation",
+  /** Is in a state once the cluster has got new keys. */
+  earlierKeys: "orrery:index:EarlierKeys",
   /** Is in a state until its import is complete. */
   unfinishedImport: "orrery:index:UnfinishedImport",
   importedLabels: "orrery:index:ImportedLabels",

@@ -1,8 +1,9 @@
 /** Gives commands access to the backups of a cluster's volumes, databases and OpenBAO. */
 
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
-import { backupsIn, type DataBackups, dataOwner, dataPassword } from "../../operations/backup/data/record.ts";
+import { backupsIn, type DataBackups, dataOwner, dataPasswords } from "../../operations/backup/data/record.ts";
 import type { DataContext } from "../../operations/backup/data/types.ts";
+import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { identityIn } from "../../operations/backup/identity.ts";
 import type { ClusterCommand } from "../picture/with-cluster.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
@@ -20,14 +21,18 @@ export async function withDataContext<T>(
   if (!backups || !store) return undefined;
   // The password of a downstream cluster follows from that of its management cluster.
   const identity = identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${picture.stack.name}`);
-  const password = dataPassword(identity.password, downstream?.cluster);
+  const passwords = dataPasswords(
+    identity.password,
+    earlierPasswordsIn(resourcesOf(picture.state)),
+    downstream?.cluster,
+  );
   const owner = dataOwner(picture.stored?.name ?? cluster.name, downstream?.cluster);
   const kubeconfig = await readKubeconfig();
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
   const messages = { progress: log, warn: (message: string): void => log(`warning: ${message}`) };
   return withClusterAccess(
     kubeconfig,
-    { ...backups, ...messages, cluster: owner, access: store.access, password },
+    { ...backups, ...messages, cluster: owner, access: store.access, ...passwords },
     work,
   );
 }

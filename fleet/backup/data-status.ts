@@ -6,6 +6,7 @@ import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { backupsIn, type DataBackups, dataOwner, dataPassword, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
+import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { Store } from "../../operations/backup/store.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { ageText } from "./backup-status.ts";
@@ -51,6 +52,7 @@ export function listedItems(
     password: downstream
       ? dataPassword(String(outputs.snapshotPassword ?? ""), downstream)
       : String(outputs.backupPassword ?? ""),
+    earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, downstream)),
     progress() {},
   };
   return {

@@ -4,6 +4,7 @@ import type { DataStepsArgs } from "../../components/downstream-clusters/data-st
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
+import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -25,6 +26,7 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     backups: backups ?? { items: [], schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 0 },
     access: backupStoreOf(plan) ?? pulumi.output({} as StoreAccess),
     password: talos.snapshotPassword.apply((password) => dataPassword(password, child?.name)),
+    earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, child?.name)),
     kubeconfig: talos.kubeconfig,
     ...(child && { downstream: { name: child.name, management: facts.name } }),
     addons: child ? (plan.downstream?.addons[child.name] ?? []) : plan.addons,

@@ -29,7 +29,7 @@ interface Entry {
   isSuccessor: boolean;
 }
 
-type Context = Pick<DataContext, "cluster" | "access" | "password">;
+type Context = Pick<DataContext, "cluster" | "access" | "password" | "earlierPasswords">;
 
 /** The password has 256 random bits, so a slow derivation adds nothing. */
 const scryptWorkFactor = 10;
@@ -67,21 +67,26 @@ export async function saveObjects(
 
 /** Returns the objects that were last saved for a folder. @throws Error if they are missing or damaged */
 export async function loadObjects(folder: string, context: Context): Promise<KubernetesObject[]> {
-  const entries = await entriesIn(folder.slice(0, folder.lastIndexOf("/")), context);
-  const key = entries.find((entry) => entry.folder === folder)?.key;
+  const key = await keyOf(folder, context);
   const content = key && (await new Bucket(context.access).read(key));
   const bucket = `s3://${context.access.bucket}`;
   if (!content) throw new Error(`the saved objects of ${bucket}/${folder} do not exist`);
   const decrypter = new (await import("age-encryption")).Decrypter();
-  decrypter.addPassphrase(passwordIn(context));
+  decrypter.addPassphrase(passwordOf(key, context) ?? passwordIn(context));
   try {
     return JSON.parse(await decrypter.decrypt(content, "text")).items;
   } catch {
-    const cause = key.endsWith(`.${ownerOf(context)}.json.age`)
+    const cause = passwordOf(key, context)
       ? "damaged"
       : "from a cluster with other secrets, such as a destroyed one, and only opens with the state in that cluster's recovery file";
     throw new Error(`cannot decrypt ${bucket}/${key}: it is ${cause}`);
   }
+}
+
+/** Returns the password of an existing folder, which can be from before the cluster got new keys. */
+export async function passwordOfFolder(folder: string, context: Context): Promise<string> {
+  const key = context.earlierPasswords?.length ? await keyOf(folder, context) : undefined;
+  return (key && passwordOf(key, context)) || context.password;
 }
 
 /** Returns the recorded folders of an item, oldest first. */
@@ -151,7 +156,7 @@ function rootOf({ kind, namespace, name }: BackupItem, { cluster }: Pick<Context
 /** A cluster without own entries gets those of others, so that one with a lost state does not start empty unnoticed. */
 async function entriesIn(root: string, context: Context): Promise<Entry[]> {
   const all = await new Bucket(context.access).list(`${root}/objects/`);
-  const own = all.filter(({ key }) => key.endsWith(`.${ownerOf(context)}.json.age`));
+  const own = all.filter(({ key }) => passwordOf(key, context));
   const entries = (own.length > 0 ? own : all).flatMap(({ key }): Entry[] => {
     const [, number, name, origin] = /\/(\d+)\.([\w-]+)\.(new|successor)\.\w+\.json\.age$/.exec(key) ?? [];
     return name ? [{ key, number: Number(number), folder: `${root}/${name}`, isSuccessor: origin !== "new" }] : [];
@@ -166,7 +171,17 @@ function entriesAfter(folder: string, entries: readonly Entry[]): Entry[] {
   return index < 0 ? [] : entries.slice(index + 1);
 }
 
-function ownerOf({ password }: Context): string {
+async function keyOf(folder: string, context: Context): Promise<string | undefined> {
+  const entries = await entriesIn(folder.slice(0, folder.lastIndexOf("/")), context);
+  return entries.find((entry) => entry.folder === folder)?.key;
+}
+
+/** Returns the password of an entry; undefined if it is from another cluster. */
+function passwordOf(key: string, { password, earlierPasswords = [] }: Context): string | undefined {
+  return [password, ...earlierPasswords].find((each) => key.endsWith(`.${ownerOf({ password: each })}.json.age`));
+}
+
+function ownerOf({ password }: Pick<Context, "password">): string {
   return sha256(`owner:${password}`).slice(0, 8);
 }
 

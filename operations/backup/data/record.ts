@@ -35,6 +35,18 @@ export function dataPassword(snapshotPassword: string, downstream?: string): str
   return snapshotPassword && sha256(`${purpose} ${snapshotPassword}`);
 }
 
+/** Returns the passwords of a context. @param earlier values of `snapshotPassword` */
+export function dataPasswords(
+  snapshotPassword: string,
+  earlier: readonly string[],
+  downstream?: string,
+): Pick<DataContext, "password" | "earlierPasswords"> {
+  return {
+    password: dataPassword(snapshotPassword, downstream),
+    earlierPasswords: earlier.map((each) => dataPassword(each, downstream)),
+  };
+}
+
 /** Returns a text that identifies an item: `volume photos/library`. */
 export function itemId({ kind, namespace, name }: BackupItem): string {
   return `${kind} ${namespace}/${name}`;

@@ -19,6 +19,8 @@ export interface DataContext {
   access: StoreAccess;
   /** Encrypts Restic's repositories and the saved objects; secret. */
   password: string;
+  /** Only open the backups from before the cluster got new keys; secret. @default none */
+  earlierPasswords?: readonly string[];
   /** Cron expression with five fields, in UTC. */
   schedule: string;
   keepDays: number;

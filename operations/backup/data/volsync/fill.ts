@@ -5,6 +5,7 @@
  */
 import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
 import type { ClaimObject, NodeObject, PodObject } from "../../../clients/objects.ts";
+import { passwordOfFolder } from "../folders.ts";
 import { passLabels } from "../hold.ts";
 import { createMissing, mergeInto, placeOf, putObject } from "../objects.ts";
 import { itemId } from "../record.ts";
@@ -46,7 +47,8 @@ export async function fill(
   if (earlier && (earlier.spec.trigger?.manual !== manual || "deletionTimestamp" in earlier.metadata))
     await mover.remove();
   await removeStaleLocks(point.folder, context);
-  await putObject(kubectl, repositorySecret(mover.metadata, point.folder, context));
+  const password = await passwordOfFolder(point.folder, context);
+  await putObject(kubectl, repositorySecret(mover.metadata, point.folder, { ...context, password }));
   const restic = {
     ...repositoryFields(mover.metadata.name, context),
     copyMethod: "Direct",

@@ -8,6 +8,7 @@ import {
   latestOf,
   listPoints,
   loadObjects,
+  passwordOfFolder,
   restoredAnnotation,
   saveObjects,
   warnIfUnrelated,
@@ -71,6 +72,19 @@ describe("the folders of an item", () => {
     assert.equal(latestOf(await points())?.folder, own);
     context = other;
     assert.equal(latestOf(await points())?.folder, foreign);
+  });
+
+  it("stay readable after new keys, and the old password opens no new one", async () => {
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "app" } };
+    const [old, before] = [context, await saveObjects(item, liveOf("a"), [secret], context)];
+    context = { ...old, password: "new", earlierPasswords: ["oldest", old.password] };
+    const after = await saveObjects(item, liveOf("b"), [], context, true);
+    assert.equal(latestOf(await points(after))?.folder, before);
+    assert.equal(latestOf(await points())?.folder, after);
+    assert.deepEqual(await loadObjects(before, context), [secret]);
+    assert.equal(await passwordOfFolder(before, context), old.password);
+    assert.equal(await passwordOfFolder(after, context), "new");
+    await assert.rejects(loadObjects(after, old));
   });
 
   for (const remedy of ["startEmpty", "a restore"]) {
