@@ -59,6 +59,7 @@ export default defineAddon({
   sources: [
     "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph-cluster/values.yaml, templates/",
     "https://github.com/rook/rook, v1.19.10: Documentation/CRDs/Cluster/ceph-cluster-crd.md: storage selection, network settings",
+    "https://github.com/rook/rook, v1.19.10: Documentation/Storage-Configuration/Advanced/cephx-key-rotation.md: warnings about key types",
     "https://github.com/siderolabs/talos, v1.11.5: internal/integration/k8s/testdata/rook-ceph-cluster-values.yaml",
   ],
   chart: { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.19.10" },
@@ -69,7 +70,7 @@ export default defineAddon({
   check,
   values: (facts, chosen) => ({
     operatorNamespace: namespace,
-    cephClusterSpec: clusterSpec(facts, chosen),
+    cephClusterSpec: { ...clusterSpec(facts, chosen), ...withoutLastingWarnings(facts, chosen) },
     cephBlockPools: chosen.blockPools.map(blockPool),
     cephFileSystems: chosen.fileSystem ? [fileSystem] : [],
     // Object stores need a separate add-on.
@@ -108,7 +109,7 @@ export default defineAddon({
 function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: Settings): Problem[] {
   const named = disks.by === "node" ? Object.keys(disks.devices) : undefined;
   const names = facts.nodes.map(({ name }) => name);
-  const places = named?.length ?? nodesForPods(facts);
+  const places = nodesWithDisks(facts, disks);
   const tooManyCopies = blockPools.flatMap(({ copies }, index): Problem[] => {
     if (copies <= places) return [];
     const message = "exceeds the number of nodes with disks";
@@ -126,6 +127,28 @@ function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: S
     }),
     ...(shared && places < 3 ? [{ path: "fileSystem", value: true, message, allowed: "false" }] : []),
   ];
+}
+
+function nodesWithDisks(facts: ClusterFacts, disks: Settings["disks"]): number {
+  return disks.by === "node" ? Object.keys(disks.devices).length : nodesForPods(facts);
+}
+
+/** The chart gives the CSI drivers keys of the type `aes`, because kernels before 7.0 know no other. */
+const keyTypeWarnings = ["ROTATING_SERVICE_KEY_TYPE", "CLIENT_KEY_TYPE", "KEYS_ALLOWED", "KEYS_CREATABLE"];
+
+/** Ends the warnings that a complete cluster would always have. They raise an alert, and Argo CD counts them as a failure. */
+function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Settings): Values {
+  const places = Math.max(1, nodesWithDisks(facts, disks));
+  const global = {
+    // Ceph's own pool `.mgr` has this size.
+    ...(places < 3 && { osd_pool_default_size: String(places) }),
+    ...((places === 1 || blockPools.some(({ copies }) => copies === 1)) && { mon_warn_on_pool_no_redundancy: "false" }),
+  };
+  const muted = keyTypeWarnings.map((code) => [`AUTH_INSECURE_${code}`, { policy: "mute" }]);
+  return {
+    healthCheck: { muteHealthWarning: Object.fromEntries(muted) },
+    ...(Object.keys(global).length > 0 && { cephConfig: { global } }),
+  };
 }
 
 /**

@@ -1,16 +1,18 @@
 /**
  * Rook's monitors and OSDs: Deployments that are bound to a node, and that stay when it is deleted. Only a monitor is
- * replaced, while the others have a quorum. The lab has no placement groups, so only tests change the health of Ceph.
- * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (osd/spec.go, mon/mon.go, mon/health.go,
- * cephstatus.go).
+ * replaced, while the others have a quorum. The operator gives each selected node that is not cordoned an OSD, also after a
+ * purge, and does nothing while it is stopped.
+ * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (osd/spec.go, osd/create.go, mon/mon.go, mon/health.go),
+ * pkg/operator/k8sutil/node.go (`ValidNode`).
  */
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
-import { storageNodes } from "./volumes.ts";
+import { type Daemon, reportHealth } from "./rook-health.ts";
+import { toleratedNodes } from "./volumes.ts";
 
 const hostname = "kubernetes.io/hostname";
-const checkMs = 60_000;
+/** Time after which Rook replaces a monitor, and Ceph marks an OSD as out. */
 const failoverMs = 600_000;
 
 export function runRook(api: ClusterApi, running: RunningNode[]): void {
@@ -22,35 +24,46 @@ export function runRook(api: ClusterApi, running: RunningNode[]): void {
 function reconcile(api: ClusterApi, cluster: KubernetesObject, running: RunningNode[]): void {
   const { nowMs } = api.world.clock;
   const { namespace } = cluster.metadata;
-  const { storage, mon } = cluster.spec;
+  const { storage, mon, placement } = cluster.spec;
+  const nodes = toleratedNodes(running, placement?.all?.tolerations);
   const daemons = (app: string): KubernetesObject[] =>
     api.all("deployments").filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.app === app);
-  const without = (app: string, nodes: RunningNode[]): RunningNode[] =>
-    nodes.filter(({ name }) => !daemons(app).some((daemon) => nodeOf(daemon) === name));
+  const without = (app: string): RunningNode[] =>
+    nodes.filter(
+      ({ name }) => !api.state.unschedulable.includes(name) && !daemons(app).some((each) => nodeOf(each) === name),
+    );
   const start = (app: string, { name }: RunningNode): void => {
     const metadata = { name: `${app}-${api.state.revision}`, namespace, labels: { app } };
     const spec = { template: { spec: { nodeSelector: { [hostname]: name } } } };
     api.create({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec });
   };
-  const runs = (daemon: KubernetesObject): boolean => running.some(({ name }) => name === nodeOf(daemon));
+  const stateOf = (daemon: KubernetesObject): Daemon => {
+    const isUp = daemon.spec.replicas !== 0 && nodes.some(({ name }) => name === nodeOf(daemon));
+    return { node: nodeOf(daemon), isUp, isOut: !isUp && downSince(daemon) <= timestamp(nowMs - failoverMs) };
+  };
+  const isSelected = (node: RunningNode): boolean =>
+    storage.useAllNodes ||
+    storage.storageClassDeviceSets ||
+    storage.nodes?.some(({ name }: Yaml) => name === node.name);
 
-  const named = running.filter((node) => storage.nodes?.some(({ name }: Yaml) => name === node.name));
-  const nodes = [...new Set([...named, ...storageNodes(running)])];
-  for (const node of without("rook-ceph-osd", storage.useAllNodes || storage.storageClassDeviceSets ? nodes : named))
-    start("rook-ceph-osd", node);
-  for (const node of without("rook-ceph-mon", nodes)) {
-    const monitors = daemons("rook-ceph-mon");
-    if (monitors.length > 0 && 2 * monitors.filter(runs).length <= monitors.length) break;
-    const failed = monitors.find((each) => !runs(each) && downSince(each) <= timestamp(nowMs - failoverMs));
-    if (failed) api.deleteObject(failed);
-    if (failed || monitors.length < (mon?.count ?? 3)) start("rook-ceph-mon", node);
+  const isStopped = api.get("apps/v1", "Deployment", "rook-ceph-operator", namespace)?.spec?.replicas === 0;
+  if (!isStopped) {
+    for (const node of without("rook-ceph-osd").filter(isSelected)) start("rook-ceph-osd", node);
+    for (const node of [...without("rook-ceph-mon"), undefined]) {
+      const monitors = daemons("rook-ceph-mon");
+      if (monitors.length > 0 && 2 * monitors.filter((each) => stateOf(each).isUp).length <= monitors.length) break;
+      const surplus = monitors.length - (mon?.count ?? 3);
+      const failed = (node || surplus > 0) && monitors.find((each) => stateOf(each).isOut);
+      if (failed) api.deleteObject(failed);
+      if (node && surplus < (failed ? 1 : 0)) start("rook-ceph-mon", node);
+    }
   }
-  for (const daemon of [...daemons("rook-ceph-mon"), ...daemons("rook-ceph-osd")]) {
+  const [monitors, osds] = [daemons("rook-ceph-mon"), daemons("rook-ceph-osd")];
+  for (const daemon of [...monitors, ...osds]) {
     const down = { type: "Available", status: "False", lastTransitionTime: downSince(daemon) ?? timestamp(nowMs) };
-    api.setStatus(daemon, runs(daemon) ? { readyReplicas: 1 } : { conditions: [down] });
+    api.setStatus(daemon, stateOf(daemon).isUp ? { readyReplicas: 1 } : { conditions: [down] });
   }
-  const lastChecked = timestamp(nowMs - (nowMs % checkMs));
-  api.setStatus(cluster, { ceph: { health: "HEALTH_OK", ...cluster.status?.ceph, lastChecked } });
+  if (!isStopped) reportHealth(api, cluster, monitors.map(stateOf), osds.map(stateOf));
 }
 
 function nodeOf({ spec }: KubernetesObject): string | undefined {

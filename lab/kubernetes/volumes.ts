@@ -24,6 +24,17 @@ export function storageNodes(running: RunningNode[]): RunningNode[] {
   return running.filter(({ rejectsPods, isSilent }) => !rejectsPods && !isSilent);
 }
 
+/** Returns the nodes on which a pod with these tolerations can start. */
+export function toleratedNodes(running: RunningNode[], tolerations: readonly { key?: string }[] = []): RunningNode[] {
+  const isTolerated = (taint: string): boolean => tolerations.some(({ key = taint }) => key === taint);
+  return running.filter(
+    ({ rejectsPods, isSilent, taints }) =>
+      !isSilent &&
+      (!rejectsPods || isTolerated("node-role.kubernetes.io/control-plane")) &&
+      Object.entries(taints).every(([key, text]) => text.endsWith("PreferNoSchedule") || isTolerated(key)),
+  );
+}
+
 /** Binds claims, and deletes volumes whose claims were deleted. */
 export function provisionVolumes(api: ClusterApi, running: RunningNode[] = []): void {
   runVolsync(api);

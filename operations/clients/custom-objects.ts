@@ -20,7 +20,7 @@ export type CephCluster = NamespacedObject & {
     external?: { enable?: boolean };
     cleanupPolicy?: { confirmation?: string };
     dataDirHostPath?: string;
-    healthCheck?: { daemonHealth?: { status?: { disabled?: boolean } } };
+    healthCheck?: { daemonHealth?: { status?: { disabled?: boolean; interval?: string } } };
   };
   status?: {
     message?: string;

@@ -10,7 +10,7 @@ import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { offlineNames } from "../../facts/offline.ts";
 import { allowed, refused, unknown, type Verdict } from "../../facts/verdict.ts";
-import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { requireWithin, tryUntil, type Unmet } from "../../machines/wait.ts";
 import {
   ClusterTools,
   Operation,
@@ -30,6 +30,7 @@ import { waitForLeaders } from "../health/leaders.ts";
 import { Lock } from "../health/lock.ts";
 import { reporting } from "../health/progress.ts";
 import { Recovery } from "../health/recovery.ts";
+import { unchangedReports } from "../picture/ceph-report.ts";
 import { withStoredAccess } from "../picture/life-access.ts";
 import { type Observation, observe } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
@@ -103,7 +104,7 @@ export class Removal extends Operation<RemovalOptions> {
       const { member } = membership;
       await this.options.lock?.hold();
       const recovering = await this.waitForRecovery(node, tools);
-      await this.refuseLoss(node, tools);
+      await this.refuseLoss(node, tools, { awaitsReport: true });
       if (recovering.length > 0) {
         throw new Error(
           `${recovering.join("; ")} (if this node is the cause, \`rollout.requireReady: false\` skips the wait)`,
@@ -209,15 +210,26 @@ export class Removal extends Operation<RemovalOptions> {
     return tryUntil(poll, healthTimeoutSeconds);
   }
 
-  /** @throws Error if the node cannot lose its disks. Changes nothing. */
-  async refuseLoss(node: LeavingNode, tools: Tools): Promise<void> {
+  /**
+   * @param awaitsReport whether Ceph's health only counts if Rook has checked it after this call began
+   * @throws Error if the node cannot lose its disks. Changes nothing.
+   */
+  async refuseLoss(node: LeavingNode, tools: Tools, { awaitsReport = false } = {}): Promise<void> {
     const { name, keepsDataDisks: plan } = node;
     const seen = await observe(() => copiesIn(this.options, tools));
-    const hasData = seen.isKnown && seen.value.holdings.some(({ copies }) => copies.some((copy) => copy.node === name));
-    const keepsDataDisks = plan && hasData ? { ...plan, ...(await disksOf(node, tools)) } : plan;
+    const own = seen.isKnown
+      ? seen.value.holdings.filter(({ copies }) => copies.some((each) => each.node === name))
+      : [];
+    const keepsDataDisks = plan && own.length > 0 ? { ...plan, ...(await disksOf(node, tools)) } : plan;
     const loss = this.lossOf({ node: name, keepsDataDisks }, seen);
     if (loss)
       throw node.isReplaced ? new NotReplacedError(`${name} was not replaced, because ${loss}`) : new Error(loss);
+    const clusters = new Set(own.flatMap(({ reportedBy }) => reportedBy ?? []));
+    if (!awaitsReport || keepsDataDisks || clusters.size === 0) return;
+    const { healthTimeoutSeconds, progress } = this.options;
+    const poll = async (): Promise<Unmet[]> => unchangedReports((await tools.kubectl()).kubectl, [...clusters]);
+    await requireWithin(healthTimeoutSeconds, reporting(`waiting before ${name} is removed`, progress, poll));
+    await this.refuseLoss(node, tools);
   }
 
   private lossOf(erasure: Erasure, seen: Observation<VolumeCopies>): string | undefined {

@@ -8,6 +8,7 @@
 import type { CephCluster } from "../clients/custom-objects.ts";
 import { type Kubectl, listObjects, listType } from "../clients/kubectl.ts";
 import type { Metadata, WorkloadObject } from "../clients/objects.ts";
+import { isReportOld, newReportHint, uncheckedReason } from "./ceph-report.ts";
 import type { Copy, Harm, Holding, StorageNode, UsedVolume, VolumeCopies } from "./volume-types.ts";
 
 interface PoolSpec {
@@ -22,6 +23,11 @@ interface PoolOwner {
   kind: string;
   metadata: Metadata;
   spec?: PoolSpec & { name?: string; metadataPool?: PoolSpec; dataPool?: PoolSpec; dataPools?: PoolSpec[] };
+}
+
+interface Report {
+  cluster: CephCluster;
+  isOld: boolean;
 }
 
 type DaemonCopy = Copy & { labels: Record<string, string> };
@@ -57,9 +63,17 @@ export async function readCeph(kubectl: Kubectl, volumes: UsedVolume[], nodes: S
     const osds = copiesOf(daemons, "rook-ceph-osd", nodes).map((copy) => ({ ...copy, isDevice: true }));
     if (monitors.length === 0 || osds.length === 0) unlocated.push(...own);
     // Without OSDs, a cluster has no data.
-    if (osds.length > 0) holdings.push(quorumOf(cluster, monitors, own), ...poolsOf(cluster, pools.flat(), osds, own));
+    if (osds.length === 0) continue;
+    const report = { cluster, isOld: isReportOld(cluster, clusterTime(nodes)) };
+    holdings.push(quorumOf(cluster, monitors, own), ...poolsOf(report, pools.flat(), osds, own));
   }
   return { holdings, unlocated };
+}
+
+/** The clock of the user's computer can be wrong. A kubelet reports at least every five minutes. */
+function clusterTime(nodes: StorageNode[]): number {
+  const times = nodes.flatMap(({ heartbeat }) => (heartbeat ? Date.parse(heartbeat) : []));
+  return times.length > 0 ? Math.max(...times) : Date.now();
 }
 
 /** A daemon without a node has its data in a volume, which is checked like any other. */
@@ -88,13 +102,14 @@ function quorumOf({ metadata }: CephCluster, monitors: Copy[], volumes: UsedVolu
   return { ...usersOf(volumes, `the CephCluster ${metadata.namespace}/${metadata.name}`), copies: monitors, harmOf };
 }
 
-function poolsOf(cluster: CephCluster, owners: PoolOwner[], osds: DaemonCopy[], volumes: UsedVolume[]): Holding[] {
+function poolsOf(report: Report, owners: PoolOwner[], osds: DaemonCopy[], volumes: UsedVolume[]): Holding[] {
   const isIn = ({ attributes: { pool, dataPool, fsName } }: UsedVolume, { metadata, spec }: PoolOwner): boolean =>
     [pool, dataPool, fsName].includes(spec?.name ?? metadata.name);
   const holdingOf = (pool: PoolSpec, users: UsedVolume[], name: string): Holding => {
     const ofClass = osds.filter(({ labels }) => pool.deviceClass && labels["device-class"] === pool.deviceClass);
     const copies = ofClass.length > 0 ? ofClass : osds;
-    return { ...usersOf(users, name), copies, harmOf: (lost) => poolHarm(cluster, pool, copies, lost) };
+    const harmOf = (lost: Copy[]): Harm | undefined => poolHarm(report, pool, copies, lost);
+    return { ...usersOf(users, name), copies, harmOf, reportedBy: report.cluster };
   };
   const holdings = owners.flatMap((owner) => {
     const { kind, metadata, spec = {} } = owner;
@@ -111,7 +126,7 @@ function poolsOf(cluster: CephCluster, owners: PoolOwner[], osds: DaemonCopy[], 
 }
 
 /** Nodes count as the failure domains even for a pool with larger ones, because Rook ignores a later change of that field. */
-function poolHarm({ status }: CephCluster, pool: PoolSpec, osds: Copy[], lost: Copy[]): Harm | undefined {
+function poolHarm({ cluster, isOld }: Report, pool: PoolSpec, osds: Copy[], lost: Copy[]): Harm | undefined {
   const { failureDomain, replicated, erasureCoded } = pool;
   const count = (copies: Copy[]): number =>
     new Set(copies.map((copy) => (failureDomain === "osd" ? copy : copy.node || copy))).size;
@@ -124,7 +139,8 @@ function poolHarm({ status }: CephCluster, pool: PoolSpec, osds: Copy[], lost: C
     const nodes = [...new Set(missing.flatMap(({ node }) => node || []))].sort().join(", ");
     return { what, remedy: `move the data off the OSDs of ${nodes}, and purge them: ${guide}` };
   }
-  const { health = "no status", details = {} } = status?.ceph ?? {};
+  if (isOld) return { what, remedy: `${uncheckedReason(cluster)}, so ${newReportHint(cluster)}: ${guide}` };
+  const { health = "no status", details = {} } = cluster.status?.ceph ?? {};
   // OSDs that are down explain degraded data, and no longer serve any. Those of a node that is not ready can still run.
   const areDown = "OSD_DOWN" in details && !lost.some((copy) => copy.isUsable);
   const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(areDown ? [] : ["PG_DEGRADED"])];

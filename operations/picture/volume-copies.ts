@@ -9,6 +9,7 @@ import {
   type Holding,
   isReady,
   onlyCopy,
+  readyCondition,
   type StorageNode,
   type UsedVolume,
   type VolumeCopies,
@@ -65,6 +66,7 @@ async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Pro
     labels,
     addresses: [...(status?.addresses ?? []).map(({ address }) => address), ...(spec?.podCIDRs ?? [])],
     isReady: isReady(status) && !offline.includes(name),
+    heartbeat: readyCondition(status)?.lastHeartbeatTime,
   }));
 }
 

@@ -1,4 +1,5 @@
 /** The places of data, as each storage reports them. */
+import type { CephCluster } from "../clients/custom-objects.ts";
 
 export interface Copy {
   node: string;
@@ -18,6 +19,8 @@ export interface Holding {
   copies: Copy[];
   /** Returns the harm of losing some of the copies; undefined if the others are enough. */
   harmOf: (lost: Copy[]) => Harm | undefined;
+  /** The Ceph cluster on whose report {@link harmOf} rests. @default it only rests on the copies */
+  reportedBy?: CephCluster;
 }
 
 export interface Harm {
@@ -49,14 +52,26 @@ export interface StorageNode {
   /** Its own addresses, and the ranges of its pods. */
   addresses: string[];
   isReady: boolean;
+  /** Time of its last report. @default unknown */
+  heartbeat?: string;
+}
+
+interface Condition {
+  type: string;
+  status: string;
+  lastHeartbeatTime?: string;
 }
 
 export interface Conditions {
-  conditions?: { type: string; status: string }[] | null;
+  conditions?: Condition[] | null;
+}
+
+export function readyCondition(status: Conditions | undefined): Condition | undefined {
+  return status?.conditions?.find(({ type }) => type === "Ready");
 }
 
 export function isReady(status: Conditions | undefined): boolean {
-  return status?.conditions?.some((each) => each.type === "Ready" && each.status === "True") ?? false;
+  return readyCondition(status)?.status === "True";
 }
 
 export const onlyCopy: Harm = {

@@ -28,7 +28,7 @@ import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server tls-server-name context patch subresource container verbs`,
+    cascade field-manager server tls-server-name context patch subresource container verbs replicas`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite namespaced server-side force-conflicts`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -56,6 +56,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["drain", drain],
   ["wait", wait],
   ["patch", patch],
+  ["scale", scale],
   ["label", (command, words) => mark(command, words, "labels")],
   ["annotate", (command, words) => mark(command, words, "annotations")],
   ["create", create],
@@ -341,6 +342,15 @@ function patch(command: Command, words: string[]): string {
     fields,
   });
   return `${qualified(object)}/${name} patched\n`;
+}
+
+/** `scale <type> <name> --replicas=<number>` */
+function scale(command: Command, [type = "", name = ""]: string[]): string {
+  const object = byName(selected(command, type), type, name);
+  const fields = { spec: { replicas: Number(lastOf(command.parsed, "replicas")) } };
+  const scaled = merged(object, fields) as KubernetesObject;
+  command.kubernetes.replaceObject(command.clusterId, scaled, { manager: "kubectl", fields });
+  return `${qualified(object)}/${name} scaled\n`;
 }
 
 /**

@@ -75,6 +75,21 @@ describe("Ceph on four workers and three hosts in the lab", () => {
   it("keeps the copies of a new pool on different hosts", () =>
     byHand(site, "x", ({ api }) => assert.equal(api.all("cephblockpools")[0]?.spec.failureDomain, "zone")));
 
+  const report = async () => {
+    let ceph = { health: "", details: {} };
+    await byHand(site, "x", async ({ api, settle }) => {
+      await settle();
+      ceph = api.all("cephclusters")[0]?.status.ceph;
+    });
+    return ceph;
+  };
+
+  it("is healthy in spite of the type of its keys, so that it raises no alert", async () => {
+    const { health, details } = await report();
+    assert.ok("AUTH_INSECURE_CLIENT_KEY_TYPE" in details);
+    assert.equal(health, "HEALTH_OK");
+  });
+
   it("must recover before a ready node is replaced", async () => {
     await setHealth({ health: "HEALTH_WARN", details: { PG_DEGRADED: {} } });
     assert.match(await refusalOf(site, "xwk02"), /Ceph cluster rook-ceph\/rook-ceph has HEALTH_WARN \(PG_DEGRADED\)/);
@@ -82,7 +97,7 @@ describe("Ceph on four workers and three hosts in the lab", () => {
     await site.replace("x", "xwk02");
   });
 
-  it("loses one node in a run, but not two", async () => {
+  it("loses one node in a run, but not two, and none while its operator is stopped", async () => {
     const setCount = (count: number) =>
       site.edit("x", (config) => {
         config.workers = {
@@ -93,6 +108,12 @@ describe("Ceph on four workers and three hosts in the lab", () => {
     setCount(2);
     assert.match(await refusalOf(site), /move the data off the OSDs of xwk03, xwk04/);
     setCount(3);
+    const run = (line: string) => byHand(site, "x", ({ shell }) => shell(line));
+    await run("kubectl --namespace rook-ceph scale deployment rook-ceph-operator --replicas=0");
+    const hint = await refusalOf(site);
+    await run(/Rook has not checked .*? `(kubectl .*?)`/.exec(hint)?.[1] ?? assert.fail(hint));
+    await report();
     await site.succeed("up x --only");
+    assert.equal((await report()).health, "HEALTH_WARN");
   });
 });

@@ -86,7 +86,8 @@ describe("catalogue: rook-ceph and its cluster", () => {
   for (const [cluster, ipFamily] of families) {
     it(`has a quorum and listens on the first address family of ${cluster}`, () => {
       const { values, after } = planned(cluster, "rook-ceph-cluster", byPath, operator);
-      assert.deepEqual(values.cephClusterSpec, {
+      const { healthCheck: _, ...spec } = Object(values.cephClusterSpec);
+      assert.deepEqual(spec, {
         mon: { count: 3, allowMultiplePerNode: false },
         mgr: { count: 2, allowMultiplePerNode: false },
         network: { ipFamily },
@@ -95,6 +96,18 @@ describe("catalogue: rook-ceph and its cluster", () => {
       assert.deepEqual(after, ["rook-ceph"]);
     });
   }
+
+  it("has no lasting warning about its size on fewer than three nodes", () => {
+    const configOf = (copies: number, ...nodes: string[]) => {
+      const devices = Object.fromEntries(nodes.map((name) => [name, ["/dev/sdb"]]));
+      const settings = { disks: { by: "node", devices }, blockPools: [{ name: "small", copies }] };
+      return at(planned("sol", "rook-ceph-cluster", { settings }, operator).values, "cephClusterSpec", "cephConfig");
+    };
+    assert.deepEqual(configOf(2, "solwk01", "solwk02"), { global: { osd_pool_default_size: "2" } });
+    assert.deepEqual(configOf(1, "solwk01"), {
+      global: { osd_pool_default_size: "1", mon_warn_on_pool_no_redundancy: "false" },
+    });
+  });
 
   it("only uses the configured disks", () => {
     const devices = { solwk02: ["/dev/disk/by-id/b"], solwk01: ["/dev/disk/by-id/a", "/dev/disk/by-id/c"] };

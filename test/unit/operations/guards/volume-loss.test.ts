@@ -207,7 +207,8 @@ describe("the loss of volumes with a node", () => {
     /v \(no claim; delete it in Longhorn/,
   );
 
-  const ceph = ({ mons = "bcd", size = 3, details = {}, spec = {}, pool = "block" } = {}): Objects => {
+  const ceph = ({ mons = "bcd", size = 3, details = {}, spec = {}, pool = "block", ageMinutes = 1 } = {}): Objects => {
+    const lastChecked = new Date(Date.now() - ageMinutes * 60_000).toISOString();
     const daemon = (app: string) => (node: string) => ({
       metadata: { labels: { app } },
       spec: { template: { spec: { nodeSelector: { "kubernetes.io/hostname": `host-${node}` } } } },
@@ -216,7 +217,7 @@ describe("the loss of volumes with a node", () => {
     return {
       ...volume({ csi: { driver: "storage.rbd.csi.ceph.com", volumeAttributes: { clusterID: namespace, pool } } }),
       "cephclusters.ceph.rook.io": [
-        { metadata: { name: "c", namespace }, spec, status: { ceph: { health: "HEALTH_WARN", details } } },
+        { metadata: { name: "c", namespace }, spec, status: { ceph: { health: "HEALTH_WARN", details, lastChecked } } },
       ],
       "cephblockpools.ceph.rook.io": [{ metadata: { name: "block", namespace }, spec: { replicated: { size } } }],
       deployments: [...[...mons].map(daemon("rook-ceph-mon")), ...names.map(daemon("rook-ceph-osd"))],
@@ -235,6 +236,18 @@ describe("the loss of volumes with a node", () => {
   const down = ceph({ details: { PG_DEGRADED: {}, OSD_DOWN: {} } });
   check("the lost node that has degraded the data", { ...down, nodes: nodes("a") });
   check("running OSDs on a node that is not ready", { ...degraded, nodes: nodes("a") }, /Ceph has PG_DEGRADED/);
+  const old = ceph({ ageMinutes: 30 });
+  const checks = (status: object) => ({ healthCheck: { daemonHealth: { status } } });
+  check("an old report", old, /shop\/db: Rook has not checked .* since .*rook-ceph-operator --namespace storage/);
+  check("an old report and a node without OSDs", old, undefined, { node: "e" });
+  check("an old report and OSDs that stay", old, undefined, replaced);
+  check("a report within a long interval", ceph({ ageMinutes: 30, spec: checks({ interval: "1h0m0s" }) }));
+  check("disabled reports", ceph({ spec: checks({ disabled: true }) }), /status.disabled` of the CephCluster to false/);
+  const conditions = [{ type: "Ready", status: "True", lastHeartbeatTime: new Date(Date.now() - 1_800_000) }];
+  check("a computer whose clock is ahead", {
+    ...old,
+    nodes: nodes().map((each) => ({ ...each, status: { conditions } })),
+  });
   check("a pool that Rook does not manage", ceph({ pool: "manual" }), /shop\/db: move the data/);
   check("an external Ceph", ceph({ size: 1, spec: { external: { enable: true } } }));
   check("a Ceph without Rook", volume({ csi: { driver: "rbd.csi.ceph.com" } }), doubt);

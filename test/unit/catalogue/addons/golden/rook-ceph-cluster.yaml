@@ -21,6 +21,16 @@ sol:
         useAllNodes: true
         useAllDevices: false
         devicePathFilter: ^/dev/disk/by-path/.*-scsi-0:0:0:1$
+      healthCheck:
+        muteHealthWarning:
+          AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE:
+            policy: mute
+          AUTH_INSECURE_CLIENT_KEY_TYPE:
+            policy: mute
+          AUTH_INSECURE_KEYS_ALLOWED:
+            policy: mute
+          AUTH_INSECURE_KEYS_CREATABLE:
+            policy: mute
     cephBlockPools:
       - name: ceph-block
         spec:
