@@ -332,6 +332,8 @@ export interface Deployed {
   firstTalos?: string;
   /** Whether the first bootstrap has succeeded. @default false */
   isBootstrapped?: true;
+  /** Whether `recover` has removed the lost cluster from the state, and no `up` has succeeded since. @default false */
+  isRebuilt?: true;
   /** URNs of all resources in the stack's state. */
   urns: readonly string[];
   /**

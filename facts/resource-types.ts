@@ -3,6 +3,7 @@ export const types = {
   stack: "pulumi:pulumi:Stack",
   proxmoxProvider: "pulumi:providers:proxmoxve",
   talosProvider: "pulumi:providers:talos",
+  kubernetesProvider: "pulumi:providers:kubernetes",
 
   /** Parent of the following five in a user's own program. */
   cluster: "orrery:index:Cluster",

@@ -15,6 +15,14 @@ export type Transform = (resource: {
 
 export type Outputs = Record<string, pulumi.Input<unknown>>;
 
+/** What `recover` asks of a run. */
+export interface RecoveryRun {
+  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
+  awaitsEtcd?: boolean;
+  /** Time in ISO 8601 whose data lost items get. @default their latest backups */
+  until?: string;
+}
+
 export interface Purpose {
   /** Whether the program runs to destroy the stack. Pulumi does not provide this information. @default false */
   destroying?: boolean;
@@ -41,6 +49,8 @@ export interface Purpose {
    * @default no import
    */
   importing?: { controlPlane?: string };
+  /** @default the run is not part of a recovery */
+  recovery?: RecoveryRun;
 }
 
 /** Connects a run with a `Cluster` in the user's own program. */

@@ -43,7 +43,9 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
 }
 
 /** @param ofNewCluster problems that only a new cluster is refused for */
-export function hazardsOf(plan: Planned, deployed: MaybeObserved | undefined, ofNewCluster: Problem[]): Hazard[] {
+export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNewCluster: Problem[]): Hazard[] {
+  // The state no longer shows which settings a lost cluster had.
+  const deployed = stored?.isRebuilt ? undefined : stored;
   const isNew = deployed?.nodes.size === 0;
   return [
     ...[
@@ -67,7 +69,7 @@ export function hazardsOf(plan: Planned, deployed: MaybeObserved | undefined, of
       (addon.hazards ?? []).map((problem) => ({ problem, isNew: isNewValue(addon, problem.value, deployed) })),
     ),
     ...backupKeyHazards(plan, deployed),
-    ...threadHazards(plan, deployed),
+    ...threadHazards(plan, stored),
     ...vlanHazards(plan, deployed),
     ...volumeOwnerHazards(plan, deployed),
   ];

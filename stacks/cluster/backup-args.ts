@@ -34,5 +34,6 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     scheduled: steps.find(({ present }) => present),
     lastUid: steps[0]?.clusterUid ?? "",
     isRefreshed,
+    until: plan.recovery?.until,
   };
 }

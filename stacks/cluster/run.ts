@@ -12,7 +12,7 @@ export interface ClusterRun
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
     Pick<
       ProgramOptions,
-      "afterRefresh" | "isRefreshed" | "correctsState" | "emptiedNode" | "importing" | "own" | "signal"
+      "afterRefresh" | "isRefreshed" | "correctsState" | "emptiedNode" | "importing" | "recovery" | "own" | "signal"
     > {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */

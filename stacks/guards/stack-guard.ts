@@ -124,6 +124,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       groups,
       emptiedNode,
       importing,
+      recovery: options.recovery,
       own,
       signal: options.signal,
     };

@@ -70,7 +70,7 @@ export function deployedIn(state: State): Deployed {
     talosconfig?: unknown;
   };
   // Nodes without a configuration do not run a release yet. The outputs of the stack only change with a successful `up`.
-  const hasRelease = [...nodes.values()].some(({ address }) => address !== undefined);
+  const hasRelease = bootstrap !== undefined || [...nodes.values()].some(({ address }) => address !== undefined);
   const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
   const { schematic } = started ?? {};
   const isUpgrading =
@@ -89,6 +89,7 @@ export function deployedIn(state: State): Deployed {
   const optional: Partial<Deployed> = {
     firstTalos: keys?.talosVersion as string | undefined,
     isBootstrapped: bootstrap && true,
+    isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
     hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
     hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,

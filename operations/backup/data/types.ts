@@ -25,6 +25,8 @@ export interface DataContext {
   schedule: string;
   keepDays: number;
   keepAtLeast: number;
+  /** Time in ISO 8601 whose data a lost item gets. @default its latest backup */
+  until?: string;
   progress: (message: string) => void;
   /** Receives what the user must know after the run. @default `progress` */
   warn?: (message: string) => void;

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { pointFor } from "../../../../../operations/backup/data/point-for.ts";
+import type { BackupItem, RestorePoint } from "../../../../../operations/backup/data/types.ts";
+
+const day = (number: number): string => `2026-05-${number}T00:00:00.000Z`;
+const points: RestorePoint[] = [
+  { folder: "a", id: "first", time: day(11) },
+  { folder: "a", id: "second", time: day(13) },
+  { folder: "b", id: "empty", time: day(15), isUnrelated: true },
+];
+
+describe("the backup of a lost item", () => {
+  const cases: [kind: BackupItem["kind"], until: number | undefined, expected: RestorePoint | undefined][] = [
+    ["volume", undefined, points[1]],
+    ["volume", 12, points[0]],
+    ["volume", 16, points[1]],
+    ["volume", 10, undefined],
+    ["secret", 10, points[1]],
+    ["database", 12, { folder: "a", id: "", time: day(12) }],
+    ["database", 14, points[1]],
+  ];
+  for (const [kind, until, expected] of cases) {
+    it(`is that of ${expected?.time ?? "no time"} for a ${kind} until ${until ?? "now"}`, () => {
+      assert.deepEqual(pointFor({ kind }, points, { until: until ? day(until) : undefined }), expected);
+    });
+  }
+});
