@@ -93,6 +93,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
    * chart values only those names and the `metadata` of objects. @default false
    */
   movable?: true;
+  /** Returns what it does outside the cluster with these values. A rehearsal of a recovery refuses that. @default nothing */
+  actsOutside?: (values: Values) => string | undefined;
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
   retired?: string;
   /** Returns warnings about settings that are valid, but probably do not work. @default none */

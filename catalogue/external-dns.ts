@@ -64,6 +64,9 @@ export function externalDnsEntry(name: string, { configKey, description, key }: 
       sources.some((source) => source.startsWith("gateway-"))
         ? [gatewayApiNeed(`or remove the gateway sources from addons.${name}.settings.sources`)]
         : [],
+    // The PowerDNS of the catalogue belongs to the cluster.
+    actsOutside: ({ extraArgs = {} }: Values) =>
+      JSON.stringify(extraArgs).includes("://powerdns-api.") ? undefined : "changes DNS records",
     valuesOfOthers: () => ({ argocd: sharedDefinition }),
     definitions: { "externaldns.k8s.io/v1alpha1": { namespaced: ["DNSEndpoint"] } },
     // The name is in the values, because several releases use the same chart.

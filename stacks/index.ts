@@ -5,6 +5,7 @@ import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { checkSdk } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
+import { requireRehearsalBackend } from "./checks/rehearsal.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
@@ -22,6 +23,7 @@ import { readSecrets } from "./read/read-secrets.ts";
  */
 export async function program(options: ProgramOptions): Promise<Outputs> {
   checkSdk();
+  requireRehearsalBackend(options.folder);
   const name = pulumi.getStack();
   return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () => runStack(name, options));
 }

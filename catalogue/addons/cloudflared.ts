@@ -34,6 +34,7 @@ const namespace = "cloudflared";
 
 export default defineAddon({
   description: "Cloudflare Tunnel, which makes services available on the Internet without an open port",
+  actsOutside: () => "takes requests from the tunnel",
   tested: "objects",
   sources: [
     "https://github.com/cloudflare/helm-charts, cloudflare-tunnel-0.3.2 (2024.8.3): charts/cloudflare-tunnel/values.yaml, templates/; no Kubernetes version is named",

@@ -8,6 +8,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { orrery } from "../../config/command-name.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { fileBackend, runCli } from "../engine/cli.ts";
 import { projectSettings } from "../project/project-settings.ts";
 
@@ -70,7 +71,7 @@ export function localBackendProblem(
   { PULUMI_BACKEND_URL: url }: NodeJS.ProcessEnv = process.env,
 ): { message: string; fix: string } | undefined {
   const folder = localBackendOf(project);
-  if (!folder) return undefined;
+  if (!folder || isRehearsal()) return undefined;
   if (url && fileBackend(url, project)?.folder !== join(folder, "state")) {
     return {
       message: "PULUMI_BACKEND_URL names another backend than Pulumi.yaml, so the site would get a second state",

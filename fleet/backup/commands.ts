@@ -5,6 +5,7 @@ import { describe } from "../../config/problems.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
+import { isRehearsal, noEtcdText } from "../../operations/backup/rehearsal.ts";
 import { Restore, type RestoreOptions } from "../../operations/backup/restore.ts";
 import { restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
@@ -58,6 +59,7 @@ export async function restore(
   request: ProjectRequest & Source & { wipe: string[]; discardsCorrupt?: boolean },
   terminal: Terminal,
 ) {
+  if (isRehearsal() && request.from !== noSnapshot) throw new UsageError(noEtcdText);
   // The lab changes the working directory.
   const cwd = process.cwd();
   const restored = await withCluster(cluster, { ...request, action: "restore" }, terminal, (found) =>

@@ -3,6 +3,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Coverage } from "../../operations/backup/data/coverage.ts";
 import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
+import { linesOf, linesText, twoWritersHint } from "../../operations/backup/data/lines.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { backupsIn, type DataBackups, dataOwner, dataPassword, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
@@ -110,6 +111,8 @@ async function inBucket(
   if (!points.isKnown) return { kind, namespace, name, ...stateOf(item, points, nowMs) };
   const latest = latestOf(points.value);
   const status = { kind, namespace, name, ...stateOf(item, { isKnown: true, value: latest?.time }, nowMs) };
+  const lines = linesOf(points.value);
+  if (lines) return { ...status, problem: `${linesText(item, lines)}; ${twoWritersHint(stack)}` };
   if (latest && latest !== points.value.at(-1)) return { ...status, problem: unrelatedWarning(item, latest) };
   if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;
   const problem = latest

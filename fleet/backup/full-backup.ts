@@ -2,6 +2,7 @@
 import { messageOf } from "../../facts/message.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
+import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
@@ -21,9 +22,10 @@ export interface FullBackup {
 /** @param cluster undefined only saves the recovery file */
 export async function fullBackup(
   cluster: string | undefined,
-  request: SaveRequest,
+  request: SaveRequest & { acceptsData?: boolean },
   terminal: Terminal,
 ): Promise<FullBackup> {
+  if (isRehearsal()) throw new UsageError(`${rehearsalText}, so it takes no backups`);
   if (cluster === undefined) {
     const recoveryFile = await saveRecoveryFile(request);
     if (recoveryFile) return { recoveryFile };
@@ -36,7 +38,7 @@ export async function fullBackup(
   };
   const etcd = await backUp(cluster, request, terminal).catch(failed);
   // The first part has printed the warnings about the cluster.
-  const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors);
+  const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors, request.acceptsData);
   const data = await withStoredCluster(cluster, request, { ...terminal, log() {} }, ofData).catch(failed);
   const recoveryFile = await saveRecoveryFile(request).catch((error: unknown): undefined => {
     if (request.to || hasSiteBackup(request)) failed(error);
@@ -48,12 +50,13 @@ export async function fullBackup(
   throw new Error([...new Set(errors)].join("\n"));
 }
 
-function backUpData(found: ClusterCommand, errors: string[]): Promise<string[] | undefined> {
+/** @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up */
+function backUpData(found: ClusterCommand, errors: string[], acceptsData = false): Promise<string[] | undefined> {
   return withDataContext(found, async (context) => {
     const done: string[] = [];
     for (const item of context.items) {
       try {
-        if (await methodOf(item).protect(item, context)) {
+        if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
           await methodOf(item).backUp(item, context);
           done.push(itemId(item));
         } else found.log(`warning: cannot back up ${itemId(item)}, because it does not exist`);

@@ -1,5 +1,6 @@
 import { findOnPath } from "../../tools/setup/programs.js";
 import { useLocalBackend } from "../backend/local-backend.ts";
+import { continueRehearsal } from "../backend/rehearsal-backend.ts";
 import { projectFolder } from "../project/folders.ts";
 import { useSavedAccess } from "../project/saved-access.ts";
 import type { Command } from "./command.ts";
@@ -8,12 +9,13 @@ import type { HintRequest } from "./invocation.ts";
 
 /** Gives this process the site's backend, credentials, tools and hints, before a command runs. */
 export async function prepare(request: HintRequest, tools?: Command["tools"], withPlugins = true): Promise<void> {
+  const shell = { ...process.env };
   // Imported on demand, because help texts need no stack files.
   const { useInHints } = await import("./invocation.ts");
   useInHints(request);
+  if (tools !== "none") continueRehearsal(request);
   if (request.lab || tools === "none" || tools === "lab") return installTools(request, tools);
   const project = projectFolder(request);
-  const shell = { ...process.env };
   useLocalBackend(project);
   useSavedAccess(project);
   const hasSettings = Object.entries(process.env).some(([name, value]) => shell[name] !== value);

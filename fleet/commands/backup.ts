@@ -20,9 +20,14 @@ export default defineCommand({
       type: "boolean",
       description: "make this recovery file the latest, even if it lacks stacks or is older",
     },
+    "accept-data": {
+      type: "boolean",
+      description: "make this cluster's data the latest, even if another cluster has later backups of it",
+    },
     ...commonOptions,
   },
-  check({ options: { to, "public-key": key } }) {
+  check({ names, options: { to, "public-key": key, "accept-data": acceptsData } }) {
+    if (acceptsData && names.length === 0) throw new UsageError("--accept-data requires a cluster");
     if (to === "") throw new UsageError("--to must be the path of a new file or of a folder");
     if (key === undefined) return;
     if (to === undefined) throw new UsageError("--public-key requires --to");
@@ -36,7 +41,8 @@ export default defineCommand({
       import("../backup/full-backup.ts"),
       import("../command-line/result.ts"),
     ]);
-    const request = { ...options, publicKey: options["public-key"], acceptsStates: options["accept-states"] };
+    const accepted = { acceptsStates: options["accept-states"], acceptsData: options["accept-data"] };
+    const request = { ...options, ...accepted, publicKey: options["public-key"] };
     const work = fullBackup(cluster, request, interruptible(openTerminal(options)));
     return report(options.json, work, (result) => backupLines(result).join("\n"));
   },

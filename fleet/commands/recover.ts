@@ -24,6 +24,7 @@ export default defineCommand({
       description: "snapshot for a lost etcd (default: latest, or none if all nodes are lost)",
     },
     "state-only": { type: "boolean", description: "restore the states and credentials, and contact no node" },
+    rehearsal: { type: "boolean", description: "recover on spare hosts, with own states, and only read the bucket" },
     "dry-run": { type: "boolean", description: "only show the plan" },
     yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
     verbose,

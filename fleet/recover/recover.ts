@@ -5,8 +5,10 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { clusterStacksIn, readStackFiles, type StackFiles } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { messageOf } from "../../facts/message.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { once } from "../../operations/nodes/node-operations.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { markRehearsal } from "../backend/rehearsal-backend.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
@@ -34,6 +36,7 @@ import {
   writtenStates,
 } from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
+import { beginRehearsal, checkRehearsal } from "./rehearsal.ts";
 import type { RecoverRequest, Session } from "./session.ts";
 import { existingStates, restoreStack, useCredentials } from "./states.ts";
 
@@ -45,6 +48,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   const project = projectFolder(request);
   for (const name of request.clusters) requireCluster(project, name);
   const files = readStackFiles(project);
+  if (request.rehearsal) beginRehearsal(request, files);
   const identities = readIdentities(request.key && resolve(request.key));
   const source = { from: request.from ?? "latest", cwd: process.cwd(), identities };
   const session: Session = {
@@ -62,6 +66,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   if (request.dryRun) return recovery;
   if (hasChanges(recovery) && !(await confirm())) throw new Error("nothing was changed");
 
+  if (isRehearsal()) markRehearsal(request);
   saveCredentials();
   await session.withEngine(async (engine) => {
     for (const [name, saved] of Object.entries(file.stacks)) await restoreStack(engine, name, saved);
@@ -131,6 +136,7 @@ async function plan({ request, files }: Session, engine: Engine, file: OpenedFil
       warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
     }
   }
+  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, written));
   const about = { file: file.location, time: file.time, backend };
   return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
 }

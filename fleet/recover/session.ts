@@ -15,6 +15,7 @@ export interface RecoverRequest extends ProjectRequest {
   etcd?: string;
   stateOnly?: boolean;
   dryRun?: boolean;
+  rehearsal?: boolean;
 }
 
 /** Inputs of all steps of one `recover`. */

@@ -6,6 +6,7 @@ import { printable } from "../../config/printable.ts";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
@@ -23,6 +24,7 @@ class UnrelatedStates extends Error {}
 
 /** Runs at the end of a command that can have changed states. A failure must not hide the result of that command. */
 export async function saveAfterChanges(engine: Engine): Promise<void> {
+  if (isRehearsal()) return;
   await saveInBucket(engine).catch((error: unknown) => {
     const failure = `the recovery file was not saved: ${messageOf(error)}; afterwards, run ${orrery("backup")}`;
     process.stderr.write(`warning: ${printable(error instanceof UnrelatedStates ? error.message : failure)}\n`);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { readStates, versionsOf } from "./backend-states.ts";
@@ -38,7 +39,10 @@ export function recordExport({ root }: Folders, record: Export): void {
 }
 
 export function conflictRemedy(): string {
-  return `to get the saved states back, run ${orrery("recover --key <file>")}; if those in the backend are right, run ${orrery("backup --accept-states")}`;
+  return (
+    `if the states in the backend are right, for example because a recovered copy of the site has saved its own, run ${orrery("backup --accept-states")}; ` +
+    `to get the saved states back, run ${orrery("recover --key <file>")}`
+  );
 }
 
 export function missingRemedy(): string {
@@ -47,6 +51,8 @@ export function missingRemedy(): string {
 
 /** For a site with a deployed stack. */
 export async function recoveryStatus(engine: Engine): Promise<RecoveryStatus> {
+  if (isRehearsal())
+    return { state: "unknown", problem: { message: rehearsalText, fix: "destroy its stacks, then delete this clone" } };
   try {
     const exposures = await findExposures(engine);
     return { ...(await statusOfLatest(engine)), ...(exposures.length > 0 && { exposures }) };

@@ -8,6 +8,7 @@ import { messageOf } from "../../facts/message.ts";
 import { fileStream } from "../../machines/tools/file-stream.js";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { fetchTrusting } from "./authority.ts";
+import { isRehearsal, rehearsalText } from "./rehearsal.ts";
 
 export interface BucketAccess {
   endpoint: string;
@@ -115,8 +116,9 @@ export class Bucket {
     return this.request("download", key, { timeoutMs: transferMs }, save);
   }
 
-  /** Also succeeds if the object does not exist. */
+  /** Also succeeds if the object does not exist. A rehearsal leaves all cleaning to production. */
   async delete(key: string): Promise<void> {
+    if (isRehearsal()) return;
     await this.request("delete", key, { method: "DELETE" }, textOf);
   }
 
@@ -149,6 +151,7 @@ export class Bucket {
   ): Promise<T> {
     const { endpoint, authority, bucket, region, accessKeyId, secretAccessKey } = this.access;
     const failed = `cannot ${verb} ${this.locationOf(key)} at ${endpoint}`;
+    if (method !== "GET" && isRehearsal()) throw new BucketError(`${failed}: ${rehearsalText}`);
     const server = serverOf(endpoint);
     if (!server) throw new BucketError(`${failed}: the lab is not running`);
     const path = query ? `?${query}` : pathOf(key);

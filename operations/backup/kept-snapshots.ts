@@ -9,6 +9,7 @@ import { randomUUID } from "node:crypto";
 import { messageOf } from "../../facts/message.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import { copyFromEarlierJob } from "./earlier-job.compat.ts";
+import { isRehearsal } from "./rehearsal.ts";
 import type { Store, StoredSnapshot } from "./store.ts";
 
 const emptyStart = "started-empty.txt";
@@ -22,6 +23,7 @@ type Log = (message: string) => void;
  */
 export async function keepSnapshots(store: Store, restored: string | undefined, log: Log): Promise<boolean> {
   const write = (name: string, lines: string[]) => store.bucket.write(store.keyOf(name), `${lines.join("\n")}\n`);
+  if (isRehearsal()) return true;
   try {
     const all = await store.list();
     const newest = all.at(-1)?.name;

@@ -5,6 +5,7 @@ import {
   maxAgeHours,
   snapshotPrefix,
 } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
 import { bucketOf } from "../plan/backups/settings.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -24,4 +25,10 @@ export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): 
       maxAgeHours: maxAgeHours(data),
     })),
   );
+}
+
+/** In a rehearsal, add-ons get a wrong key for the bucket. That also stops the scheduled jobs that Git delivers. */
+export function secretsOfAddons({ secrets }: CheckedPlan): CheckedPlan["secrets"] {
+  if (!isRehearsal() || !secrets[backupSecretKey]) return secrets;
+  return { ...secrets, [backupSecretKey]: pulumi.secret("none-in-a-rehearsal") };
 }

@@ -23,7 +23,7 @@ import { storedObjects } from "../checks/foreign-objects.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import { backupArgs } from "./backup-args.ts";
-import { backupStoreOf } from "./backup-store.ts";
+import { backupStoreOf, secretsOfAddons } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
 import { plannedSystems } from "./planned-systems.ts";
@@ -111,12 +111,12 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
 }
 
 export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
-  const { facts, addons, secrets, config, deployedStack, folder } = plan;
+  const { facts, addons, config, deployedStack, folder } = plan;
   return {
     facts,
     addons,
     kubeconfig: talos.kubeconfig,
-    secrets,
+    secrets: secretsOfAddons(plan),
     allowDataLoss: config.allowDataLoss,
     allowNetworkPluginChange: config.allowNetworkPluginChange,
     provided: config.provided,

@@ -21,6 +21,7 @@ import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
 import { offlineProblem } from "../checks/offline-nodes.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
+import { rehearsalProblem } from "../checks/rehearsal.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
 import { newVmProblem } from "../checks/unavailable-hosts.ts";
@@ -66,6 +67,7 @@ const checks: readonly PlanCheck[] = [
     runs: ["up", "import", "destroy"],
     check: ({ plan, deployed, guests }) => refuseOutdatedState(plan, deployed, guests),
   },
+  { name: "rehearsal", runs: ["up", "import"], check: ({ plan }) => refusedIf(rehearsalProblem(plan)) },
   {
     name: "conditions",
     runs: ["up", "import", "destroy"],

@@ -3,6 +3,7 @@ import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { messageOf } from "../../../facts/message.ts";
+import { isRehearsal } from "../rehearsal.ts";
 import {
   folderOf,
   foldersOf,
@@ -139,7 +140,7 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
     );
   });
   await handOver(item, saved, kubectl);
-  await protect(item, context);
+  if (!isRehearsal()) await protect(item, context);
   await release(item, context);
   return point;
 }

@@ -11,6 +11,8 @@
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { Bucket } from "../bucket.ts";
+import { linesOf, linesText, markContested, readSeen, twoWritersHint, writeSeen } from "./lines.ts";
+import { itemId } from "./record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
 
 /** Marks an object that has the data of a backup. Its value is the backup's folder. */
@@ -101,12 +103,16 @@ export async function listPoints(
   pointsIn: (folder: string) => Promise<RestorePoint[]>,
 ): Promise<RestorePoint[]> {
   const all: RestorePoint[] = [];
-  for (const { folder, isSuccessor } of await entriesIn(rootOf(item, context), context)) {
+  const entries = await entriesIn(rootOf(item, context), context);
+  for (const { folder, isSuccessor } of entries) {
     const points = (await pointsIn(folder)).toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time));
     const mark = isSuccessor || all.length === 0 ? {} : { isUnrelated: true as const };
     all.push(...points.map((point) => ({ ...point, ...mark })));
   }
-  return all;
+  const latest = entries.find(({ folder }) => folder === latestOf(all)?.folder);
+  const replaced = latest ? pointsBefore(latest, entries, all) : [];
+  const seen = latest && replaced.length > 0 && (await readSeen(latest.key, context));
+  return seen ? [...markContested(replaced, seen), ...all.filter((point) => !replaced.includes(point))] : all;
 }
 
 /** Returns the backup that a recovery uses. An item that has started empty does not hide the data before it. */
@@ -114,31 +120,37 @@ export function latestOf(points: readonly RestorePoint[]): RestorePoint | undefi
   return points.findLast(({ isUnrelated }) => !isUnrelated);
 }
 
-/** Reports that a recovery would not use the backups in the folder of the live object. */
+/** Notes what the latest incarnation replaces, and reports if a recovery would not use the backups of the live object. */
 export async function warnIfUnrelated(
   item: BackupItem,
   folder: string,
   points: readonly RestorePoint[],
   context: DataContext,
 ): Promise<void> {
-  const latest = latestOf(points);
-  if (!latest || latest.folder === folder) return;
+  const [latest, lines] = [latestOf(points), linesOf(points)];
   const entries = await entriesIn(rootOf(item, context), context);
+  if (!latest || entries.length < 2) return;
   const { warn = context.progress } = context;
-  if (entriesAfter(folder, entries).some((later) => later.folder === latest.folder)) {
-    warn(unrelatedWarning(item, latest, "has returned with an earlier snapshot of etcd"));
+  const last = entries.findLast(({ isSuccessor }) => isSuccessor);
+  const isAccepted = item.startEmpty && last?.folder === folder;
+  if (last && (isAccepted || !(await readSeen(last.key, context))))
+    await writeSeen(last.key, pointsBefore(last, entries, points), context);
+  if (isAccepted) return;
+  if (lines) warn(`${linesText(item, lines)}; ${twoWritersHint(context.cluster)}`);
+  else if (latest.folder === folder) return;
+  else if (entriesAfter(folder, entries).some((later) => later.folder === latest.folder)) {
+    warn(
+      `${itemId(item)} was replaced by a restored copy, whose newest backup is from ${latest.time}; ` +
+        `if it has returned with an earlier snapshot of etcd, restore that backup; ${twoWritersHint(context.cluster)}`,
+    );
   } else if (entries.some((entry) => entry.folder === folder && !entry.isSuccessor)) {
     warn(unrelatedWarning(item, latest));
   }
 }
 
-export function unrelatedWarning(
-  { kind, namespace, name }: BackupItem,
-  latest: RestorePoint,
-  cause: string = "was created again without its data",
-): string {
+export function unrelatedWarning({ kind, namespace, name }: BackupItem, latest: RestorePoint): string {
   return (
-    `${kind} ${namespace}/${name} ${cause}, so a recovery uses the backup from ${latest.time}; ` +
+    `${kind} ${namespace}/${name} was created again without its data, so a recovery uses the backup from ${latest.time}; ` +
     `restore that backup, or accept the new data: add ${namespace}/${name} to backup.startEmpty for one \`up\``
   );
 }
@@ -179,6 +191,11 @@ async function keyOf(folder: string, context: Context): Promise<string | undefin
 /** Returns the password of an entry; undefined if it is from another cluster. */
 function passwordOf(key: string, { password, earlierPasswords = [] }: Context): string | undefined {
   return [password, ...earlierPasswords].find((each) => key.endsWith(`.${ownerOf({ password: each })}.json.age`));
+}
+
+function pointsBefore(entry: Entry, entries: readonly Entry[], points: readonly RestorePoint[]): RestorePoint[] {
+  const earlier = entries.slice(0, entries.indexOf(entry)).map(({ folder }) => folder);
+  return points.filter(({ folder }) => earlier.includes(folder));
 }
 
 function ownerOf({ password }: Pick<Context, "password">): string {

@@ -1,3 +1,4 @@
+import { isRehearsal } from "../rehearsal.ts";
 import { databaseMethod } from "./database.ts";
 import { openbaoMethod } from "./openbao/method.ts";
 import { secretMethod } from "./secret.ts";
@@ -11,6 +12,7 @@ const methods: Readonly<Record<BackupItem["kind"], BackupMethod>> = {
   secret: secretMethod,
 };
 
+/** A rehearsal schedules no backups. */
 export function methodOf({ kind }: Pick<BackupItem, "kind">): BackupMethod {
-  return methods[kind];
+  return isRehearsal() ? { ...methods[kind], protect: async () => true } : methods[kind];
 }

@@ -41,6 +41,8 @@ export interface RestorePoint {
   time: string;
   /** True if the item has started empty although it had earlier backups. Such a backup is never "latest". @default false */
   isUnrelated?: true;
+  /** True if it was taken after another incarnation had replaced its own; see `lines.ts`. @default false */
+  isContested?: true;
 }
 
 /** How one kind of item is backed up. Each step can be repeated after an interruption, and throws if a request fails. */

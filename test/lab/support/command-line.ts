@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { resolve } from "node:path";
 import { run } from "../../../machines/tools/run-tool.ts";
 import type { TestSite } from "./site.ts";
@@ -11,4 +13,24 @@ export async function runCommand({ folder }: TestSite, expected: number, ...word
   const { code, stdout, stderr } = await run(process.execPath, args, { cwd: root, timeoutSeconds: 600 });
   assert.equal(code, expected, stdout + stderr);
   return JSON.parse(stdout);
+}
+
+/**
+ * Runs the fleet program in the lab, and kills it with its engine as soon as it has reached a step.
+ * @returns its exit code; null if it was killed
+ */
+export async function runUntil({ folder }: TestSite, words: string[], isReached: (output: string) => boolean) {
+  const args = [resolve(root, "fleet/main.ts"), ...words, "--lab", "--folder", folder];
+  // Other tests save time without checkpoints, but users have them.
+  const env = { ...process.env, PULUMI_SKIP_CHECKPOINTS: "false" };
+  const child = spawn(process.execPath, args, { detached: true, env });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
+  const watch = setInterval(() => {
+    if (!child.pid || child.exitCode !== null || !isReached(output)) return;
+    clearInterval(watch);
+    process.kill(-child.pid, "SIGKILL");
+  }, 100);
+  const [code] = await once(child, "close").finally(() => clearInterval(watch));
+  return { code: code as number | null, output };
 }

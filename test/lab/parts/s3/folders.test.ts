@@ -13,6 +13,7 @@ import {
   saveObjects,
   warnIfUnrelated,
 } from "../../../../operations/backup/data/folders.ts";
+import { linesOf } from "../../../../operations/backup/data/lines.ts";
 import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
@@ -102,6 +103,48 @@ describe("the folders of an item", () => {
       assert.deepEqual([latestOf(await points())?.folder, warnings.length], [first, 1]);
     });
   }
+
+  describe("with two clusters that write", () => {
+    const ids = new Map<string, string[]>();
+    const warnings: string[] = [];
+    const all = () =>
+      listPoints(item, context, async (folder) =>
+        (ids.get(folder) ?? []).map((id) => ({ folder, id, time: "2026-02-01T00:00:00Z" })),
+      );
+    /** Schedules the backups of an incarnation like `up`, and takes one. */
+    async function backUp(uid: string, id: string, own = item): Promise<void> {
+      const folder = await saveObjects(own, liveOf(uid), [], context, uid !== "a");
+      await warnIfUnrelated(own, folder, await all(), context);
+      ids.set(folder, [...(ids.get(folder) ?? []), id]);
+    }
+    const lines = async () => Object.values(linesOf(await all()) ?? {}).map(({ id }) => id);
+    beforeEach(async () => {
+      ids.clear();
+      warnings.length = 0;
+      context.warn = (message) => warnings.push(message);
+      await backUp("a", "a1");
+      await backUp("b", "b1");
+    });
+
+    it("form one line while only the restored copy writes, however often it is restored again", async () => {
+      await backUp("b", "b2");
+      await backUp("c", "c1");
+      assert.deepEqual([await lines(), warnings], [[], []]);
+    });
+
+    for (const uid of ["a", "b"]) {
+      it(`form two lines once the replaced one continues, until the data of ${uid} is accepted`, async () => {
+        await backUp("a", "a2");
+        await backUp("b", "b2");
+        assert.deepEqual(await lines(), ["a2", "b2"]);
+        assert.match(warnings.join("\n"), /replaced by a restored copy.*--accept-data.*\n.*two lines.*--accept-data/);
+        await backUp(uid, "accepted", { ...item, startEmpty: true });
+        assert.deepEqual([await lines(), latestOf(await all())?.id], [[], "accepted"]);
+        await backUp(uid === "a" ? "b" : "a", "again");
+        assert.deepEqual(await lines(), ["again", "accepted"]);
+      });
+    }
+  });
 
   it("prefer a restored item once it has a backup, even if its clock is behind", async () => {
     const lost = await saveObjects(item, liveOf("a"), [], context);

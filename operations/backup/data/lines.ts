@@ -1,0 +1,62 @@
+/**
+ * Notices two clusters that back up the same item, such as production and a copy that was recovered while it still ran.
+ * An incarnation that replaces others notes which of their backups it has seen, so no clock is involved:
+ *
+ *     data/<cluster>/<kind>/<namespace>/<name>/seen/<name of its saved objects>.txt
+ *
+ * A later backup of those is *contested*: either line of backups can be the right one.
+ */
+import { basename, dirname } from "node:path/posix";
+import { orrery } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
+import { Bucket } from "../bucket.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
+
+type Context = Pick<DataContext, "access">;
+
+/** The newest backups of two clusters. `earlier` is from the one that had the item first. */
+export type Lines = Record<"earlier" | "later", RestorePoint>;
+
+/** Returns the backups that an incarnation has seen; undefined if it has no note. @param key of its saved objects */
+export async function readSeen(key: string, { access }: Context): Promise<Set<string> | undefined> {
+  const content = await new Bucket(access).read(noteOf(key));
+  return content && new Set(String(content).split("\n"));
+}
+
+export function writeSeen(key: string, points: readonly RestorePoint[], { access }: Context): Promise<void> {
+  return new Bucket(access).write(noteOf(key), points.map((point) => `${nameOf(point)}\n`).join(""));
+}
+
+export function markContested(points: readonly RestorePoint[], seen: ReadonlySet<string>): RestorePoint[] {
+  return points.map((point) => (seen.has(nameOf(point)) ? point : { ...point, isContested: true }));
+}
+
+/** Returns undefined if the backups form one line. */
+export function linesOf(points: readonly RestorePoint[]): Lines | undefined {
+  const contested = points.findLast(({ isContested }) => isContested);
+  const later = points.findLast(({ isUnrelated }) => !isUnrelated);
+  const earlier = points.findLast(({ folder }) => folder === contested?.folder);
+  return earlier && later && { earlier, later };
+}
+
+export function linesText(item: BackupItem, { earlier, later }: Lines): string {
+  return (
+    `${itemId(item)} has two lines of backups: the earlier one (newest backup ${earlier.time}) has continued ` +
+    `after the start of the later one (newest backup ${later.time})`
+  );
+}
+
+/** For a cluster that runs. */
+export function twoWritersHint(cluster: string): string {
+  const accept = orrery(`backup ${hintedStack(cluster)} --accept-data`);
+  return `if a second cluster uses this bucket, such as a recovered copy, shut one down; to keep the data of this cluster, run \`${accept}\``;
+}
+
+function nameOf({ folder, id }: RestorePoint): string {
+  return `${basename(folder)} ${id}`;
+}
+
+function noteOf(key: string): string {
+  return `${dirname(dirname(key))}/seen/${basename(key, ".json.age")}.txt`;
+}

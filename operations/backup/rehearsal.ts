@@ -1,0 +1,14 @@
+/**
+ * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must
+ * only read there. Its states are in a folder of its own clone, and a variable tells each process that it uses them.
+ */
+export const rehearsalFolder = "rehearsal";
+export const rehearsalVariable = "ORRERY_REHEARSAL";
+
+export const rehearsalText = "this clone is a rehearsal, which does not write to the bucket";
+export const noEtcdText =
+  "a rehearsal cannot restore a snapshot of etcd, whose jobs would write to production's backups; drill tests a snapshot";
+
+export function isRehearsal(): boolean {
+  return Boolean(process.env[rehearsalVariable]);
+}

@@ -1,0 +1,27 @@
+/** Keeps a rehearsal of a recovery away from production. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { RunError } from "@pulumi/pulumi";
+import { catalogue } from "../../catalogue/addons/index.ts";
+import { orrery } from "../../config/command-name.ts";
+import { isRehearsal, rehearsalFolder } from "../../operations/backup/rehearsal.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+
+/** @throws RunError if plain Pulumi would apply a rehearsal's stack files to production's states, or write to its bucket */
+export function requireRehearsalBackend(site: string): void {
+  if (isRehearsal() || process.env.ORRERY_LAB || !existsSync(join(site, ".orrery", rehearsalFolder))) return;
+  throw new RunError(`this clone is a rehearsal with its own states; run Pulumi through ${orrery("exec pulumi")}`);
+}
+
+/** Returns why add-ons of a rehearsal would disturb production; undefined if they would not, or without a rehearsal. */
+export function rehearsalProblem({ addons, downstream }: ClusterPlan): string | undefined {
+  if (!isRehearsal()) return undefined;
+  const effects = [addons, ...Object.values(downstream?.addons ?? {})].flat().flatMap(({ name, values }) => {
+    const effect = catalogue()
+      .find((addon) => addon.name === name)
+      ?.actsOutside?.(values);
+    return effect ? `${name} ${effect}` : [];
+  });
+  if (effects.length === 0) return undefined;
+  return `a rehearsal would disturb production: ${[...new Set(effects)].join(", and ")}; disable these add-ons in the stack files of this clone`;
+}

@@ -1,0 +1,75 @@
+/** Recoveries on spare hosts while production runs. */
+import assert from "node:assert/strict";
+import { copyFileSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { LabBucket } from "../../../lab/s3/buckets.ts";
+import { runCommand, runUntil } from "../support/command-line.ts";
+import { deployShop, readShop, spareSite, writeShop } from "../support/shop-site.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("a recovery on spare hosts", function () {
+  this.timeout(900_000);
+  const production = new TestSite();
+  const sites = [production];
+  const spare = () => sites[sites.push(spareSite(production)) - 1];
+  const bucket = () => new LabBucket(join(production.folder, ".orrery/lab"), "backups").list();
+  const both = (text: string) => ({ volume: text, database: text });
+  async function errorOf(site: TestSite, expected: number, ...words: string[]): Promise<string> {
+    const { code, output } = await runUntil(site, words, () => false);
+    assert.equal(code, expected, output);
+    return output;
+  }
+  let key: string;
+
+  before(async () => {
+    key = await deployShop(production);
+    await writeShop(production, "old");
+    await runCommand(production, 0, "backup", "luna");
+  });
+  after(() => {
+    for (const site of sites) site.remove();
+  });
+
+  it("is no rehearsal in production's clone, on its hosts, or with an add-on that changes its DNS", async () => {
+    const rehearse = ["recover", "--rehearsal", "--key", key];
+    assert.match(await errorOf(production, 2, ...rehearse), /needs a new clone/);
+    const site = spare();
+    const addon = { settings: { url: "http://pihole.example.net", domains: ["example.net"], sources: ["service"] } };
+    site.edit("luna", ({ addons }) => Object.assign(addons, { "external-dns-pihole": addon }));
+    assert.match(await errorOf(site, 1, ...rehearse), /external-dns-pihole changes DNS records; disable/);
+    const near = spare();
+    copyHosts(production, near);
+    assert.match(await errorOf(near, 1, ...rehearse), /cluster luna can be within reach/);
+    for (const { folder } of sites) assert.ok(!existsSync(join(folder, ".orrery/lab/rehearsal")));
+  });
+
+  it("with --rehearsal gets the data, and neither it nor later commands and jobs change the bucket", async () => {
+    const [site, before] = [spare(), bucket()];
+    await runCommand(site, 0, "recover", "--rehearsal", "--key", key);
+    assert.deepEqual(await readShop(site), both("old"));
+    await writeShop(site, "rehearsed");
+    await runCommand(site, 0, "up", "luna", "--refresh");
+    await site.pass(2 * 86_400);
+    assert.deepEqual(await readShop(site), both("rehearsed"));
+    assert.match(await errorOf(site, 2, "backup", "luna"), /is a rehearsal/);
+    assert.match(await errorOf(site, 2, "restore", "luna", "--from", "latest"), /cannot restore a snapshot/);
+    assert.deepEqual(bucket(), before);
+  });
+
+  it("without it is noticed by production", async () => {
+    const copy = spare();
+    await runCommand(copy, 0, "recover", "--key", key);
+    await runCommand(copy, 0, "backup", "luna");
+    await production.pass(86_400);
+    await writeShop(production, "new");
+    await runCommand(production, 0, "backup", "luna", "--accept-states");
+    for (const site of [production, copy]) {
+      const { stacks } = await site.run("status luna");
+      assert.match(stacks.flatMap(({ warnings }) => warnings).join(), /shop\/files has two lines.*--accept-data/);
+    }
+  });
+});
+
+function copyHosts(from: TestSite, to: TestSite): void {
+  copyFileSync(join(from.folder, ".orrery/lab/world.json"), join(to.folder, ".orrery/lab/world.json"));
+}
