@@ -61,6 +61,36 @@ export interface Platform {
   namespaces: readonly string[];
 }
 
+/** Minor versions of Kubernetes, such as `1.35`. */
+export interface KubernetesRange {
+  from: string;
+  /** @default the project names no newest version */
+  to?: string;
+}
+
+/** All add-ons of one cluster. */
+export type PlannedAddons = readonly Pick<AddonPlan, "name" | "chart" | "values" | "objects">[];
+
+/** Versions of a chart that do not work with what Orrery deploys. */
+export interface BreakingVersions {
+  /** Range of versions of the chart: `>=1.20`. */
+  versions: string;
+  /** What fails, without full stop: `pods cannot mount volumes`. */
+  effect: string;
+  /** What to do about it. */
+  hint: string;
+  /** Returns whether a cluster is affected. @default every cluster is */
+  when?: (addons: PlannedAddons) => boolean;
+  /** True if `up` only warns, even before the cluster has such a version. @default false */
+  onlyWarns?: true;
+}
+
+/** The largest steps from the running version of a chart that its project supports. */
+export interface UpgradePath {
+  up: "minor" | "any";
+  down: "none" | "patch" | "minor";
+}
+
 /**
  * An entry of the catalogue. Each file in `catalogue/addons` has one as its default export, created with {@link
  * defineAddon}.
@@ -84,6 +114,22 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   chart?: Omit<Chart, "version"> & { version: string | ((facts: ClusterFacts) => string) };
   /** Returns whether the entry is tested with a version of its chart. @default only with the one in `chart` */
   isTested?: (version: string) => boolean;
+  /**
+   * Supported Kubernetes versions by range of versions of the chart: `{ "1.19": { from: "1.30", to: "1.35" } }`. The preview
+   * and `render` warn about other combinations, and `outdated` does not propose them. @default only `kubeVersion` of the chart
+   */
+  kubernetes?: Readonly<Record<string, KubernetesRange>>;
+  /**
+   * `up` and `render` refuse these versions, and `outdated` does not propose them. A cluster that already has one gets a
+   * warning. @default none
+   */
+  breakingVersions?: readonly BreakingVersions[];
+  /** `up` and `render` refuse larger steps. @default every step is allowed */
+  upgradePath?: UpgradePath;
+  /** Returns a warning about a step from the deployed version of the chart. @default none */
+  stepWarning?: (from: string, to: string) => string | undefined;
+  /** Add-on whose version and upgrade path this one has. A stack file can name the version for either. @default none */
+  sameVersionAs?: string;
   /** Top-level values of the chart; other values are refused. @default the list that `npm run charts -- --write` has written */
   valueKeys?: readonly string[];
   /** Omit `podSecurity` for namespaces that Kubernetes or another add-on creates. */

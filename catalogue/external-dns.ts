@@ -1,6 +1,8 @@
 import { z } from "zod";
+import { compareVersions } from "../config/compatibility.ts";
 import { type ClusterFacts, deployments, secretPlaceholder, type Values } from "./addon.ts";
 import { gatewayApiNeed } from "./routes.ts";
+import { namedVersion } from "./versions/chart-version.ts";
 
 /**
  * Common parts of the external-dns add-ons. Each provider is a separate add-on and release, so several can run at the
@@ -8,6 +10,16 @@ import { gatewayApiNeed } from "./routes.ts";
  */
 
 const sourceKinds = ["service", "ingress", "gateway-httproute", "gateway-grpcroute", "crd"] as const;
+
+/** The default of external-dns up to 0.21, which the other add-ons use. Later versions ignore it, and delete those records. */
+export const usualPrefix = "external-dns.alpha.kubernetes.io/";
+
+const chart = { repository: "https://kubernetes-sigs.github.io/external-dns", name: "external-dns", version: "1.21.1" };
+
+/** Returns whether an add-on gets at least this version of the chart. Chart 1.22 has external-dns 0.22. */
+export function hasExternalDnsChart(name: string, facts: ClusterFacts, version: string): boolean {
+  return compareVersions(namedVersion(name, facts)?.version ?? chart.version, version) >= 0;
+}
 
 /** Common settings; add-ons extend them with their own. */
 export const externalDnsSettings = z.strictObject({
@@ -18,8 +30,8 @@ export const externalDnsSettings = z.strictObject({
   /** Whether records are deleted with their objects. @default sync */
   policy: z.enum(["sync", "upsert-only"]).default("sync"),
   /**
-   * Prefix of annotations for this instance, if names differ inside and outside the network. @default the prefix of
-   * external-dns
+   * Prefix of annotations for this instance, if names differ inside and outside the network. @default
+   * external-dns.alpha.kubernetes.io/
    */
   annotationPrefix: z
     .string()
@@ -31,6 +43,7 @@ type ExternalDnsSettings = z.output<typeof externalDnsSettings>;
 export const externalDnsSources: readonly string[] = [
   "https://github.com/kubernetes-sigs/external-dns, external-dns-helm-chart-1.21.1: charts/external-dns/values.yaml, templates/deployment.yaml",
   "https://github.com/kubernetes-sigs/external-dns, v0.21.0: README.md: every Kubernetes from 1.22 on; docs/flags.md, docs/faq.md: flags as environment variables",
+  "https://github.com/kubernetes-sigs/external-dns, v0.22.0: source/annotations/annotations.go: another default prefix; docs/flags.md",
 ];
 
 interface DnsProvider {
@@ -58,7 +71,8 @@ const sharedDefinition: Values = {
 export function externalDnsEntry(name: string, { configKey, description, key }: DnsProvider) {
   const namespace = "external-dns";
   return {
-    chart: { repository: "https://kubernetes-sigs.github.io/external-dns", name: "external-dns", version: "1.21.1" },
+    chart,
+    kubernetes: { "1.21 - 1.22": { from: "1.22" } },
     namespace: { name: namespace, podSecurity: "restricted" },
     needs: (_: ClusterFacts, { sources }: ExternalDnsSettings) =>
       sources.some((source) => source.startsWith("gateway-"))
@@ -87,7 +101,7 @@ export function externalDnsValues(
     sources,
     policy,
     domainFilters: domains ?? (domain ? [domain] : []),
-    annotationPrefix,
+    annotationPrefix: annotationPrefix ?? usualPrefix,
     // TXT records store the owner, so that clusters can share a zone.
     registry: "txt",
     txtOwnerId: name,

@@ -2,16 +2,19 @@
 export { z } from "zod";
 export type {
   Addon,
+  BreakingVersions,
   Chart,
   ClusterFacts,
   ExpectedSecret,
   KubernetesObject,
+  KubernetesRange,
   MachineRequirement,
   Need,
   NodePlan,
   Platform,
   PodSecurity,
   Problem,
+  UpgradePath,
   Values,
   Workload,
 } from "./addon.ts";

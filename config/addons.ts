@@ -40,6 +40,8 @@ const chartOverride = z.strictObject({
   version: chartVersion.optional(),
   /** Deployed version from which the chart can skip a minor version or go back: [upgrade.md](upgrade.md#upgrade-paths). */
   allowFrom: chartVersion.optional(),
+  /** Deploys a [breaking version](upgrade.md#limits-of-charts), for example because another tool installs what it needs. @default false */
+  allowBreaking: z.boolean().optional(),
   /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. @default none */
   omitValues: z.array(z.string().min(1)).optional(),
 });

@@ -15,19 +15,11 @@ const kubernetesByTalos: Record<string, { lowest: number; highest: number }> = {
  * Kubernetes minor versions that each Cilium minor version is tested with. Others may work. Source: cilium/cilium,
  * Documentation/network/kubernetes/compatibility.rst of each release branch.
  */
-const kubernetesByCilium: Record<string, { lowest: number; highest: number }> = {
-  "1.17": { lowest: 29, highest: 32 },
-  "1.18": { lowest: 30, highest: 33 },
-  "1.19": { lowest: 32, highest: 35 },
-  "1.20": { lowest: 33, highest: 36 },
-};
-
-/**
- * Kubernetes minor versions that each Cluster API minor version supports. Source: kubernetes-sigs/cluster-api,
- * docs/book/src/reference/versions.md of the main branch. The release notes of v1.12.10 end at 1.35, but its tests use 1.36.
- */
-const kubernetesByClusterApi: Record<string, { management: number; workload: number; highest: number }> = {
-  "1.12": { management: 31, workload: 29, highest: 36 },
+export const kubernetesByCilium: Readonly<Record<string, { from: string; to: string }>> = {
+  "1.17": { from: "1.29", to: "1.32" },
+  "1.18": { from: "1.30", to: "1.33" },
+  "1.19": { from: "1.32", to: "1.35" },
+  "1.20": { from: "1.33", to: "1.36" },
 };
 
 /**
@@ -96,31 +88,10 @@ export function kubernetesRange(talos: string): { text: string; holds(kubernetes
   };
 }
 
-/** Returns the Kubernetes versions that a Cluster API version supports; undefined for an unknown one. */
-export function clusterApiRange(version: string, role: "management" | "workload"): ReturnType<typeof kubernetesRange> {
-  const known = kubernetesByClusterApi[minorOf(version)];
-  if (!known) return undefined;
-  const range = { lowest: known[role], highest: known.highest };
-  return {
-    text: `Kubernetes 1.${range.lowest} to 1.${range.highest}`,
-    holds: (kubernetes) => isWithin(kubernetes, range),
-  };
-}
-
-export function ciliumWarning(cilium: string, kubernetes: string): string | undefined {
-  const range = kubernetesByCilium[minorOf(cilium)];
-  if (!range || isWithin(kubernetes, range)) return undefined;
-  const tested = Object.keys(kubernetesByCilium).filter((minor) => isCiliumTestedWith(minor, kubernetes));
-  return (
-    `Cilium ${cilium} is tested with Kubernetes 1.${range.lowest} to 1.${range.highest}, not with ${kubernetes}` +
-    (tested.length > 0 ? `; use Cilium ${tested.join(" or ")}` : "")
-  );
-}
-
 /** Returns whether a Cilium version is tested with a Kubernetes version; undefined for an unknown Cilium version. */
 export function isCiliumTestedWith(cilium: string, kubernetes: string): boolean | undefined {
   const range = kubernetesByCilium[minorOf(cilium)];
-  return range && isWithin(kubernetes, range);
+  return range && isWithin(kubernetes, { lowest: minorNumber(range.from), highest: minorNumber(range.to) });
 }
 
 function isWithin(kubernetes: string, { lowest, highest }: { lowest: number; highest: number }): boolean {

@@ -36,7 +36,7 @@ export default defineAddon({
   tested: "pods",
   sources: [
     "https://github.com/cert-manager/cert-manager, v1.19.6 and v1.21.1: deploy/charts/cert-manager/values.yaml",
-    "https://cert-manager.io/docs/releases/: 1.19 supports Kubernetes 1.31 to 1.35, 1.21 supports 1.33 to 1.36",
+    "https://cert-manager.io/docs/releases/: Kubernetes versions",
     "https://cert-manager.io/docs/configuration/: ClusterIssuer of type selfSigned, ca and acme",
     "https://github.com/cert-manager/cert-manager, v1.19.6: pkg/apis/certmanager/v1/types_issuer.go: VaultIssuer",
   ],
@@ -44,6 +44,12 @@ export default defineAddon({
     repository: "https://charts.jetstack.io",
     name: "cert-manager",
     version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.1" }),
+  },
+  kubernetes: {
+    "1.18": { from: "1.29", to: "1.33" },
+    "1.19": { from: "1.31", to: "1.35" },
+    "1.20": { from: "1.32", to: "1.35" },
+    "1.21": { from: "1.33", to: "1.36" },
   },
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,

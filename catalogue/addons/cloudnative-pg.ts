@@ -15,12 +15,19 @@ export default defineAddon({
   sources: [
     "https://github.com/cloudnative-pg/charts, cloudnative-pg-v0.26.1 (1.27.1) and cloudnative-pg-v0.29.0 (1.30.0): charts/cloudnative-pg/values.yaml, templates/crds/crds.yaml",
     "https://github.com/cloudnative-pg/cloudnative-pg, pkg/certs/certs.go, internal/configuration/configuration.go: certificates of databases",
-    "https://github.com/cloudnative-pg/cloudnative-pg, docs/src/supported_releases.md: 1.27 supports Kubernetes 1.31 to 1.33, 1.30 supports 1.34 to 1.36",
+    "https://github.com/cloudnative-pg/cloudnative-pg, docs/src/supported_releases.md: Kubernetes versions",
   ],
   chart: {
     repository: "https://cloudnative-pg.github.io/charts",
     name: "cloudnative-pg",
     version: chartVersionFor("kubernetes", { "1.31": "0.26.1", "1.34": "0.29.0" }),
+  },
+  // These charts have the operators 1.27 to 1.30.
+  kubernetes: {
+    "0.26": { from: "1.31", to: "1.33" },
+    "0.27": { from: "1.32", to: "1.35" },
+    "0.28": { from: "1.33", to: "1.35" },
+    "0.29": { from: "1.34", to: "1.36" },
   },
   namespace: { name: operator.namespace, podSecurity: "restricted" },
   movable: true,

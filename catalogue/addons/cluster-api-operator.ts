@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { defineAddon, type KubernetesObject } from "../addon.ts";
+import { defineAddon, type KubernetesObject, type KubernetesRange } from "../addon.ts";
 
 const settings = z.strictObject({
   /** Providers that create machines. `harvester` and `tinkerbell` are experimental. @default [proxmox] */
@@ -24,6 +24,14 @@ const core: Provider[] = [
   ["BootstrapProvider", "talos", "v0.6.12", "siderolabs/cluster-api-bootstrap-provider-talos"],
   ["ControlPlaneProvider", "talos", "v0.5.13", "siderolabs/cluster-api-control-plane-provider-talos"],
 ];
+
+/**
+ * Supported Kubernetes versions by minor version of the core provider, which does not follow the chart. Source:
+ * docs/book/src/reference/versions.md of the main branch. The release notes of v1.12.10 end at 1.35, but its tests use 1.36.
+ */
+export const kubernetesByCore: Readonly<Record<string, Record<"management" | "workload", KubernetesRange>>> = {
+  "1.12": { management: { from: "1.31", to: "1.36" }, workload: { from: "1.29", to: "1.36" } },
+};
 
 const infrastructure: Record<"proxmox" | "harvester" | "tinkerbell", Provider[]> = {
   proxmox: [

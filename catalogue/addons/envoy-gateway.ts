@@ -46,11 +46,11 @@ const taken = [className, "envoy-gateway"];
 
 /** Versions for the Gateway API that the add-on `gateway-api` installs by default. */
 const byCilium = chartVersionFor("cilium", {
-  // Gateway API v1.3.0, Kubernetes 1.30 to 1.33
+  // Gateway API v1.3.0
   "1.18": "v1.5.9",
-  // Gateway API v1.4.1, Kubernetes 1.32 to 1.35
+  // Gateway API v1.4.1
   "1.19": "v1.7.5",
-  // Gateway API v1.5.1, which rejects the older definitions in other versions of the chart; Kubernetes 1.32 to 1.35
+  // Gateway API v1.5.1, which rejects the older definitions in other versions of the chart
   "1.20": "v1.8.3",
 });
 
@@ -67,8 +67,12 @@ export default defineAddon({
   chart: {
     repository: "oci://docker.io/envoyproxy",
     name: "gateway-helm",
-    // v1.9 supports Kubernetes 1.33 to 1.36.
     version: (facts) => (hasGatewayApi(facts, "1.6") ? "v1.9.0" : byCilium(facts)),
+  },
+  kubernetes: {
+    "1.5 - 1.6": { from: "1.30", to: "1.33" },
+    "1.7 - 1.8": { from: "1.32", to: "1.35" },
+    "1.9": { from: "1.33", to: "1.36" },
   },
   warnings: (facts) =>
     hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)

@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
-import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
+import {
+  externalDnsEntry,
+  externalDnsSettings,
+  externalDnsSources,
+  externalDnsValues,
+  hasExternalDnsChart,
+} from "../external-dns.ts";
 import { extraPathWarnings } from "../url-paths.ts";
 
 const settings = externalDnsSettings.extend({
@@ -51,7 +57,8 @@ export default defineAddon({
     txtPrefix: undefined,
     extraArgs: {
       "pihole-server": chosen.url,
-      "pihole-api-version": "6",
+      // Later versions only have this API, and exit if they get the flag.
+      "pihole-api-version": hasExternalDnsChart(name, facts, "1.22") ? undefined : "6",
       "pihole-tls-skip-verify": chosen.insecure,
     },
   }),

@@ -47,7 +47,7 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/fluxcd-community/helm-charts, flux2-2.16.4 and flux2-2.18.3: charts/flux2/values.yaml, templates/",
-    "https://github.com/fluxcd/flux2, .github/workflows/conformance.yaml: 2.6 is tested with Kubernetes 1.31 to 1.33, 2.8 with 1.33 to 1.35; manifests/bases (priorities)",
+    "https://github.com/fluxcd/flux2, .github/workflows/conformance.yaml (Kubernetes versions); manifests/bases (priorities)",
     "https://github.com/fluxcd/source-controller, v1.6.2: docs/spec/v1/gitrepositories.md",
     "https://github.com/fluxcd/kustomize-controller, v1.6.1: docs/spec/v1/kustomizations.md",
   ],
@@ -56,6 +56,8 @@ export default defineAddon({
     name: "flux2",
     version: chartVersionFor("kubernetes", { "1.31": "2.16.4", "1.33": "2.18.3" }),
   },
+  // These charts have Flux 2.6 and 2.8.
+  kubernetes: { "2.16": { from: "1.31", to: "1.33" }, "2.18": { from: "1.33", to: "1.35" } },
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "flux" } },

@@ -4,6 +4,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { type Addon, deployments, isAddon } from "../addon.ts";
 import { valueKeysOf } from "../charts/value-keys.ts";
 import { addonFiles } from "../plan/addon-folder.ts";
+import { limitsProblem } from "../versions/limits.ts";
 
 const require = createRequire(import.meta.url);
 
@@ -20,7 +21,7 @@ export function catalogue(): readonly Addon[] {
   const files = addonFiles();
   if (all?.files !== files) {
     // The known values belong to the charts of the catalogue.
-    const own = files.map((file) => withDefaults({ valueKeys: undefined, ...loadEntry(file) }));
+    const own = files.map((file) => withDefaults({ valueKeys: undefined, ...withLimits(file) }));
     const byName = new Map([...builtIn, ...own].map((addon) => [addon.name, addon]));
     all = { files, entries: [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)) };
   }
@@ -38,6 +39,18 @@ export function builtInFiles(): Map<string, string> {
     .filter((file) => file.endsWith(extension) && file !== `index${extension}`)
     .filter((file) => dirname(file) === "." || basename(file).startsWith(dirname(file)));
   return new Map(files.map((file) => [basename(file, extension), join(import.meta.dirname, file)]));
+}
+
+/** Loads a file of the project. One that replaces an entry keeps the limits that it does not set itself. */
+function withLimits(file: string): Addon {
+  const addon = loadEntry(file);
+  const problem = limitsProblem(addon);
+  if (problem) throw new Error(`${file}: ${problem}`);
+  const replaced = builtIn?.find(({ name }) => name === addon.name);
+  if (!replaced) return addon;
+  const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning } = replaced;
+  const ofChart = chart?.name === addon.chart?.name ? { kubernetes, breakingVersions, stepWarning } : {};
+  return { upgradePath, sameVersionAs, ...ofChart, ...addon };
 }
 
 function withDefaults(addon: Addon): Addon {

@@ -18,9 +18,10 @@ export default defineAddon({
   retired: "the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
   sources: [
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: charts/ingress-nginx/values.yaml, templates/_helpers.tpl",
-    "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: README.md: retirement; 1.15.1 supports Kubernetes 1.31 to 1.35",
+    "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: README.md: retirement, Kubernetes versions",
   ],
   chart: { repository: "https://kubernetes.github.io/ingress-nginx", name: "ingress-nginx", version: "4.15.1" },
+  kubernetes: { "4.15": { from: "1.31", to: "1.35" } },
   namespace: { name: "ingress-nginx", podSecurity: "restricted" },
   movable: true,
   settings,

@@ -30,8 +30,11 @@ export default defineAddon({
     "https://github.com/longhorn/website, content/docs/1.12.1/advanced-resources/os-distro-specific/talos-linux-support.md: extensions, mounts, privileged namespace",
     "https://github.com/longhorn/website, content/docs/1.12.1/references/settings.md: node drain policy",
   ],
-  // Versions up to 1.11 do not support dual-stack clusters; 1.11.3, 1.13 and newer need Kubernetes 1.34.
+  // Versions up to 1.11 do not support dual-stack clusters.
   chart: { repository: "https://charts.longhorn.io", name: "longhorn", version: "1.12.1" },
+  kubernetes: { "1.12": { from: "1.25" }, "1.13": { from: "1.34" } },
+  // The manager does not start after another step. Source: longhorn/longhorn-manager, upgrade/util/util.go.
+  upgradePath: { up: "minor", down: "none" },
   // The manager mounts and formats disks of the host.
   namespace: { name: "longhorn-system", podSecurity: "privileged" },
   settings,

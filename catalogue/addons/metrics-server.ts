@@ -8,13 +8,14 @@ export default defineAddon({
   tested: "pods",
   sources: [
     "https://github.com/kubernetes-sigs/metrics-server, metrics-server-helm-chart-3.13.1: charts/metrics-server/values.yaml",
-    "https://github.com/kubernetes-sigs/metrics-server, README.md: 0.8 supports Kubernetes 1.31 and newer",
+    "https://github.com/kubernetes-sigs/metrics-server, README.md: Kubernetes versions of 0.8",
   ],
   chart: {
     repository: "https://kubernetes-sigs.github.io/metrics-server",
     name: "metrics-server",
     version: "3.13.1",
   },
+  kubernetes: { "3.13": { from: "1.31" } },
   namespace: { name: "kube-system" },
   movable: true,
   settings,

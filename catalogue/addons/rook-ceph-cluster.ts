@@ -63,6 +63,7 @@ export default defineAddon({
     "https://github.com/siderolabs/talos, v1.11.5: internal/integration/k8s/testdata/rook-ceph-cluster-values.yaml",
   ],
   chart: { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.19.10" },
+  sameVersionAs: "rook-ceph",
   namespace: { name: namespace, podSecurity: "privileged" },
   settings,
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },

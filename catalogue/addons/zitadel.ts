@@ -43,6 +43,7 @@ export default defineAddon({
     "https://github.com/zitadel/zitadel, v4: apps/login/Dockerfile: HOSTNAME; cmd/setup/03.go: the first user's login name",
   ],
   chart: { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.0" },
+  kubernetes: { "9.34": { from: "1.30" } },
   // The login's pods have an init container whose privileges the chart does not restrict.
   namespace: { name, podSecurity: "baseline" },
   movable: true,

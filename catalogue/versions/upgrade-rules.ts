@@ -1,42 +1,22 @@
-/** The versions that a running chart can change to, and the charts that have one version. Pure functions. */
+/** The versions that a running chart can change to, and the charts that have one version. */
 import semver from "semver";
+import type { Addon, UpgradePath } from "../addon.ts";
+import { catalogue } from "../addons/index.ts";
 
-/** The first add-on of each list represents the others in messages. */
-const groups: readonly (readonly string[])[] = [
-  ["istio-base", "istiod", "istio-cni", "istio-ztunnel"],
-  ["rook-ceph", "rook-ceph-cluster"],
-];
+/** Returns undefined for an add-on that a stack file defines. */
+export function entryOf(addon: string): Addon | undefined {
+  return catalogue().find(({ name }) => name === addon);
+}
 
-/** Returns the add-ons that always have the version of this one, including itself. */
+/** Returns the add-ons that always have the version of this one, including itself. The first represents the others. */
 export function versionGroup(addon: string): readonly string[] {
-  return groups.find((group) => group.includes(addon)) ?? [addon];
+  const first = entryOf(addon)?.sameVersionAs ?? addon;
+  return [first, ...catalogue().flatMap(({ name, sameVersionAs }) => (sameVersionAs === first ? name : []))];
 }
 
-interface UpgradeRule {
-  /** The largest supported downgrade. */
-  back: "none" | "patch" | "minor";
-  /** @default false */
-  canSkip?: true;
-}
-
-/** cert-manager, external-secrets and CloudNativePG only recommend single steps, so they have no rule. */
-const rules = new Map<string, UpgradeRule>([
-  // cilium/cilium, Documentation/operations/upgrade.rst
-  ["cilium", { back: "minor" }],
-  // crossplane/docs, guides/upgrade-to-crossplane-v2.md
-  ["crossplane", { back: "minor" }],
-  // istio/istio.io, docs/setup/upgrade/in-place
-  ["istio-base", { back: "minor" }],
-  // longhorn/longhorn-manager, upgrade/util/util.go: the manager does not start otherwise.
-  ["longhorn", { back: "none" }],
-  // openbao/openbao, v2.6.2, upgrade guide: an older server may be unable to read the data.
-  ["openbao", { back: "patch", canSkip: true }],
-  // rook/rook, v1.20.6, Documentation/Upgrade/rook-upgrade.md. The chart also selects the version of Ceph.
-  ["rook-ceph", { back: "patch" }],
-]);
-
-function ruleOf(addon: string): UpgradeRule | undefined {
-  return rules.get(versionGroup(addon)[0] ?? addon);
+function ruleOf(addon: string): UpgradePath | undefined {
+  const { upgradePath, sameVersionAs } = entryOf(addon) ?? {};
+  return upgradePath ?? (sameVersionAs ? entryOf(sameVersionAs)?.upgradePath : undefined);
 }
 
 export function hasUpgradeRule(addon: string): boolean {
@@ -56,14 +36,14 @@ export function refusedStep(addon: string, running: string, wanted: string): Ref
   const [rule, from, to] = [ruleOf(addon), semver.parse(running, true), semver.parse(wanted, true)];
   if (!rule || !from || !to) return undefined;
   const minor = (step: number): string => `${from.major}.${Math.max(0, from.minor + step)}`;
-  const lowest = { none: from.version, patch: minor(0), minor: minor(-1) }[rule.back];
-  const allowed = rule.canSkip ? `${lowest} or later` : `${lowest} to ${minor(1)}`;
+  const lowest = { none: from.version, patch: minor(0), minor: minor(-1) }[rule.down];
+  const allowed = rule.up === "any" ? `${lowest} or later` : `${lowest} to ${minor(1)}`;
   const satisfies = (range: string): boolean => semver.satisfies(to, range, { includePrerelease: true });
   if (!satisfies(`>=${lowest}`)) {
-    if (rule.back !== "minor") return { reason: "cannot be downgraded", allowed };
+    if (rule.down !== "minor") return { reason: "cannot be downgraded", allowed };
     return { reason: "is downgraded one minor version at a time", allowed, between: lowest };
   }
   // Any minor version can be the last one of its major version.
-  if (rule.canSkip || satisfies(`<=${minor(1)} || ${from.major + 1}.0`)) return undefined;
+  if (rule.up === "any" || satisfies(`<=${minor(1)} || ${from.major + 1}.0`)) return undefined;
   return { reason: "is upgraded one minor version at a time", allowed, between: minor(1) };
 }

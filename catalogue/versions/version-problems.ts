@@ -12,7 +12,7 @@ export function overrideProblems(config: ClusterConfig, catalogue: readonly Addo
   const at = (name: string, ...keys: string[]): string => pathOf(["addons", name, "chart", ...keys]);
   const problems = Object.entries(config.addons).flatMap(([name, entry]): Problem[] => {
     if (typeof entry !== "object" || !entry.chart) return [];
-    const { version, allowFrom, omitValues = [], ...source } = entry.chart;
+    const { version, allowFrom, allowBreaking: _, omitValues = [], ...source } = entry.chart;
     const unguarded = problemIf(allowFrom && (!hasUpgradeRule(name) || (name === "cilium" && !isDownstream)), {
       path: at(name, "allowFrom"),
       message: `has no effect for ${name}`,

@@ -1,9 +1,9 @@
 /** Reasons against a newer version, in addition to the problems that `up` finds in the plan. */
-import { catalogue } from "../../catalogue/addons/index.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
 import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
-import { refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
-import { ciliumWarning, compareVersions, minorOf } from "../../config/compatibility.ts";
+import { breaksOf, kubernetesOf, minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
+import { entryOf, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import { firstRelease } from "../init/templates.ts";
@@ -30,11 +30,6 @@ export function stepRefusal(part: Part, version: string, published: string[], de
   return step && `cluster ${facts.name} runs ${name} ${running}, which ${step.reason}`;
 }
 
-/** First versions of charts that need another entry in the catalogue. */
-const breakingVersions = new Map([
-  ["rook-ceph", { from: "1.20", reason: "its CSI drivers are in a separate chart, which Orrery does not install" }],
-]);
-
 /** Checks a version against the rest of its release. */
 export function releaseRefusal({ name, chart, facts, version: current }: Part, version: string): string | undefined {
   const { release } = facts;
@@ -44,12 +39,9 @@ export function releaseRefusal({ name, chart, facts, version: current }: Part, v
       ? "the images in `extensions` belong to one Talos version; change them together by hand"
       : undefined;
   }
-  const breaking = breakingVersions.get(name);
-  const isBroken = (each: string): boolean => compareVersions(each, breaking?.from ?? "") >= 0;
-  if (breaking && isBroken(version) && !isBroken(current)) return breaking.reason;
-  const addon = catalogue().find((each) => each.name === name);
+  const addon = entryOf(name);
   if (!addon || name === "cilium" || minorOf(version) === minorOf(current)) return undefined;
-  // Many charts accept a Kubernetes version that their program does not support. The catalogue has these limits.
+  // The catalogue selects an older version for a reason, such as the version of Cilium.
   const usual = defaultVersion(
     addon,
     name === "gateway-api" ? { ...facts, release: { ...release, gatewayApi: firstRelease.gatewayApi } } : facts,
@@ -57,6 +49,20 @@ export function releaseRefusal({ name, chart, facts, version: current }: Part, v
   const newest = defaultVersion(addon, { ...facts, charts: undefined, release: { ...release, ...firstRelease } });
   const isLimited = compareVersions(usual, newest) < 0 && compareVersions(minorOf(version), usual) > 0;
   return isLimited ? `Orrery selects ${minorOf(usual)} for the other versions of cluster ${facts.name}` : undefined;
+}
+
+/** Checks a change against the limits that the add-on knows. What the cluster already has does not count. */
+export function limitRefusal(before: Part, after: Part): string | undefined {
+  const { name, version, kubernetes } = after;
+  const addon = after.chart && entryOf(name);
+  if (!addon) return undefined;
+  const present = breaksOf(addon, before.version, before.addons);
+  const broken = breaksOf(addon, version, after.addons).find((each) => !present.includes(each));
+  if (broken) return `with ${name} ${version}, ${broken.effect}`;
+  const range = kubernetesOf(addon, version);
+  const isWorse =
+    minorsOutside(kubernetes, range) > minorsOutside(before.kubernetes, kubernetesOf(addon, before.version));
+  return range && isWorse ? `${name} ${version} supports Kubernetes ${rangeText(range)}` : undefined;
 }
 
 /**
@@ -73,8 +79,6 @@ export async function kubernetesRefusal(
   const isSameChart = version === before.version;
   if (!chart || (isSameChart && kubernetes === before.kubernetes)) return undefined;
   const isSameMinor = minorOf(kubernetes) === minorOf(before.kubernetes);
-  const untested = name === "cilium" ? ciliumWarning(version, kubernetes) : undefined;
-  if (untested && !(isSameMinor && ciliumWarning(before.version, kubernetes))) return untested;
   const reading = sources.kubeVersion(chart, project);
   // The outage of one repository must not delay a security fix of Kubernetes.
   const range = await (isSameChart && isSameMinor ? reading.catch(() => undefined) : reading);

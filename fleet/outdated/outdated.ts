@@ -12,6 +12,7 @@ import { projectFolder } from "../project/folders.ts";
 import { select } from "../run/stack-selection.ts";
 import { addStoredClusters } from "../run/stored-selection.ts";
 import { editedYaml } from "./edit-yaml.ts";
+import { caveatOf } from "./known.ts";
 import type { Part } from "./parts.ts";
 import { type Choice, newerOf, Proposal, type Reach, type Survey } from "./proposal.ts";
 import { runningVersion } from "./running.ts";
@@ -32,6 +33,10 @@ export interface VersionRow {
   patch: string;
   fits: string;
   latest: string;
+  /** Whether Orrery knows that `fits` fits. False if it only finds no reason against it. */
+  known: boolean;
+  /** What Orrery does not know about `fits`. */
+  caveat?: string;
   /** Why something is unknown, or why a newer version does not fit. */
   reason?: string;
 }
@@ -43,6 +48,8 @@ export interface Change {
   to: string;
   /** All clusters that get it, including those that the command does not name. */
   clusters: string[];
+  /** What Orrery does not know about the new version. @default it is known to fit */
+  caveat?: string;
 }
 
 /** Result of `outdated`; `--json` prints it. */
@@ -93,9 +100,7 @@ export async function compare(survey: Survey, texts: Record<string, string>, upd
   const proposal = await Proposal.find(survey, update ?? "newest");
   const rows = survey.stacks.flatMap((stack) =>
     proposal.choices.flatMap((choice) =>
-      choice.parts
-        .filter((part) => part.stack === stack)
-        .map((part) => rowOf(part, proposal.now(part).version, choice, survey)),
+      choice.parts.filter((part) => part.stack === stack).map((part) => rowOf(part, proposal, choice, survey)),
     ),
   );
   const versions = await Promise.all(rows);
@@ -103,11 +108,13 @@ export async function compare(survey: Survey, texts: Record<string, string>, upd
     stack in survey.files.clusters ? [] : (survey.unreadable.get(stack) ?? []),
   );
   const ok = skipped.length === 0 && versions.every(({ status }) => status !== unknown);
-  return { ok, versions, skipped, ...(update ? { changes: write(survey.project, texts, proposal.choices) } : {}) };
+  return { ok, versions, skipped, ...(update ? { changes: write(survey.project, texts, proposal) } : {}) };
 }
 
-async function rowOf(part: Part, fits: string, { error, refused }: Choice, survey: Survey): Promise<VersionRow> {
+async function rowOf(part: Part, proposal: Proposal, { error, refused }: Choice, survey: Survey): Promise<VersionRow> {
   const { name, stack, version: wanted } = part;
+  const fits = proposal.now(part).version;
+  const caveat = error ? undefined : caveatIn(proposal, part);
   const newer = await newerOf(part, survey.sources).catch(() => undefined);
   const unreadable = survey.unreadable.get(stack);
   const isHeld = refused !== undefined && compareVersions(fits, wanted) <= 0;
@@ -121,20 +128,27 @@ async function rowOf(part: Part, fits: string, { error, refused }: Choice, surve
     patch: newer ? (newer.find((version) => minorOf(version) === minorOf(wanted)) ?? wanted) : unknown,
     fits: error ? unknown : fits,
     latest: newer ? (newer[0] ?? wanted) : unknown,
+    known: !error && caveat === undefined,
+    ...(caveat ? { caveat } : {}),
     reason: error ?? unreadable ?? (refused && `${refused.version} does not fit: ${refused.reason}`),
   };
 }
 
+function caveatIn(proposal: Proposal, part: Part): string | undefined {
+  return caveatOf(proposal.now(part), proposal.partsNow(part.stack));
+}
+
 /** Writes no file unless it can edit all. */
-function write(project: string, texts: Record<string, string>, choices: Choice[]): Change[] {
-  const edits = choices.flatMap(({ place: { stack, paths }, parts, version }) => {
+function write(project: string, texts: Record<string, string>, proposal: Proposal): Change[] {
+  const edits = proposal.choices.flatMap(({ place: { stack, paths }, parts, version }) => {
     if (!version) return [];
     const common = { from: parts[0]?.version ?? "", to: version, clusters: [...new Set(parts.map(clusterOf))] };
+    const caveat = parts.map((part) => caveatIn(proposal, part)).find(Boolean);
     return paths.map((path) => ({
       stack,
       path: ["config", stack === sharedStack ? sharedKey : clusterKey, ...path],
       value: version,
-      change: { file: stackFileName(stack), path: pathOf(path), ...common },
+      change: { file: stackFileName(stack), path: pathOf(path), ...common, ...(caveat ? { caveat } : {}) },
     }));
   });
   const edited = [...Map.groupBy(edits, ({ stack }) => stack)].map(([stack, own]) => {

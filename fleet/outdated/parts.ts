@@ -1,8 +1,7 @@
 /** Lists what has a version in a cluster's plan, and where the stack files set it. Pure functions. */
-import type { AddonPlan, Chart } from "../../catalogue/addon.ts";
-import { catalogue } from "../../catalogue/addons/index.ts";
+import type { Chart, PlannedAddons } from "../../catalogue/addon.ts";
 import { effectiveChart, namedVersion, releaseKeys } from "../../catalogue/versions/chart-version.ts";
-import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -29,6 +28,8 @@ export interface Part {
   version: string;
   chart?: Chart;
   facts: ClusterFacts;
+  /** All add-ons of its cluster. */
+  addons: PlannedAddons;
   /** Version of the cluster that it is installed in. */
   kubernetes: string;
   place: Place;
@@ -40,7 +41,10 @@ export function partsOf(stack: string, plan: ClusterPlan): Part[] {
   const { clusters = [], addons = {}, addonFacts = {} } = plan.downstream ?? {};
   const downstream = clusters.flatMap(({ name, autoscaler }) => {
     const scaler = autoscaler && chartOfAutoscaler(autoscaler);
-    const charts = [...(addons[name] ?? []), ...(scaler ? [{ name: scaler.name, chart: scaler }] : [])];
+    const charts = [
+      ...(addons[name] ?? []),
+      ...(scaler ? [{ name: scaler.name, chart: scaler, values: {}, objects: [] }] : []),
+    ];
     const parts = addonFacts[name] ? partsOfCluster(stack, plan, addonFacts[name], charts, name) : [];
     const { kubernetes } = plan.facts.release;
     return parts.map((part) => (part.name === scaler?.name ? { ...part, kubernetes } : part));
@@ -52,11 +56,11 @@ function partsOfCluster(
   stack: string,
   { config, shared }: ClusterPlan,
   facts: ClusterFacts,
-  addons: readonly Pick<AddonPlan, "name" | "chart">[],
+  addons: PlannedAddons,
   downstream?: string,
 ): Part[] {
   const release = shared.releases[facts.releaseName] ?? facts.release;
-  const common = { stack, downstream, facts, kubernetes: release.kubernetes };
+  const common = { stack, downstream, facts, addons, kubernetes: release.kubernetes };
   const inRelease = (...paths: string[][]): Place => ({
     stack: sharedStack,
     paths: paths.map((path) => ["releases", facts.releaseName, ...path]),
@@ -98,6 +102,6 @@ function partsOfCluster(
 }
 
 function versionWith(name: string, facts: ClusterFacts): string | undefined {
-  const addon = catalogue().find((each) => each.name === name);
+  const addon = entryOf(name);
   return (addon ? effectiveChart(addon, facts) : namedVersion(name, facts))?.version;
 }

@@ -10,7 +10,7 @@ import { messageOf } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";
 import { withValue } from "./edit-yaml.ts";
-import { kubernetesRefusal, releaseRefusal, stepRefusal } from "./fit.ts";
+import { kubernetesRefusal, limitRefusal, releaseRefusal, stepRefusal } from "./fit.ts";
 import { type Part, type Place, partsOf } from "./parts.ts";
 import { newerThan, type VersionSources } from "./sources.ts";
 
@@ -95,6 +95,11 @@ export class Proposal {
     return this.plans.get(part.stack)?.parts.find(({ id }) => id === part.id) ?? part;
   }
 
+  /** Returns all parts of a stack with all changes so far. */
+  partsNow(stack: string): Part[] {
+    return this.plans.get(stack)?.parts ?? [];
+  }
+
   private async raise(choice: Choice): Promise<void> {
     const lists = await Promise.all(choice.parts.map((part) => newerOf(part, this.survey.sources)));
     const current = choice.parts.map((part) => this.now(part).version);
@@ -152,7 +157,10 @@ export class Proposal {
         if (parts.some(({ id }) => id === after.id) && plainVersion(after.version) !== plainVersion(version)) {
           return `cluster ${after.facts.name} would get ${after.version} with Cilium ${after.facts.release.cilium}`;
         }
-        const reason = await kubernetesRefusal(this.now(after), after, this.survey.sources, this.survey.project);
+        const before = this.now(after);
+        const reason =
+          limitRefusal(before, after) ??
+          (await kubernetesRefusal(before, after, this.survey.sources, this.survey.project));
         if (reason) return reason;
       }
       plans.set(stack, planned);

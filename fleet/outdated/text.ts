@@ -11,13 +11,18 @@ export function outdatedText(result: Outdated): string {
 }
 
 function clusterText(cluster: string, rows: VersionRow[]): string {
-  const head = ["name", "running", "wanted", "patch", "fits", "latest", "status"] as const;
+  const head = ["name", "running", "wanted", "patch", "fits", "known", "latest", "status"] as const;
   const table = new Table({ head: [...head], style: { head: [], border: [], compact: true } });
-  table.push(...rows.map((row) => head.map((key) => row[key] ?? "-")));
+  table.push(
+    ...rows.map((row) => head.map((key) => (key === "known" ? (row.known ? "yes" : "no") : (row[key] ?? "-")))),
+  );
   const reasons = [...Map.groupBy(rows, ({ reason }) => reason)].flatMap(([reason, same]) =>
     reason ? printable(`${same.map(({ name }) => name).join(", ")}: ${reason.replace(/\s+/g, " ")}`) : [],
   );
-  return [`${cluster} (release ${rows[0]?.release})`, table.toString(), ...reasons].join("\n");
+  const caveats = rows.flatMap(({ name, wanted, fits, caveat }) =>
+    caveat && fits !== wanted ? `${name}: ${caveat}` : [],
+  );
+  return [`${cluster} (release ${rows[0]?.release})`, table.toString(), ...caveats, ...reasons].join("\n");
 }
 
 function lastLines({ versions, changes }: Outdated): string[] {
@@ -25,7 +30,8 @@ function lastLines({ versions, changes }: Outdated): string[] {
   if (changes) {
     return [
       ...changes.map(
-        ({ file, path, from, to, clusters }) => `${file}: ${path}: ${from} -> ${to} (${clusters.join(", ")})`,
+        ({ file, path, from, to, clusters, caveat }) =>
+          `${file}: ${path}: ${from} -> ${to} (${clusters.join(", ")})${caveat ? `; ${caveat}` : ""}`,
       ),
       `read the release notes, then run \`${orrery("preview")}\``,
     ];

@@ -7,7 +7,7 @@ import { ConfigError } from "../../config/problems.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
-import { untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
+import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
@@ -105,7 +105,8 @@ export function renderStack(
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");
-  const warnings = [...waiting, ...untestedWarnings(plannedCharts(plan))];
+  const charts = plannedCharts(plan);
+  const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts)];
   return {
     stack,
     to: folder,

@@ -1,5 +1,6 @@
 /** Queries the nodes in the state of a stack, before the program registers resources. */
-import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { compareVersions } from "../../config/compatibility.ts";
+import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { splitOffline } from "../../facts/offline.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
@@ -74,16 +75,27 @@ async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolea
   return { foreign: await waitUntil(poll, isPreview ? 0 : bootSeconds), stages };
 }
 
-/** Returns why a cluster is not healthy; undefined if all its nodes are ready. */
-export async function healthProblem(name: string, deployed: Deployed): Promise<string | undefined> {
+/**
+ * Returns why a cluster is not healthy; undefined if all its nodes are ready.
+ * @param atLeast versions that its nodes must run; they can have been rolled back by hand
+ */
+export async function healthProblem(
+  name: string,
+  deployed: Deployed,
+  atLeast: Partial<Versions> = {},
+): Promise<string | undefined> {
   try {
     const tools = new ClusterTools(clusterInState(deployed, name), AbortSignal.timeout(healthTimeoutMs));
-    const unready = await tools.use(async ({ kubectl }) =>
-      (await (await kubectl()).nodes())
-        .filter((node) => !node.ready && !deployed.nodes.get(node.name)?.isOffline)
-        .map((node) => node.name),
+    const all = await tools.use(async ({ kubectl }) => (await kubectl()).nodes());
+    const nodes = all.filter((node) => !deployed.nodes.get(node.name)?.isOffline);
+    const unready = nodes.filter((node) => !node.ready).map((node) => node.name);
+    if (unready.length > 0) return `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
+    const older = nodes.flatMap(({ name: node, versions }) =>
+      (["talos", "kubernetes"] as const).flatMap((part) =>
+        versions && compareVersions(versions[part], atLeast[part] ?? "") < 0 ? `${node} has ${versions[part]}` : [],
+      ),
     );
-    return unready.length === 0 ? undefined : `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
+    return older.length === 0 ? undefined : `nodes of cluster ${name} do not run the new release: ${older.join(", ")}`;
   } catch (error) {
     return `cluster ${name} is not available: ${messageOf(error)}`;
   }

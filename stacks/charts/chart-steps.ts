@@ -1,13 +1,19 @@
-/** Refuses versions that a running chart cannot change to. */
+/** Refuses versions that a running chart cannot change to, and those that do not work. */
+import * as pulumi from "@pulumi/pulumi";
+import type { AddonPlan } from "../../catalogue/addon.ts";
+import { inRange } from "../../catalogue/charts/version-range.ts";
 import { hasUpgradeRule, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import { ConfigError, clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
-import { chartsOf, type Inventory, inventoryOf } from "../../operations/picture/owner-inventory.ts";
+import { inventoryOf, inventoryWith } from "../../operations/picture/owner-inventory.ts";
+import { checkLater } from "../checks/late-check.ts";
 import { sharedStack } from "../names.ts";
 import { type ChartsPlan, oneOfEachGroup, type PlannedChart, plannedCharts } from "./planned-charts.ts";
+import { isReconfigured, type RunningCharts, runningCharts } from "./running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./stored-charts.ts";
 
 /** The versions that a chart can have. After a failed `up`, there are several. */
@@ -18,12 +24,37 @@ function guardedCharts(plan: ChartsPlan): PlannedChart[] {
   return plannedCharts(plan).filter(({ addon, cluster }) => hasUpgradeRule(addon) && (cluster || addon !== "cilium"));
 }
 
+/** Returns a problem of a version with its file. */
+function located(stack: string, chart: PlannedChart, problem: Omit<Problem, "path">): Problem[] {
+  const ofVersion = { ...problem, value: chart.chart.version };
+  return chart.source === "release"
+    ? locate([{ ...ofVersion, path: chart.releasePath }], stackFileName(sharedStack), sharedKey)
+    : locate([{ ...ofVersion, path: `${chart.clusterPath}.version` }], stackFileName(stack), clusterKey);
+}
+
+/** Returns the breaking versions that a cluster does not have yet, with their files. */
+function breakingProblems(stack: string, plan: ChartsPlan, runningOf: (chart: PlannedChart) => Candidates): Problem[] {
+  return plannedCharts(plan).flatMap((each) =>
+    each.breaks.flatMap(({ versions, effect, hint, onlyWarns }) => {
+      if (onlyWarns || runningOf(each).some((version) => version && inRange(version, versions))) return [];
+      return located(stack, each, {
+        message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
+        hint: `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
+      });
+    }),
+  );
+}
+
 /** Returns problems with their files. */
 export function chartStepProblems(
   stack: string,
   plan: ChartsPlan,
   runningOf: (chart: PlannedChart) => Candidates,
 ): Problem[] {
+  return [...pathProblems(stack, plan, runningOf), ...breakingProblems(stack, plan, runningOf)];
+}
+
+function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: PlannedChart) => Candidates): Problem[] {
   const refused = guardedCharts(plan).flatMap((each) =>
     runningOf(each).flatMap((from) => {
       if (from === undefined || each.allowFrom.some((version) => isSameVersion(version, from))) return [];
@@ -35,15 +66,11 @@ export function chartStepProblems(
     const { addon, cluster = plan.facts.name, from, between, clusterPath } = each;
     const setting = `${clusterPath}.version`;
     const way = between ? `first deploy the newest patch of ${between}, or keep ${from}` : `keep ${from}`;
-    const problem = {
-      value: each.chart.version,
+    return located(stack, each, {
       message: `cluster ${cluster} has ${addon} ${from}, which ${each.reason}`,
       allowed: each.allowed,
       hint: `${way}: set it in ${setting}; if ${from} has never run, set ${clusterPath}.allowFrom to it`,
-    };
-    return each.source === "release"
-      ? locate([{ ...problem, path: each.releasePath }], stackFileName(sharedStack), sharedKey)
-      : locate([{ ...problem, path: setting }], stackFileName(stack), clusterKey);
+    });
   });
 }
 
@@ -53,38 +80,74 @@ export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<stri
   return own.length > 0 ? Object.fromEntries(own.map(({ addon, chart }) => [addon, chart.version])) : undefined;
 }
 
-/** Only asks the cluster if the state has another version of a guarded chart. Without an answer, each of those counts. */
+/**
+ * Only asks the cluster if `up` changes a chart. Without an answer, each version in the state counts.
+ * @param warn receives the manual upgrades and rollbacks that `up` reverts
+ */
 export async function chartStepRefusal(
   stack: string,
   plan: ChartsPlan,
   deployed: Deployed,
+  warn: (text: string) => void = () => {},
 ): Promise<string | undefined> {
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];
   const platform = deployed.resources?.().findLast(({ type }) => type === types.platformAddons);
   const started = (platform?.outputs.startedCharts ?? {}) as Record<string, string>;
   const inState = (each: PlannedChart): Candidates =>
     stored(each) ? [stored(each), finished(each), started[each.addon]] : [];
-  const isChanged = (each: PlannedChart): boolean =>
-    !each.cluster && inState(each).some((version) => version && !isSameVersion(version, each.chart.version));
-  const read = (): Promise<Inventory> =>
-    inventoryOf(clusterInState(deployed, plan.facts.name), 30)({ objects: [], records: "current" });
-  const live = guardedCharts(plan).some(isChanged) ? await observe(read) : undefined;
-  const problems = chartStepProblems(stack, plan, (each) => {
-    if (each.cluster) return deployed.downstream?.has(each.cluster) ? [stored(each)] : [];
-    if (!live?.isKnown || !isChanged(each)) return inState(each);
-    const place = plan.addons.find(({ name }) => name === each.addon)?.namespace.name;
-    // Argo CD keeps no records of Helm.
-    const requested = live.value.deliverers.flatMap(chartsOf).map((chart) => ({ ...chart, isDeployed: false }));
-    const found = [...live.value.releases, ...requested].find(
-      ({ name, namespace }) => name === each.addon && namespace === place,
-    );
-    if (!found?.version) return inState(each);
-    return found.isDeployed ? [found.version] : [found.version, finished(each)];
+  const planOf = ({ addon }: PlannedChart) => plan.addons.find(({ name }) => name === addon) as AddonPlan;
+  const isChanged = (each: PlannedChart): boolean => {
+    if (each.cluster) return false;
+    // Another tool can have installed a breaking version that this run adopts.
+    if (!stored(each)) return each.breaks.length > 0 && deployed.isBootstrapped === true;
+    const isOther = inState(each).some((version) => version && !isSameVersion(version, each.chart.version));
+    return isOther || isReconfigured(planOf(each), deployed);
+  };
+  const changed = plannedCharts(plan).filter(isChanged);
+
+  const refusalWith = (running?: RunningCharts): string | undefined => {
+    const found = (each: PlannedChart) =>
+      isChanged(each) ? running?.(each.addon, planOf(each).namespace.name) : undefined;
+    const problems = chartStepProblems(stack, plan, (each) => {
+      if (each.cluster) return deployed.downstream?.has(each.cluster) ? [stored(each)] : [];
+      const { version, isDeployed } = found(each) ?? {};
+      if (!version) return inState(each);
+      return isDeployed ? [version] : [version, finished(each)];
+    });
+    if (problems.length > 0) return new ConfigError(problems).message;
+    for (const each of changed) {
+      const { version = "", isDeployed } = found(each) ?? {};
+      if (!isDeployed || [...inState(each), each.chart.version].some((known) => isSameVersion(known, version)))
+        continue;
+      warn(
+        `add-on ${each.addon}: the cluster runs ${version} instead of ${stored(each)}, and \`up\` replaces it with ${each.chart.version}; to keep it, set ${each.clusterPath}.version to ${version}`,
+      );
+    }
+    return undefined;
+  };
+
+  if (changed.length === 0) return refusalWith();
+  const live = await observe(() => runningCharts(inventoryOf(clusterInState(deployed, plan.facts.name), 30)));
+  if (live.isKnown) return refusalWith(live.value);
+  const refusal = refusalWith();
+  if (refusal)
+    return `${refusal}\nthese versions are from the state, because the cluster does not answer: ${live.reason}`;
+  if (!pulumi.runtime.isDryRun() && changed.some(({ addon }) => hasUpgradeRule(addon))) {
+    checkBeforeUpdate(plan.facts.name, refusalWith);
+  }
+  return undefined;
+}
+
+function checkBeforeUpdate(cluster: string, refusalWith: (running: RunningCharts) => string | undefined): void {
+  checkLater(cluster, {
+    name: "chart-versions",
+    event: "beforeUpdate",
+    appliesTo: (urn) => isPartOf(urn, types.platformAddons) && urn.includes(types.helmRelease),
+    problemOf: async (kubeconfig) => {
+      const live = await observe(() =>
+        runningCharts(inventoryWith(kubeconfig, "cannot read the versions of the charts")),
+      );
+      return live.isKnown ? refusalWith(live.value) : `${live.reason}; run \`up\` again when Kubernetes answers`;
+    },
   });
-  if (problems.length === 0) return undefined;
-  const unknown =
-    live && !live.isKnown
-      ? `\nthese versions are from the state, because the cluster does not answer: ${live.reason}`
-      : "";
-  return new ConfigError(problems).message + unknown;
 }

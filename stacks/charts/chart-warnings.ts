@@ -6,13 +6,13 @@ import { readChart } from "../../catalogue/charts/chart-files.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
-import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
-import { cli } from "../../config/command-name.ts";
-import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../catalogue/versions/limits.ts";
+import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { compareVersions } from "../../config/compatibility.ts";
 import { stackFileName } from "../../config/index.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../names.ts";
-import { chartKey, type PlannedChart } from "./planned-charts.ts";
+import { chartKey, oneOfEachGroup, type PlannedChart } from "./planned-charts.ts";
 import { changedCharts, isSameVersion, type VersionOf } from "./stored-charts.ts";
 
 /** Folder for charts that only an engine installs, which `vendor` does not need. */
@@ -28,34 +28,43 @@ export function untestedWarnings(charts: readonly PlannedChart[], stored?: Versi
   const untested = charts.filter((each) => each.isUntested && each.source !== "held" && !isSettled(each));
   const groups = Map.groupBy(untested, ({ addon, chart }) => `${versionGroup(addon)} ${chart.version}`);
   return [...groups.values()].map((group) => {
-    const [{ addon, chart, usual, source, clusterPath, releasePath }] = group as [PlannedChart];
+    const [{ chart, usual, source, clusterPath, releasePath }] = group as [PlannedChart];
     const setting =
       source === "cluster" ? `${clusterPath}.version` : `${releasePath} from ${stackFileName(sharedStack)}`;
     const notes = [
       `${subjectOf(group)}: Orrery has not tested version ${chart.version}${usual === chart.version ? "" : `, only ${usual}`}`,
       compareVersions(chart.version, usual) < 0 ? `to get that newer one, remove ${setting}` : "read its release notes",
     ];
-    // Source: rook/rook, v1.20.6, Documentation/Upgrade/rook-upgrade.md.
-    if (addon === "rook-ceph" && compareVersions(chart.version, "1.20") >= 0) {
-      notes.push("from 1.20 on, pods can only mount volumes if you add the chart ceph-csi-drivers as your own add-on");
-    }
-    // Source: projectsveltos/addon-controller, v1.13.0, controllers/handlers_helm.go (`shouldInstall`, `handleInstall`).
-    if (addon === "sveltos" && compareVersions(chart.version, "1.14") < 0) {
-      notes.push("before 1.14, Sveltos can uninstall a chart whose upgrade has failed, even Cilium");
-    }
     return notes.join("; ");
   });
 }
 
-/** Source: kubernetes-sigs/gateway-api, v1.6.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml. */
-export function olderGatewayWarnings(charts: readonly PlannedChart[], stored: VersionOf): string[] {
-  const own = charts.filter((each) => chartKey(each) === "gateway-api");
-  return changedCharts(own, stored)
-    .filter(({ from, chart }) => compareVersions(from, "1.5") >= 0 && compareVersions(chart.version, minorOf(from)) < 0)
-    .map(
-      ({ from, chart }) =>
-        `add-on gateway-api: the admission policy of ${from} can reject ${chart.version}, in which routes lose their newer fields; to go back anyway, first run \`${cli("kubectl")} delete validatingadmissionpolicy safe-upgrades.gateway.networking.k8s.io\``,
-    );
+/** Returns warnings about the limits that the add-ons know. `up` refuses a breaking version that is new. */
+export function limitWarnings(charts: readonly PlannedChart[]): string[] {
+  const same = ({ addon, chart, kubernetes }: PlannedChart): string =>
+    `${versionGroup(addon)} ${chart.version} ${kubernetes}`;
+  const unsupported = [...Map.groupBy(oneOfEachGroup(charts), same).values()].flatMap((group) => {
+    const [{ addon, chart, kubernetes }] = group as [PlannedChart];
+    const entry = entryOf(versionGroup(addon)[0] ?? addon) ?? {};
+    const range = kubernetesOf(entry, chart.version);
+    if (!range || minorsOutside(kubernetes, range) === 0) return [];
+    const others = versionsFor(entry, chart.version, kubernetes);
+    const hint = others.length > 0 ? `; for that, use version ${others.join(" or ")}` : "";
+    return `${subjectOf(group)}: version ${chart.version} supports Kubernetes ${rangeText(range)}, not ${kubernetes}${hint}`;
+  });
+  const broken = charts.flatMap((each) =>
+    each.breaks.map(
+      ({ effect, hint }) => `${subjectOf([each])}: with version ${each.chart.version}, ${effect}; ${hint}`,
+    ),
+  );
+  return [...unsupported, ...broken];
+}
+
+export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf): string[] {
+  return changedCharts(charts, stored).flatMap((each) => {
+    const warning = entryOf(each.addon)?.stepWarning?.(each.from, each.chart.version);
+    return warning ? `${subjectOf([each])}: ${warning}` : [];
+  });
 }
 
 /** Downloads each untested chart once, and returns one warning with all values that it does not have. */

@@ -1,5 +1,13 @@
 /** Lists the charts of a cluster and of its downstream clusters, with the origin of each version. Pure functions. */
-import type { Addon, AddonPlan, Chart, ClusterFacts, Values } from "../../catalogue/addon.ts";
+import type {
+  Addon,
+  AddonPlan,
+  BreakingVersions,
+  Chart,
+  ClusterFacts,
+  PlannedAddons,
+  Values,
+} from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import {
   defaultVersion,
@@ -8,6 +16,7 @@ import {
   namedVersion,
   releaseKeys,
 } from "../../catalogue/versions/chart-version.ts";
+import { breaksOf } from "../../catalogue/versions/limits.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { type ClusterConfig, pathOf } from "../../config/index.ts";
@@ -37,6 +46,10 @@ export interface PlannedChart extends ChartId {
   /** Path of its version below `orrery:shared`. */
   releasePath: string;
   allowFrom: string[];
+  /** Version of its cluster. */
+  kubernetes: string;
+  /** Why the version does not work in its cluster, unless the stack file allows it. */
+  breaks: BreakingVersions[];
 }
 
 export interface ChartsPlan {
@@ -64,7 +77,7 @@ export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan)
         hasVersion(common, addon) && !hasVersion(own, addon) ? ["downstream"] : ["downstream", "clusters", cluster],
     };
     const scalers = autoscaler
-      ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler) }]
+      ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler), objects: [] }]
       : [];
     return [
       ...chartsAt(place, downstream?.addons[cluster] ?? [], catalogue()),
@@ -83,14 +96,16 @@ interface Place {
 
 function chartsAt(
   { facts, configured, keysOf }: Place,
-  addons: readonly Pick<AddonPlan, "name" | "chart" | "values">[],
-  entries: readonly Pick<Addon, "name" | "chart" | "isTested">[],
+  addons: PlannedAddons,
+  entries: readonly Pick<Addon, "name" | "chart" | "isTested" | "breakingVersions">[],
 ): PlannedChart[] {
   return addons.flatMap(({ name, chart, values }): PlannedChart | [] => {
     if (!chart || chart.local) return [];
     const entry = entries.find((each) => each.name === name);
     const { source, addon: written } = namedVersion(name, facts) ?? { source: "catalogue" as const, addon: name };
     const key = releaseKeys.get(name);
+    const ofGroup = (setting: string): unknown[] =>
+      versionGroup(name).map((addon) => valueAt(configured, [addon, "chart", setting]));
     return {
       ...{ addon: name, chart, values, source, releaseName: facts.releaseName },
       followsRelease: source === "release" || typeof entry?.chart?.version === "function",
@@ -98,9 +113,9 @@ function chartsAt(
       usual: entry ? defaultVersion(entry, facts) : chart.version,
       clusterPath: keysOf && pathOf([...keysOf(written), "addons", written, "chart"]),
       releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
-      allowFrom: versionGroup(name)
-        .map((addon) => valueAt(configured, [addon, "chart", "allowFrom"]))
-        .filter((version) => typeof version === "string"),
+      allowFrom: ofGroup("allowFrom").filter((version) => typeof version === "string"),
+      kubernetes: facts.release.kubernetes,
+      breaks: entry && !ofGroup("allowBreaking").includes(true) ? breaksOf(entry, chart.version, addons) : [],
     };
   });
 }

@@ -4,11 +4,13 @@ import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { healthProblem } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState, healthProblem } from "../../operations/nodes/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
+import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { describeWait, isSameRelease, soakWait, type Wait, waitingFor } from "../checks/staging.ts";
 import { sharedStack } from "../names.ts";
 import { type ChartId, type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
+import { runningCharts } from "./running-charts.ts";
 import {
   type ChangedChart,
   changedCharts,
@@ -117,12 +119,36 @@ export async function holdCharts(
   const waitOf = chartWaits(after, soak, predecessor.value, Date.now());
   const common = changes.filter((change) => !waitOf(change).isAbsent);
   const isDue = common.some((change) => waitOf(change).cause === undefined);
-  const cause = isDue ? await healthProblem(after, predecessor.value) : undefined;
-  const { heldCharts, warnings } = staged(common, (change) => ({ cause, ...waitOf(change) }));
+  const causeOf = isDue ? await liveCauses(after, predecessor.value) : undefined;
+  const { heldCharts, warnings } = staged(common, (change) => ({ cause: causeOf?.(change), ...waitOf(change) }));
   const untried = oneOfEachGroup(changes.filter((change) => !common.includes(change))).map((change) => ({
     text: `add-on ${chartKey(change)} gets ${change.chart.version} although cluster ${after} has not run it, because ${after} does not have the add-on; ${holdHint(change)}`,
   }));
   return { heldCharts, warnings: [...warnings, ...untried] };
+}
+
+/** Asks the other cluster, in which a chart can have been rolled back or uninstalled since its last `up`. */
+async function liveCauses(after: string, predecessor: Deployed): Promise<(change: ChangedChart) => string | undefined> {
+  const unhealthy = await healthProblem(after, predecessor);
+  if (unhealthy) return () => unhealthy;
+  const running = await observe(() => runningCharts(inventoryOf(clusterInState(predecessor, after), 30)));
+  if (!running.isKnown) return () => `the charts of cluster ${after} cannot be read: ${running.reason}`;
+  const stored = storedCharts(predecessor);
+  const causeOf = (addon: string, version: string): string | undefined => {
+    // The version can have run in one of its downstream clusters instead.
+    if (!isSameVersion(stored({ addon }), version)) return undefined;
+    const found = running.value(addon, predecessor.namespaceOf?.(addon));
+    if (!found)
+      return predecessor.chartOf?.(addon)?.delivery === "direct"
+        ? `cluster ${after} no longer has ${addon}`
+        : undefined;
+    if (!isSameVersion(found.version, version)) return `cluster ${after} runs ${addon} ${found.version}`;
+    return found.isDeployed === false ? `Helm has not finished ${addon} ${version} in cluster ${after}` : undefined;
+  };
+  return ({ addon, chart }) =>
+    versionGroup(addon)
+      .map((each) => causeOf(each, chart.version))
+      .find(Boolean);
 }
 
 function staged(changes: readonly ChangedChart[], waitOf: (change: ChangedChart) => Wait): StagedCharts {

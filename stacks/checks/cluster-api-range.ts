@@ -1,5 +1,7 @@
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
-import { clusterApiRange, minorOf } from "../../config/compatibility.ts";
+import { kubernetesByCore } from "../../catalogue/addons/cluster-api-operator.ts";
+import { minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
+import { minorOf } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -21,11 +23,11 @@ export function clusterApiProblems(
   );
   const own = { path: "release", kubernetes: facts.release.kubernetes, role: "management" as const };
   return [own, ...downstream].flatMap(({ path, kubernetes, role }) => {
-    const range = clusterApiRange(version, role);
-    return problemIf(range && !range.holds(kubernetes), {
+    const range = kubernetesByCore[minorOf(version)]?.[role];
+    return problemIf(minorsOutside(kubernetes, range) > 0, {
       path,
       message: `has Kubernetes ${minorOf(kubernetes)}, which Cluster API ${version} does not support`,
-      allowed: `a release with ${range?.text}`,
+      allowed: `a release with Kubernetes ${range && rangeText(range)}`,
     });
   });
 }

@@ -17,13 +17,13 @@ import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../facts/verdict.ts";
-import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
-import { hookLog, whenKnown } from "../../operations/hooks/hooks.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryOf, inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+import { checkLater } from "./late-check.ts";
 
 const subject = "whether another tool has installed the new add-ons and objects";
 
@@ -72,28 +72,16 @@ export async function takeoverVerdict(stack: string, plan: ClusterPlan, deployed
   if (pulumi.runtime.isDryRun()) return unknown(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`);
 
   // This run can be the one that repairs the cluster, or renews its credentials.
-  beforeFirstObject(plan.facts.name, async (kubeconfig) => {
-    const later = await observe(() => findForeign(inventoryWith(kubeconfig, `cannot check ${subject}`), question));
-    return later.isKnown ? refusalIn(later.value) : `${later.reason}; run \`up\` again when Kubernetes answers`;
+  checkLater(plan.facts.name, {
+    name: "owners",
+    event: "beforeCreate",
+    appliesTo: (urn) => isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters),
+    problemOf: async (kubeconfig) => {
+      const later = await observe(() => findForeign(inventoryWith(kubeconfig, `cannot check ${subject}`), question));
+      return later.isKnown ? refusalIn(later.value) : `${later.reason}; run \`up\` again when Kubernetes answers`;
+    },
   });
   return allowed;
-}
-
-/** @param problemOf receives the kubeconfig of the provider that would create the object */
-function beforeFirstObject(cluster: string, problemOf: (kubeconfig: string) => Promise<string | undefined>): void {
-  let kubeconfig: pulumi.Input<string> = "";
-  let problem: Promise<string | undefined> | undefined;
-  const hook = refusalHook(`${cluster}-late-owners`, async ({ urn }) => {
-    if (!isPartOf(urn, types.platformAddons) && !isPartOf(urn, types.downstreamClusters)) return undefined;
-    problem ??= whenKnown(pulumi.output(kubeconfig)).then(problemOf);
-    return problem;
-  });
-  pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {
-    if (name === `${cluster}-kubernetes`) kubeconfig ||= props.kubeconfig;
-    if (!isOfFamily(type, "kubernetes")) return undefined;
-    const beforeCreate = [hook, ...(opts.hooks?.beforeCreate ?? [])];
-    return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
-  });
 }
 
 /** All objects of a downstream cluster are in its namespace. */

@@ -35,9 +35,15 @@ export async function holdRelease(
   const isMinor = started !== undefined && minorsOf(started) !== minorsOf(before);
   if (isMinor && minorsOf(started) === minorsOf(next)) return undefined;
   if (started?.talos === next.talos && started.kubernetes === next.kubernetes) return undefined;
+  const raised = {
+    talos: before.talos === next.talos ? undefined : next.talos,
+    kubernetes: before.kubernetes === next.kubernetes ? undefined : next.kubernetes,
+  };
   const wait = await readCluster(after).then(
     async (predecessor): Promise<Wait> =>
-      waitOf(after, soak, next, predecessor.release, Date.now()) ?? { cause: await healthProblem(after, predecessor) },
+      waitOf(after, soak, next, predecessor.release, Date.now()) ?? {
+        cause: await healthProblem(after, predecessor, raised),
+      },
     (error: unknown): Wait => ({ cause: `the state of cluster ${after} cannot be read: ${messageOf(error)}` }),
   );
   if (wait.cause === undefined) return undefined;

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { overridesOf, withCilium } from "../../catalogue/versions/chart-version.ts";
 import { cli, deployCommand, stackFileCommand } from "../../config/command-name.ts";
-import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
+import { minorNumber } from "../../config/compatibility.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { type ClusterConfig, type Release, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
@@ -180,11 +180,6 @@ export function releaseWarnings(
   ];
 }
 
-export function addonWarnings(
-  addons: readonly Pick<AddonPlan, "name" | "version" | "warnings">[],
-  kubernetes: string,
-): string[] {
-  return addons.flatMap(({ name, version, warnings = [] }) =>
-    name === "cilium" ? (ciliumWarning(version, kubernetes) ?? []) : warnings.map((text) => `add-on ${name}: ${text}`),
-  );
+export function addonWarnings(addons: readonly Pick<AddonPlan, "name" | "warnings">[]): string[] {
+  return addons.flatMap(({ name, warnings = [] }) => warnings.map((text) => `add-on ${name}: ${text}`));
 }

@@ -10,7 +10,7 @@ import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compa
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
-import { lostValueWarnings, olderGatewayWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import { limitWarnings, lostValueWarnings, stepWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
@@ -104,7 +104,7 @@ const checks: readonly PlanCheck[] = [
   {
     name: "chart-versions",
     runs: ["up"],
-    check: async ({ stack, plan, deployed }) => refusedIf(await chartStepRefusal(stack, plan, deployed)),
+    check: async ({ stack, plan, deployed, warn }) => refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   },
   { name: "hazards", runs: ["up"], check: checkHazards },
   { name: "ceph", runs: ["up"], check: warnOfCeph },
@@ -171,7 +171,7 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
 async function warnOfCharts({ plan, run, deployed, warn }: CheckContext): Promise<void> {
   const charts = plannedCharts(plan);
   const stored = storedCharts(deployed);
-  const ofVersions = [...untestedWarnings(charts, stored), ...olderGatewayWarnings(charts, stored)];
+  const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts), ...stepWarnings(charts, stored)];
   for (const warning of [...ofVersions, ...(await lostValueWarnings(charts, run.folder))]) warn(warning);
 }
 

@@ -46,7 +46,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
-    ...addonWarnings(addons, facts.release.kubernetes),
+    ...addonWarnings(addons),
     ...fitWarnings(addons, facts),
     ...leavingPolicyWarnings(addons, deployed),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),

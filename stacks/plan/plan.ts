@@ -53,6 +53,7 @@ import { planBackups } from "./backups/backups.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
+import { withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { planDnsDomain } from "./dns-domain.ts";
 import { capacityWarnings } from "./downstream/capacity.ts";
@@ -289,7 +290,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   problems.push(...netbootProblems(stack, context, site.clusters));
   const planAlone = (other: string) =>
     checkCluster(other, { shared, clusters: { [other]: site.clusters[other] as ClusterConfig } }).plan;
-  const mirrored = withSpegelMirrors(planned, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
+  const prefixed = withDeployedPrefix(planned, config, deployed);
+  const mirrored = withSpegelMirrors(prefixed, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
   const addons = withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planAlone);
   const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
   problems.push(...(patched?.problems ?? []));

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { type Addon, type ExpectedSecret, secretPlaceholder } from "../../catalogue/addon.ts";
 import { builtInFiles, catalogue } from "../../catalogue/addons/index.ts";
+import { rangeText } from "../../catalogue/versions/limits.ts";
 import { readStackFiles } from "../../config/load.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
@@ -57,6 +58,7 @@ function entryText(addon: Addon, facts: ClusterFacts): string {
     `- ${chart}; namespace: \`${addon.namespace.name}\`${addon.movable ? " or one that you choose" : ""}${level}`,
     isExperimental ? `- **${label}**: ${meaning}` : `- tested ${label}`,
     addon.retired ? `- **not maintained**: ${addon.retired}` : "",
+    ...limitLines(addon),
     needs.length > 0 ? `- needs: ${needs.join(", ")}` : "",
     provides.length > 0 ? `- provides: ${provides.join(", ")}` : "",
     addon.directOnly ? `- delivery: always \`direct\`, because ${addon.directOnly}` : "",
@@ -66,6 +68,20 @@ function entryText(addon: Addon, facts: ClusterFacts): string {
   const file = builtInFiles().get(addon.name) ?? "";
   const own = settingsText(addon.settings, readSettingComments(file));
   return [`## ${addon.name}`, lines.filter(Boolean).join("\n"), own].filter(Boolean).join("\n\n");
+}
+
+const steps = { any: "to any version", minor: "by one minor version", patch: "to another patch", none: "never" };
+
+function limitLines({ kubernetes = {}, breakingVersions = [], upgradePath, sameVersionAs }: Addon): string[] {
+  if (sameVersionAs) return [`- version and limits: those of [\`${sameVersionAs}\`](#${sameVersionAs})`];
+  const ranges = Object.entries(kubernetes).map(
+    ([versions, range]) => `${rangeText(range)} with chart \`${versions}\``,
+  );
+  return [
+    ranges.length > 0 ? `- Kubernetes: ${ranges.join("; ")}` : "",
+    upgradePath ? `- upgrade: ${steps[upgradePath.up]}; downgrade: ${steps[upgradePath.down]}` : "",
+    ...breakingVersions.map(({ versions, effect, hint }) => `- **with chart \`${versions}\`**, ${effect}; ${hint}`),
+  ];
 }
 
 function secretText({ configKey, description, namespace, name, keys, labels, random }: ExpectedSecret): string {

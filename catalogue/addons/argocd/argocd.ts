@@ -67,7 +67,7 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2) and argo-cd-10.1.1 (3.4): charts/argo-cd/values.yaml",
-    "https://argo-cd.readthedocs.io/en/release-3.4/operator-manual/tested-kubernetes-versions/: 3.2 with 1.31 to 1.34, 3.4 with 1.32 to 1.35",
+    "https://argo-cd.readthedocs.io/en/release-3.4/operator-manual/tested-kubernetes-versions/",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: install/kubernetes/argo-cd/: principal and agents use Redis",
     "https://argo-cd.readthedocs.io/en/stable/operator-manual/declarative-setup/: Application, repository Secret",
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/operator-manual/health.md (health of Application), user-management/index.md (oidc.config), rbac.md, applicationset/Generators-Git.md",
@@ -77,6 +77,8 @@ export default defineAddon({
     name: "argo-cd",
     version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.1.1" }),
   },
+  // These charts have Argo CD 3.2, and 3.3 or 3.4.
+  kubernetes: { "9.1 - 9.3": { from: "1.31", to: "1.34" }, "9.4 - 10.1": { from: "1.32", to: "1.35" } },
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { latestPatch, minorNumber, minorOf } from "../../../config/compatibility.ts";
+import { kubernetesByCilium, latestPatch, minorNumber, minorOf } from "../../../config/compatibility.ts";
 import { problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type ClusterFacts, defineAddon, deployments, type Values } from "../../addon.ts";
@@ -23,6 +23,10 @@ export default defineAddon({
     "https://www.talos.dev/v1.11/kubernetes-guides/network/deploying-cilium/",
   ],
   chart: { repository: "https://helm.cilium.io", name: "cilium", version: ({ release }) => release.cilium },
+  // The order of an upgrade also depends on this table, because Cilium is part of a release.
+  kubernetes: kubernetesByCilium,
+  // Source: cilium/cilium, Documentation/operations/upgrade.rst.
+  upgradePath: { up: "minor", down: "minor" },
   isTested: (version) => latestPatch("cilium", minorOf(version)) !== undefined,
   // Kubernetes creates the namespace; Talos exempts it from pod security.
   namespace: { name: "kube-system" },

@@ -1,5 +1,5 @@
 import { defineAddon, noSettings } from "../../addon.ts";
-import { gatewayApiVersion, gatewayApiWarnings, isTestedGatewayApi } from "./version.ts";
+import { downgradeWarning, gatewayApiVersion, gatewayApiWarnings, isTestedGatewayApi } from "./version.ts";
 
 export default defineAddon({
   description: "custom resource definitions of the Gateway API, standard channel",
@@ -16,6 +16,7 @@ export default defineAddon({
     manifests: { file: "standard-install.yaml", folder: "config/crd/standard" },
   },
   isTested: isTestedGatewayApi,
+  stepWarning: downgradeWarning,
   namespace: { name: "kube-system" },
   settings: noSettings,
   warnings: gatewayApiWarnings,

@@ -1,5 +1,6 @@
 import { plainVersion } from "../../../config/addons.ts";
-import { compareVersions, minorNumber } from "../../../config/compatibility.ts";
+import { cli } from "../../../config/command-name.ts";
+import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
 import { type ClusterFacts, chartVersionFor } from "../../addon.ts";
 import { namedVersion } from "../../versions/chart-version.ts";
 
@@ -39,4 +40,10 @@ export function gatewayApiWarnings(facts: ClusterFacts): string[] {
   }
   if (hasGatewayApi(facts, "1.6.1")) return [];
   return [`the gateways of Cilium ${cilium} need version 1.6.1; ${newestGatewayApiHint(facts)}`];
+}
+
+/** Source: kubernetes-sigs/gateway-api, v1.6.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml. */
+export function downgradeWarning(from: string, to: string): string | undefined {
+  if (compareVersions(from, "1.5") < 0 || compareVersions(to, minorOf(from)) >= 0) return undefined;
+  return `the admission policy of ${from} can reject ${to}, in which routes lose their newer fields; to go back anyway, first run \`${cli("kubectl")} delete validatingadmissionpolicy safe-upgrades.gateway.networking.k8s.io\``;
 }

@@ -20,12 +20,20 @@ export function istioEntry({ name, folder }: { name: string; folder: string }, .
   return {
     sources: [
       `https://github.com/istio/istio, ${istioVersion}: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
-      "https://istio.io/v1.29/news/releases/1.29.x/announcing-1.29/: supports Kubernetes 1.31 to 1.35",
+      "https://istio.io/latest/news/releases/: the announcement of each minor version has its Kubernetes versions",
       "https://istio.io/latest/docs/ambient/install/helm/: order of the charts",
       "https://github.com/istio/istio/issues/61467: where charts and images are published",
       ...sources,
     ],
     chart: { repository: "https://blob.istio.io/istio-release/charts", name, version: istioVersion },
+    kubernetes: {
+      "1.29": { from: "1.31", to: "1.35" },
+      "1.30 - 1.31": { from: "1.32", to: "1.36" },
+      "1.32": { from: "1.33", to: "1.37" },
+    },
+    // Source: istio/istio.io, docs/setup/upgrade/in-place.
+    upgradePath: { up: "minor", down: "minor" },
+    sameVersionAs: name === "base" ? undefined : "istio-base",
     // The CNI plugin and ztunnel enter the network namespaces of pods, which requires a privileged namespace.
     namespace: { name: "istio-system", podSecurity: "privileged" },
     after: [],

@@ -67,6 +67,9 @@ export default defineAddon({
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/user-guide/diffing.md",
   ],
   chart: { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.2" },
+  kubernetes: { "0.29": { from: "1.30" } },
+  // An older server may be unable to read the data. Source: openbao/openbao, v2.6.2, upgrade guide.
+  upgradePath: { up: "any", down: "patch" },
   namespace: { name, podSecurity: "restricted" },
   settings,
   example: { selfSetUp: { clusters: ["sol", "luna"] } },

@@ -209,8 +209,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         ...planned.flatMap(talosPlatformWarnings),
         ...(downstream.delivery === "git" ? planned.flatMap(onlyControlPlaneWarnings) : []),
         ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
-        ...targets.flatMap(({ name, release }) =>
-          addonWarnings(platform.addons[name] ?? [], release.kubernetes).map((text) => `cluster ${name}: ${text}`),
+        ...targets.flatMap(({ name }) =>
+          addonWarnings(platform.addons[name] ?? []).map((text) => `cluster ${name}: ${text}`),
         ),
       ],
     },

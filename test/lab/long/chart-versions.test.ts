@@ -5,6 +5,9 @@ import type { SharedConfig } from "../../../config/index.ts";
 import { renderStaged } from "../../../fleet/render/render-stack.ts";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
+import { World } from "../../../lab/world/world.ts";
 import { setClock } from "../support/set-clock.ts";
 import { silent, TestSite } from "../support/site.ts";
 
@@ -24,6 +27,17 @@ describe("versions of charts", () => {
   const changesOf = ({ changes }: StackOutcome): string[] => changes.map(({ urn }) => urn.replace(/.*::/, "")).sort();
   const about = (addon: string, { warnings = [] }: { warnings?: string[] }): string[] =>
     warnings.filter((text) => text.includes(addon));
+  /** Like `helm upgrade` or `helm rollback`. */
+  const helmInLuna = (name: string, version: string): void =>
+    site.changeWorld((state) => {
+      const apis = Object.values(state.parts.kubernetes?.clusters ?? {}).map(
+        (cluster) => new ClusterApi(new World(state, () => undefined), cluster),
+      );
+      const api = apis.find((each) => each.get("v1", "Node", "lunacp01")) ?? assert.fail();
+      const release = { name, namespace: name, chart: "" };
+      const revision = (newestRevision(api, release)?.revision ?? 0) + 1;
+      writeRevision(api, release, { name, version, workloads: () => [], definitions: {} }, revision, "deployed");
+    });
   const render = () =>
     renderStaged(
       { verb: "render", stack: "sol", to: join(site.folder, "git"), json: false, lab: true, folder: site.folder },
@@ -64,6 +78,11 @@ describe("versions of charts", () => {
     assert.deepEqual(changesOf(waiting), []);
     assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.21.92, .* 24 hours remaining/);
     passHours(25);
+    helmInLuna("cert-manager", "v1.21.0");
+    const rolledBack = (await site.succeed("preview sol --only")).sol;
+    assert.deepEqual(changesOf(rolledBack), ["sol-gateway-api"]);
+    assert.match(about("cert-manager", rolledBack).join(), /because cluster luna runs cert-manager v1.21.0;/);
+    helmInLuna("cert-manager", "v1.21.92");
     assert.deepEqual(changesOf(await up("sol")), ["sol-cert-manager", "sol-gateway-api"]);
   });
 
@@ -115,6 +134,25 @@ describe("versions of charts", () => {
     setRook("v1.19.0");
     assert.deepEqual(changesOf(await up("luna")), ["luna-rook-ceph"]);
     assert.equal((await up("luna")).result, "unchanged");
+  });
+
+  it("a change of values does not downgrade a chart that was upgraded by hand, unless that is supported", async () => {
+    helmInLuna("rook-ceph", "v1.20.6");
+    helmInLuna("reloader", "9.5.0");
+    const reloaderOnly = { reloader: { values: { reloader: { logFormat: "text" } } } };
+    setAddons("luna", reloaderOnly);
+    assert.deepEqual(about("9.5.0", (await site.succeed("preview luna --only")).luna), [
+      "add-on reloader: the cluster runs 9.5.0 instead of 9.0.0, and `up` replaces it with 9.0.0; to keep it, set addons.reloader.chart.version to 9.5.0",
+    ]);
+    setAddons("luna", { "rook-ceph": { chart: { version: "v1.19.0" }, values: { logLevel: "DEBUG" } } });
+    const refusal = /cluster luna has rook-ceph v1.20.6, which cannot be downgraded/;
+    assert.match(JSON.stringify((await site.run("preview luna --only")).stacks[0].failure), refusal);
+    // The first request gets no answer, so the check is repeated before Helm runs.
+    const faults = [{ provider: "kubectl", argument: "status!=superseded", kind: "error", times: 1 } as const];
+    const mark = site.mark();
+    assert.match(JSON.stringify((await site.run("up luna --only", silent, { faults })).stacks[0].failure), refusal);
+    assert.deepEqual(site.recordsSince(mark, "helm.upgrade"), []);
+    helmInLuna("rook-ceph", "v1.19.0");
   });
 
   it("the soak of a release begins even if luna does not have its new chart", async () => {

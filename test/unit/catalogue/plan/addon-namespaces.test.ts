@@ -175,7 +175,7 @@ describe("namespaces of add-ons", () => {
 
 describe("warnings of add-ons", () => {
   const warnings = (name: string, configured: unknown = true) =>
-    addonWarnings([planned("sol", name, configured, { ...storage, "snapshot-controller": true })], "1.35.0").join();
+    addonWarnings([planned("sol", name, configured, { ...storage, "snapshot-controller": true })]).join();
 
   it("name software that is no longer maintained", () => {
     for (const name of ["minio", "ingress-nginx", "envoy-gateway", "volsync-kopia"]) {

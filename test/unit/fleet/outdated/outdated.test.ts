@@ -10,6 +10,7 @@ import { compare, type Outdated } from "../../../../fleet/outdated/outdated.ts";
 import { partsOf } from "../../../../fleet/outdated/parts.ts";
 import type { Reach } from "../../../../fleet/outdated/proposal.ts";
 import type { VersionSources } from "../../../../fleet/outdated/sources.ts";
+import { outdatedText } from "../../../../fleet/outdated/text.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -102,7 +103,7 @@ describe("outdated", () => {
     deploy({ a: {} });
     assert.deepEqual(rowOf(await run({ kubernetes }), "kubernetes"), {
       ...{ cluster: "a", release: "stable", name: "kubernetes", status: "outdated", running: "1.34.1" },
-      ...{ wanted: "1.34.1", patch: "1.34.9", fits: "1.35.3", latest: "1.37.0" },
+      ...{ wanted: "1.34.1", patch: "1.34.9", fits: "1.35.3", latest: "1.37.0", known: true },
       reason: "1.36.2 does not fit: cluster a runs Kubernetes 1.34.1, which is upgraded one minor version at a time",
     });
     assert.equal(readStackFiles(folder).shared.releases.stable?.kubernetes, "1.34.1");
@@ -161,6 +162,43 @@ describe("outdated", () => {
   it("does not offer a Rook without CSI drivers", async () => {
     deploy({ a: { "rook-ceph": true } });
     assert.deepEqual(await written({ "rook-ceph": ["v1.19.99", "v1.20.6"] }), ["charts.rook-ceph v1.19.99 a"]);
+  });
+
+  it("keeps Kubernetes within the limit of Rook, and raises both if the cluster has the CSI drivers", async () => {
+    const published = { kubernetes: ["1.35.9", "1.36.2"], "rook-ceph": ["v1.20.6"] };
+    const release = { talos: "v1.14.1", kubernetes: "1.35.1" };
+    deploy({ a: { "rook-ceph": true } }, release);
+    assert.equal(
+      rowOf(await run(published), "kubernetes").reason,
+      "1.36.2 does not fit: rook-ceph v1.19.10 supports Kubernetes 1.30 to 1.35",
+    );
+    assert.deepEqual(await written(published), ["kubernetes 1.35.9 a"]);
+    deploy({ a: { "rook-ceph": true, "ceph-csi-drivers": app } }, release);
+    assert.deepEqual(await written(published), ["kubernetes 1.36.2 a", "charts.rook-ceph v1.20.6 a"]);
+  });
+
+  it("offers patches to a cluster that is already beyond a limit", async () => {
+    deploy({ a: { "rook-ceph": true } }, { talos: "v1.14.1", kubernetes: "1.36.1" });
+    assert.deepEqual(await written({ kubernetes, "rook-ceph": ["v1.19.99"] }), [
+      "kubernetes 1.36.2 a",
+      "charts.rook-ceph v1.19.99 a",
+    ]);
+  });
+
+  it("distinguishes what is known to fit from what is newer than Orrery knows", async () => {
+    deploy({ a: { "cert-manager": true, reloader: true, spegel: true, app } });
+    const published = { kubernetes, "cert-manager": ["v1.99.0"], reloader: ["2.2.99"], spegel: ["9.0.0"] };
+    const result = await run(published, { update: "newest" });
+    assert.deepEqual(
+      result.versions.flatMap(({ name, known, caveat }) => (known ? [] : `${name}: ${caveat}`)),
+      [
+        "kubernetes: 1.35.3 is not known to work with cert-manager v1.99.0",
+        "app: Orrery does not know this chart",
+        "cert-manager: v1.99.0 is newer than Orrery knows",
+        "spegel: 9.0.0 is newer than Orrery knows",
+      ],
+    );
+    assert.match(outdatedText(result), /charts.spegel: .* -> 9.0.0 \(a\); 9.0.0 is newer than Orrery knows/);
   });
 
   it("leaves Talos alone if the release has images of its extensions", async () => {

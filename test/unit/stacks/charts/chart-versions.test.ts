@@ -3,7 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { archivePath, packChart } from "../../../../catalogue/charts/archive.ts";
+import { useAddonsOf } from "../../../../catalogue/plan/addon-folder.ts";
+import { defaultVersion } from "../../../../catalogue/versions/chart-version.ts";
+import { kubernetesOf, limitsProblem, minorsOutside } from "../../../../catalogue/versions/limits.ts";
 import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
 import { clusterSchema, type StackFiles } from "../../../../config/index.ts";
 import { describe as describeProblem } from "../../../../config/problems.ts";
@@ -13,7 +17,12 @@ import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/ha
 import { chartsOfStep } from "../../../../fleet/run/upgrade-charts.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { chartStepProblems, chartStepRefusal } from "../../../../stacks/charts/chart-steps.ts";
-import { lostValueWarnings, olderGatewayWarnings, untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
+import {
+  limitWarnings,
+  lostValueWarnings,
+  stepWarnings,
+  untestedWarnings,
+} from "../../../../stacks/charts/chart-warnings.ts";
 import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
@@ -105,8 +114,8 @@ describe("named versions of charts", () => {
 
   it("warn about a Sveltos that uninstalls charts, even if it is deployed", () => {
     const warningsOf = (version: string): string =>
-      untestedWarnings(plannedCharts(planOf({ addons: { sveltos: at(version) } })), () => version).join();
-    assert.match(warningsOf("1.13.0"), /remove addons.sveltos.chart.version; .* can uninstall a chart/);
+      limitWarnings(plannedCharts(planOf({ addons: { sveltos: at(version) } }))).join();
+    assert.match(warningsOf("1.13.0"), /can uninstall a chart.*; use 1.14 or later/);
     assert.doesNotMatch(warningsOf("1.14.0"), /uninstall/);
   });
 
@@ -118,7 +127,7 @@ describe("named versions of charts", () => {
       versionProblems(stateOf(planOf({})), plan.config, "sol", plan.shared).map(({ path }) => path),
       ["addons.cilium.chart.version"],
     );
-    assert.match(olderGatewayWarnings(plannedCharts(plan), () => "1.6.1").join(), /policy of 1.6.1 can reject 1.3.0/);
+    assert.match(stepWarnings(plannedCharts(plan), () => "1.6.1").join(), /policy of 1.6.1 can reject 1.3.0/);
   });
 
   for (const delivery of ["argocd", "flux", "sveltos"]) {
@@ -213,6 +222,128 @@ describe("named versions of charts", () => {
     } finally {
       rmSync(project, { recursive: true });
     }
+  });
+});
+
+describe("limits of charts", () => {
+  const warningsOf = (cluster: object, release = {}): string[] =>
+    limitWarnings(plannedCharts(planOf(cluster, release)));
+
+  it("warn once about a Kubernetes that a version does not support", () => {
+    const cluster = { labels: { istio: "ambient" }, addons: { "rook-ceph": true } };
+    assert.deepEqual(warningsOf(cluster), []);
+    assert.deepEqual(warningsOf(cluster, { kubernetes: "1.36.8", cilium: "1.19.11" }).sort(), [
+      "add-on cilium: version 1.19.11 supports Kubernetes 1.32 to 1.35, not 1.36.8; for that, use version 1.20",
+      "add-on istio-base: version 1.29.6 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 1.30 - 1.31 or 1.32",
+      "add-on rook-ceph: version v1.19.10 supports Kubernetes 1.30 to 1.35, not 1.36.8; for that, use version 1.20",
+    ]);
+    assert.deepEqual(warningsOf({}, { kubernetes: "1.37.4", cilium: "1.99.0" }), []);
+  });
+
+  it("include the default version of each add-on, with the release of a new site", () => {
+    const { facts } = planOf({});
+    for (const addon of catalogue().filter(({ kubernetes }) => kubernetes)) {
+      const range = kubernetesOf(addon, defaultVersion(addon, facts));
+      assert.ok(range && minorsOutside(stable.kubernetes, range) === 0, addon.name);
+    }
+    assert.deepEqual(
+      catalogue().flatMap((addon) => limitsProblem(addon) ?? []),
+      [],
+    );
+  });
+
+  it("refuse a Rook without CSI drivers, unless the cluster has it or follows a hint", async () => {
+    const broken = { addons: { "rook-ceph": at("1.20.6") } };
+    const refusalOf = (cluster: object, deployed = deployedIn({})) =>
+      chartStepRefusal("sol", planOf(cluster), deployed);
+    const refusal = /addons.rook-ceph.chart.version: does not work in cluster sol: pods cannot mount volumes/;
+    assert.match((await refusalOf(broken)) ?? "", refusal);
+    assert.match((await refusalOf(broken, stateOf(planOf({ addons: { "rook-ceph": true } })))) ?? "", refusal);
+    assert.throws(() => rejectHarmfulCommit("sol", planOf({ ...broken, delivery: "flux" }), {}, {}), refusal);
+
+    assert.equal(await refusalOf(broken, stateOf(planOf(broken))), undefined);
+    assert.match(warningsOf(broken).join(), /^add-on rook-ceph: with version v1.20.6, pods cannot mount volumes/);
+    const drivers = at("1.0.0", { repository: "https://charts.example.net", name: "ceph-csi-drivers" });
+    for (const addons of [{ ...broken.addons, drivers }, { "rook-ceph": at("1.20.6", { allowBreaking: true }) }]) {
+      assert.deepEqual([await refusalOf({ addons }), warningsOf({ addons })], [undefined, []]);
+    }
+  });
+
+  describe("in the files of a site", () => {
+    const project = (files: Record<string, string>): void => {
+      const folder = mkdtempSync(join(tmpdir(), "orrery-limits-"));
+      folders.push(folder);
+      for (const [name, fields] of Object.entries(files)) {
+        const chart = `{ repository: "https://charts.example.net", name: "${name}", version: "1.2.0" }`;
+        const text = `import { defineAddon, noSettings } from "${new URL("../../../../catalogue/addon.ts", import.meta.url)}";
+          export default defineAddon({ description: "x", sources: [], chart: ${chart}, namespace: { name: "x" }, settings: noSettings, ${fields} });`;
+        writeAtomically(join(folder, "addons", `${name}.mjs`), text);
+      }
+      useAddonsOf(folder);
+    };
+    const folders: string[] = [];
+    afterEach(() => {
+      useAddonsOf(join(tmpdir(), "orrery-no-site"));
+      for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
+    });
+
+    it("apply to its add-ons, and stay if a file replaces one of the catalogue", () => {
+      project({
+        shop: `kubernetes: { "1": { from: "1.30", to: "1.34" } }, upgradePath: { up: "minor", down: "none" }`,
+        cart: `sameVersionAs: "shop"`,
+        longhorn: "",
+      });
+      const plan = planOf({ addons: { shop: true, cart: at("1.3.0") } });
+      assert.deepEqual(versionsOf(plan, "shop"), ["1.3.0"]);
+      assert.match(limitWarnings(plannedCharts(plan)).join(), /supports Kubernetes 1.30 to 1.34, not 1.35.12$/);
+      for (const addon of ["cart", "longhorn"])
+        assert.equal(refusedStep(addon, "1.3.0", "1.2.0")?.reason, "cannot be downgraded");
+    });
+
+    for (const [fields, expected] of [
+      [`kubernetes: { "1": { from: 1.30 } }`, /shop.mjs: kubernetes.*from: must be a text/],
+      [`kubernetes: { newest: { from: "1.30" } }`, /shop.mjs: kubernetes.newest: must be a range/],
+      [`upgradePath: { up: "major", down: "none" }`, /shop.mjs: upgradePath.up: /],
+    ] as const) {
+      it(`get one error for ${fields}`, () => {
+        project({ shop: fields });
+        assert.throws(catalogue, expected);
+      });
+    }
+  });
+});
+
+describe("external-dns", () => {
+  const name = "external-dns-pihole";
+  const clusterWith = (version: string, settings = {}) => ({
+    domain: "example.net",
+    addons: { [name]: { ...at(version), settings: { url: "http://192.0.2.53", ...settings } } },
+  });
+  const addonIn = ({ addons }: ClusterPlan) => addons.find((addon) => addon.name === name) ?? assert.fail();
+
+  it("gets the prefix of Orrery's annotations, and only the flags that its version has", () => {
+    const found = ["1.21.1", "1.22.0"].map((version) => addonIn(planOf(clusterWith(version))).values);
+    assert.deepEqual(
+      found.map(({ annotationPrefix, extraArgs }) => [annotationPrefix, "pihole-api-version" in Object(extraArgs)]),
+      [
+        ["external-dns.alpha.kubernetes.io/", true],
+        ["external-dns.alpha.kubernetes.io/", false],
+      ],
+    );
+  });
+
+  it("keeps the prefix of a newer chart that was deployed without one, until the stack file names one", () => {
+    const prefixAfter = (version: string, settings = {}): unknown => {
+      const chartOf = (addon: string) =>
+        addon === name ? { delivery: "direct", values: { policy: "sync" } } : undefined;
+      const deployed = { ...stateOf(planOf(clusterWith(version))), chartOf };
+      return addonIn(planCluster("sol", siteOf(clusterWith("1.22.0", settings)), { deployed })).values.annotationPrefix;
+    };
+    const annotationPrefix = "external-dns.alpha.kubernetes.io/";
+    assert.deepEqual(
+      [prefixAfter("1.22.0"), prefixAfter("1.21.1"), prefixAfter("1.22.0", { annotationPrefix })],
+      ["external-dns.kubernetes.io/", annotationPrefix, annotationPrefix],
+    );
   });
 });
 

@@ -14,6 +14,7 @@ sol:
       - gateway-httproute
     policy: sync
     domainFilters: []
+    annotationPrefix: external-dns.alpha.kubernetes.io/
     registry: txt
     txtOwnerId: sol
     txtPrefix: "%{record_type}-owner."
@@ -52,8 +53,8 @@ home:
   values/sources/1: null
   values/sources/2: null
   values/domainFilters/0: example.net
+  values/annotationPrefix: external-dns.public/
   values/txtOwnerId: home
   values/extraArgs/cloudflare-proxied: true
-  values/annotationPrefix: external-dns.public/
   values/labelFilter: public=true
   secrets/0/namespace: network

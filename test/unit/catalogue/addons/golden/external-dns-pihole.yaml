@@ -14,6 +14,7 @@ sol:
       - gateway-httproute
     policy: upsert-only
     domainFilters: []
+    annotationPrefix: external-dns.alpha.kubernetes.io/
     registry: noop
     triggerLoopOnEvent: true
     interval: 5m

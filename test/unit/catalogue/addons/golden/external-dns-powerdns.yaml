@@ -14,6 +14,7 @@ sol:
       - gateway-httproute
     policy: sync
     domainFilters: []
+    annotationPrefix: external-dns.alpha.kubernetes.io/
     registry: txt
     txtOwnerId: sol
     txtPrefix: "%{record_type}-owner."
