@@ -7,7 +7,7 @@ export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
 
 /** Common OpenID Connect settings of web interfaces; add-ons extend them. */
 export const loginSettings = z.strictObject({
-  /** Issuer of the tokens, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
+  /** Issuer exactly as its tokens name it, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
   issuer: z.url({ protocol: /^https$/ }).optional(),
   /** Client ID at the issuer; the client secret is a secret of the stack. Until the client exists, use an ID that begins with `pending-`. */
   clientId: z
@@ -23,8 +23,9 @@ export function secretOfClient(secret: ExpectedSecret, { clientId }: LoginSettin
   return clientId.startsWith("pending-") ? { ...secret, random: "placeholder" } : secret;
 }
 
+/** Clients compare it with the text in each token, so a slash at its end matters. */
 export function issuerOf({ oidcIssuer = "" }: ClusterFacts, { issuer }: LoginSettings): string {
-  return (issuer ?? oidcIssuer).replace(/\/$/, "");
+  return issuer ?? oidcIssuer;
 }
 
 export function issuerProblems(facts: ClusterFacts, { issuer }: LoginSettings): Problem[] {

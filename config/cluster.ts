@@ -225,6 +225,8 @@ export const clusterSchema = z.strictObject({
           usernameClaim: z.string().default("email"),
           /** Claim that holds the groups. @default groups */
           groupsClaim: z.string().default("groups"),
+          /** Scopes that kubectl requests besides `email` and `profile`. Dex needs `[groups]`. @default none */
+          scopes: z.array(z.string().regex(/^[!#-+\--[\]-~]+$/, "one scope, without spaces and commas")).optional(),
           /**
            * Prefix of every user name. It prevents an issuer from naming a user of the cluster itself.
            * @default none for the claim email, the issuer for others

@@ -9,7 +9,7 @@ export interface Access {
   name: string;
   kubeconfig: string;
   talosconfig?: string | undefined;
-  oidc?: { issuerUrl: string; clientId: string } | undefined;
+  oidc?: { issuerUrl: string; clientId: string; scopes?: string[] | undefined } | undefined;
 }
 
 type Fields = Record<string, unknown>;
@@ -85,14 +85,15 @@ function resultOf(isTaken: boolean, isNew: boolean, isChanged: boolean): Merged[
   return isChanged ? "updated" : "unchanged";
 }
 
-function kubelogin({ issuerUrl, clientId }: NonNullable<Access["oidc"]>): Fields {
+function kubelogin({ issuerUrl, clientId, scopes = [] }: NonNullable<Access["oidc"]>): Fields {
   const issuer = [`--oidc-issuer-url=${issuerUrl}`, `--oidc-client-id=${clientId}`];
+  const extra = [...new Set(["email", "profile", ...scopes])].map((scope) => `--oidc-extra-scope=${scope}`);
   return {
     exec: {
       apiVersion: "client.authentication.k8s.io/v1",
       interactiveMode: "IfAvailable",
       command: "kubectl",
-      args: ["oidc-login", "get-token", ...issuer, "--oidc-extra-scope=email", "--oidc-extra-scope=profile"],
+      args: ["oidc-login", "get-token", ...issuer, ...extra],
     },
   };
 }

@@ -12,6 +12,7 @@ import {
   type Values,
 } from "../../addon.ts";
 import { serverSideDiff } from "../../delivery/argocd.ts";
+import { embeddedYaml } from "../../embedded-yaml.ts";
 import { sshProblems } from "../../git-access.ts";
 import { discoveryPath, issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../../login.ts";
 import { budgetValues, replicasOf } from "../../placement.ts";
@@ -184,26 +185,21 @@ const redisForAgents: KubernetesObject = {
 };
 
 function oidcConfig(issuer: string, clientId: string): string {
-  return [
-    "name: OpenID Connect",
-    `issuer: ${yamlText(issuer)}`,
-    `clientID: ${yamlText(clientId)}`,
-    `clientSecret: $${clientSecret.name}:client-secret`,
-    "requestedScopes: [openid, profile, email, groups]",
-    "",
-  ].join("\n");
+  return embeddedYaml({
+    name: "OpenID Connect",
+    issuer,
+    clientID: clientId,
+    clientSecret: `$${clientSecret.name}:client-secret`,
+    requestedScopes: ["openid", "profile", "email", "groups"],
+  });
 }
 
 function rbac({ adminGroup, groupsClaim }: z.output<typeof login>): Values {
   return {
     "policy.default": "role:readonly",
     "policy.csv": `g, ${csvField(adminGroup)}, role:admin\n`,
-    scopes: `[${yamlText(groupsClaim)}]`,
+    scopes: embeddedYaml([groupsClaim]).trimEnd(),
   };
-}
-
-function yamlText(text: string): string {
-  return /^\w([\w@.:/-]*[\w/])?$/.test(text) ? text : JSON.stringify(text);
 }
 
 /** Argo CD reads each line of its policy as CSV, and removes spaces before a field. */

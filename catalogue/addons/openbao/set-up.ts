@@ -78,12 +78,18 @@ function administrator(): Record<string, Request> {
   };
 }
 
+/** Texts in HCL have the syntax of JSON. */
+function policyRule(path: string, capabilities: string[]): string {
+  const list = capabilities.map((capability) => JSON.stringify(capability)).join(", ");
+  return `path ${JSON.stringify(path)} { capabilities = [${list}] }`;
+}
+
 function roleOf(cluster: string, domains: readonly string[]): Record<string, Request> {
   const name = `cluster-${cluster}`;
   const rules = [
-    `path "secret/data/${cluster}/*" { capabilities = ["read"] }`,
-    `path "secret/metadata/${cluster}/*" { capabilities = ["read", "list"] }`,
-    `path "pki/sign/${name}" { capabilities = ["update"] }`,
+    policyRule(`secret/data/${cluster}/*`, ["read"]),
+    policyRule(`secret/metadata/${cluster}/*`, ["read", "list"]),
+    policyRule(`pki/sign/${name}`, ["update"]),
   ];
   return {
     [`policy-${cluster}`]: update(`sys/policies/acl/${name}`, { policy: rules.join("\n") }),

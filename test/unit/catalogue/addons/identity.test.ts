@@ -91,7 +91,10 @@ describe("catalogue: login with OpenID Connect", () => {
     const { addons, problems } = plan(argocd({ clientId: "argo" }), "https://auth.example.net/");
     assert.deepEqual(problems, []);
     const found = addons.find(({ name }) => name === "argocd");
-    assert.match(String(at(found?.values, "configs", "cm", "oidc.config")), /^issuer: https:\/\/auth\.example\.net$/m);
+    assert.match(
+      String(at(found?.values, "configs", "cm", "oidc.config")),
+      /^issuer: https:\/\/auth\.example\.net\/$/m,
+    );
     assert.match(
       String(at(found?.values, "configs", "cm", "oidc.config")),
       /clientSecret: \$argocd-login:client-secret/,

@@ -65,10 +65,11 @@ describe("kubeconfig", () => {
     merge(access("luna"));
     writeFileSync(file, text().replace("user: orrery-luna", "user: orrery-luna\n      namespace: shop"));
     assert.equal(results(access("luna")), "unchanged");
-    const oidc = { issuerUrl: "https://auth.invalid", clientId: "7" };
+    const oidc = { issuerUrl: "https://auth.invalid", clientId: "7", scopes: ["groups", "email"] };
     assert.equal(results({ ...access("luna", undefined, "bmV3"), oidc }), "updated,added");
     assert.match(text(), /namespace: shop/);
     assert.match(text(), /client-key-data: bmV3.*--oidc-issuer-url=https:\/\/auth.invalid/s);
+    assert.deepEqual(text().match(/(?<=--oidc-extra-scope=)\w+/g), ["email", "profile", "groups"]);
   });
 
   for (const how of [mergeKubeconfig, mergeTalosconfig]) {
