@@ -2,12 +2,22 @@
 import { createRequire } from "node:module";
 import { z } from "zod";
 import { pemBundle } from "./certificate.ts";
+import { keysIn } from "./public-keys.ts";
 
 /** Public key of examples. */
 export const exampleKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 const exampleEndpoint = "https://s3.example.net";
 
 const expectedKey = 'a public key from age-keygen, which starts with "age1"';
+
+export const ageKey = z
+  .string()
+  .refine((key) => !/AGE-SECRET-KEY-/i.test(key), {
+    error: `${expectedKey}; this is a private key, so create a new pair`,
+    abort: true,
+  })
+  .regex(/^age1[02-9ac-hj-np-z]{58}$/, { error: expectedKey, abort: true })
+  .refine(hasChecksum, "a public key with a correct checksum; copy it again from age-keygen -y <file>");
 
 /** Settings that the site and the add-on talos-backup have in common. */
 export const bucketSettings = z.strictObject({
@@ -29,15 +39,13 @@ export const bucketSettings = z.strictObject({
   bucket: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9.-]{1,61}[A-Za-z0-9]$/, "3 to 63 letters, digits, dots and hyphens"),
   /** ID of the access key; its secret is `orrery:backupSecretKey`. */
   accessKeyId: z.string().min(1),
-  /** Public key from `age-keygen`, which encrypts the snapshots. Keep the private key outside the cluster and the state. */
-  publicKey: z
-    .string()
-    .refine((key) => !/AGE-SECRET-KEY-/i.test(key), {
-      error: `${expectedKey}; this is a private key, so create a new pair`,
-      abort: true,
-    })
-    .regex(/^age1[02-9ac-hj-np-z]{58}$/, { error: expectedKey, abort: true })
-    .refine(hasChecksum, "a public key with a correct checksum; copy it again from age-keygen -y <file>"),
+  /**
+   * Public key from `age-keygen`, which encrypts the snapshots, or a list of keys, each of which opens them. Keep the
+   * private keys outside the cluster and the state.
+   */
+  publicKey: z.union([ageKey, z.array(ageKey).min(1)]),
+  /** Allows a key that an earlier `up` has removed from `publicKey`. Remove it afterwards. @default false */
+  allowRetiredKeys: z.boolean().optional(),
   /** Hours between two snapshots. After two missed ones, an alert fires. @default 1 */
   everyHours: z.literal([1, 2, 3, 4, 6, 8, 12, 24]).default(1),
   /** Days after which backups are deleted. @default 14 */
@@ -54,7 +62,7 @@ export const siteBackup = bucketSettings
     /** Hours between two backups of a volume, a database or OpenBAO. Databases also archive their WAL. @default 24 */
     dataEveryHours: dataEveryHours.optional(),
   })
-  .refine(({ publicKey, endpoint }) => publicKey !== exampleKey || endpoint === exampleEndpoint, {
+  .refine(({ publicKey, endpoint }) => !keysIn(publicKey).includes(exampleKey) || endpoint === exampleEndpoint, {
     path: ["publicKey"],
     error: "your own public key instead of the example's; create one with `age-keygen -o ~/backup-key.txt`",
   });

@@ -1,4 +1,5 @@
-import { bucketSettings, exampleKey } from "../../config/backup.ts";
+import { ageKey, exampleKey } from "../../config/backup.ts";
+import { keysIn } from "../../config/public-keys.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
@@ -14,7 +15,7 @@ export default defineCommand({
     "public-key": {
       type: "string",
       value: "key",
-      description: "public key of age for --to (default: that of the site)",
+      description: "keys of age for --to, with commas (default: the site's)",
     },
     "accept-states": {
       type: "boolean",
@@ -31,9 +32,10 @@ export default defineCommand({
     if (to === "") throw new UsageError("--to must be the path of a new file or of a folder");
     if (key === undefined) return;
     if (to === undefined) throw new UsageError("--public-key requires --to");
-    const expected =
-      key === exampleKey ? "your own key" : bucketSettings.shape.publicKey.safeParse(key).error?.issues[0]?.message;
-    if (expected) throw new UsageError(`--public-key must be ${expected}`);
+    for (const each of keysIn(key)) {
+      const expected = each === exampleKey ? "your own key" : ageKey.safeParse(each).error?.issues[0]?.message;
+      if (expected) throw new UsageError(`--public-key must be ${expected}`);
+    }
   },
   async run({ names: [cluster], options }) {
     const [{ openTerminal }, { backupLines, fullBackup }, { interruptible, report }] = await Promise.all([

@@ -5,6 +5,7 @@
 import { Header, Parser, Pax } from "tar";
 import { z } from "zod";
 import { stackFileName } from "../../config/load.ts";
+import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import type { ExportedState } from "../state/format.ts";
 import { dataListSchema, journalSchema } from "./records.ts";
 
@@ -52,7 +53,7 @@ function pathsOf(stack: string) {
   };
 }
 
-export async function seal(content: RecoveryFile, publicKey: string): Promise<Uint8Array> {
+export async function seal(content: RecoveryFile, publicKey: PublicKeys): Promise<Uint8Array> {
   const { stacks, passphrase, tokens, authorities, ...about } = content;
   const index: z.infer<typeof indexSchema> = { format, ...about, stacks: {} };
   const files: Record<string, string | undefined> = { passphrase, "tokens.env": tokens, "proxmox-ca.pem": authorities };
@@ -64,7 +65,7 @@ export async function seal(content: RecoveryFile, publicKey: string): Promise<Ui
     files[paths.talosconfig] = talosconfig;
   }
   const encrypter = new (await import("age-encryption")).Encrypter();
-  encrypter.addRecipient(publicKey);
+  for (const key of keysIn(publicKey)) encrypter.addRecipient(key);
   return encrypter.encrypt(pack({ "index.json": JSON.stringify(index, undefined, 2), ...files }, new Date(about.time)));
 }
 

@@ -5,6 +5,7 @@
 import type { z } from "zod";
 import { bucketSettings } from "../../config/backup.ts";
 import { clusterStacksIn } from "../../config/load.ts";
+import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { bucketOf } from "../../stacks/plan/backups/settings.ts";
 import { storeOf } from "../backup/backup-status.ts";
@@ -38,10 +39,12 @@ export function choicesOf({ folders, settings }: Engine, states: States = {}): C
   return { site: shared?.backup, own };
 }
 
-/** Returns the stacks for which the user has not chosen a key, and the bucket if one is given. */
-export function uncoveredStacks({ site, own }: Choices, publicKey: string, place?: BucketChoice): string[] {
+/** Returns the stacks for which the user has not chosen all these keys, and the bucket if one is given. */
+export function uncoveredStacks({ site, own }: Choices, publicKey: PublicKeys, place?: BucketChoice): string[] {
   const isChosen = (choice?: BucketChoice): boolean =>
-    choice?.publicKey === publicKey && (!place || bucketUrl(choice) === bucketUrl(place));
+    choice !== undefined &&
+    keysIn(publicKey).every((key) => keysIn(choice.publicKey).includes(key)) &&
+    (!place || bucketUrl(choice) === bucketUrl(place));
   return isChosen(site) ? [] : own.flatMap(({ stack, bucket }) => (isChosen(bucket) ? [] : stack));
 }
 

@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { exampleKey } from "../../config/backup.ts";
+import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import type { SharedConfig } from "../../config/shared.ts";
 import { Bucket, type BucketAccess, serverOf } from "../../operations/backup/bucket.ts";
 import { Store } from "../../operations/backup/store.ts";
@@ -15,7 +16,8 @@ import { RecoveryStore, type Retention } from "./store.ts";
 const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
 
 export interface Destination extends Omit<BucketAccess, "secretAccessKey">, Retention {
-  publicKey: string;
+  publicKey: PublicKeys;
+  allowRetiredKeys?: boolean;
   /** Stacks that can have the secret of the access key. */
   stacks: string[];
 }
@@ -34,7 +36,7 @@ export function destinationOf(engine: Engine): Destination | undefined {
   const { site, own } = choicesOf(engine);
   const found = site ?? own.find(({ bucket }) => bucket)?.bucket;
   if (!found) return undefined;
-  if (found.publicKey === exampleKey && !engine.settings.lab) {
+  if (keysIn(found.publicKey).includes(exampleKey) && !engine.settings.lab) {
     throw new Error("publicKey is the key of an example; set one from `age-keygen -o ~/backup-key.txt`");
   }
   const users = own.filter(({ bucket = site }) => isSameLogin(bucket, found)).map(({ stack }) => stack);

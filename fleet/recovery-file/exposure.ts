@@ -3,6 +3,7 @@
  * first cluster have the passphrase and the tokens of later ones. The user deletes them, because they can be the only copy.
  */
 import { orrery } from "../../config/command-name.ts";
+import { keysIn } from "../../config/public-keys.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Engine } from "../engine/engine.ts";
 import { readStates } from "./backend-states.ts";
@@ -46,7 +47,8 @@ async function exposuresIn(store: RecoveryStore, bucket: BucketChoice, choices: 
   for (const [series, files] of allSeries) {
     const summary = await store.summaryOf(files.at(-1));
     // Other keys in the site's bucket are its current and earlier ones.
-    if (isOfSite && !choices.own.some((each) => summary && each.bucket?.publicKey === summary.publicKey)) continue;
+    const ofClusters = choices.own.flatMap((each) => keysIn(each.bucket?.publicKey));
+    if (isOfSite && !keysIn(summary?.publicKey).some((key) => ofClusters.includes(key))) continue;
     const uncovered = uncoveredStacks(choices, summary?.publicKey ?? bucket.publicKey, bucket);
     if (uncovered.length > 0) patterns.push(`${store.location}*-${series}*`);
     for (const stack of uncovered) (!summary || summary.stacks[stack]?.origin ? saved : others).add(stack);

@@ -3,6 +3,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
+import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
@@ -10,11 +11,12 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
-import { readStates, usedState, versionsOf } from "./backend-states.ts";
+import { readStates, type States, usedState, versionsOf } from "./backend-states.ts";
 import { collect } from "./collect.ts";
 import { type Choices, choicesOf, coverageGap, uncoveredStacks } from "./coverage.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { findExposures } from "./exposure.ts";
+import { type Recipients, recipientsOf } from "./recipients.ts";
 import { conflictRemedy, lastExport, missingRemedy, recordExport } from "./status.ts";
 import { latestFile } from "./store.ts";
 import { changedStacks, versionOf } from "./versions.ts";
@@ -54,7 +56,6 @@ export async function saveInBucket(
   };
   const destination = isCovered(choicesOf(engine)) && destinationOf(engine);
   if (!destination) return undefined;
-  const { publicKey } = destination;
   const store = await openRecoveryStore(engine, destination);
   // In this order, the file of a concurrent command cannot be newer than the states.
   const files = await store.list();
@@ -62,6 +63,7 @@ export async function saveInBucket(
   if (!isCovered(choicesOf(engine, states))) return undefined;
   const stacks = versionsOf(states);
   if (!Object.values(stacks).some(({ origin }) => origin)) return undefined;
+  const publicKey = warned(recipientsOf(engine, states, destination));
   const saved = isRequested ? undefined : await store.summaryOf(latestFile(files));
   if (saved?.publicKey === publicKey && changedStacks(saved.stacks, stacks).length === 0) return undefined;
 
@@ -88,7 +90,7 @@ export async function saveInBucket(
  */
 export async function saveInPath(engine: Engine, path: string, given?: string): Promise<string> {
   const states = await readStates(engine);
-  const publicKey = given ?? defaultKey(engine, choicesOf(engine, states));
+  const publicKey = given ?? defaultKey(engine, states);
   if (!publicKey) throw new UsageError("--to requires --public-key, because the site has no setting backup");
   const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory();
   const file = isFolder ? join(path, `${siteName(engine)}-${fileTime()}.tar.age`) : path;
@@ -101,10 +103,16 @@ export async function saveInPath(engine: Engine, path: string, given?: string): 
 }
 
 /** Skips a key that only some clusters have. The last call can have used one without being asked to. */
-function defaultKey(engine: Engine, choices: Choices): string | undefined {
-  const isPartial = (key: string): boolean =>
-    choices.own.some(({ bucket }) => bucket?.publicKey === key) && uncoveredStacks(choices, key).length > 0;
-  return [destinationOf(engine)?.publicKey, lastExport(engine.folders)?.publicKey].find(
-    (key) => key && !isPartial(key),
-  );
+function defaultKey(engine: Engine, states: States): string | undefined {
+  const choices = choicesOf(engine, states);
+  const ofClusters = choices.own.flatMap(({ bucket }) => keysIn(bucket?.publicKey));
+  const isPartial = (keys: PublicKeys): boolean =>
+    keysIn(keys).some((key) => ofClusters.includes(key)) && uncoveredStacks(choices, keys).length > 0;
+  const found = [destinationOf(engine), lastExport(engine.folders)].find((each) => each && !isPartial(each.publicKey));
+  return found && warned(recipientsOf(engine, states, found));
+}
+
+function warned({ publicKey, warning }: Recipients): string {
+  if (warning) process.stderr.write(`warning: ${printable(warning)}\n`);
+  return publicKey;
 }

@@ -11,6 +11,7 @@ import { readStates, versionsOf } from "./backend-states.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";
 import { type Destination, destinationOf, openRecoveryStore } from "./destination.ts";
 import { type Exposure, findExposures } from "./exposure.ts";
+import { recipientsOf } from "./recipients.ts";
 import { parseJson, textIfAny, writePrivate } from "./records.ts";
 import { latestFile, summarySchema } from "./store.ts";
 import { changedStacks, type Versions } from "./versions.ts";
@@ -78,13 +79,15 @@ async function statusInBucket(engine: Engine, destination: Destination): Promise
   if (!latest)
     return { state: "missing", problem: { message: `the recovery file is missing in ${store.location}`, fix } };
   const found = { location: store.location + latest.name, time: new Date(latest.timeMs).toISOString() };
-  const own = versionsOf(await readStates(engine));
+  const states = await readStates(engine);
+  const own = versionsOf(states);
   const [conflict, saved] = await Promise.all([store.conflictWith(files, own), store.summaryOf(latest)]);
   if (conflict) {
     const message = `the recovery file does not match the backend: ${conflict.reason}`;
     return { state: "unrelated", ...found, problem: { message, fix: conflictRemedy() } };
   }
-  if (saved?.publicKey === destination.publicKey) return compare({ ...saved, ...found }, own, fix);
+  if (saved?.publicKey === recipientsOf(engine, states, destination).publicKey)
+    return compare({ ...saved, ...found }, own, fix);
   return {
     state: "outdated",
     ...found,

@@ -13,6 +13,7 @@ import { type Conflict, conflictOf, conflictSchema, type Versions, versionSchema
 
 export const summarySchema = z.object({
   stacks: z.record(z.string(), versionSchema),
+  /** Several keys have commas between them. */
   publicKey: z.string(),
   /** Why the file is unrelated. */
   conflict: conflictSchema.optional(),

@@ -8,6 +8,7 @@ import { Readable, type Transform } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createZstdDecompress } from "node:zlib";
+import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import { fileStream } from "../../machines/tools/file-stream.js";
 import { type ClusterIdentity, publicPassword } from "./identity.ts";
 
@@ -112,10 +113,10 @@ export async function hasPublicPassword(file: string): Promise<boolean> {
   }
 }
 
-/** Encrypts a file for a public key of age, as talos-backup does. */
-export async function encrypt(file: string, target: string, publicKey: string): Promise<void> {
+/** Encrypts a file for public keys of age, as talos-backup does. */
+export async function encrypt(file: string, target: string, publicKey: PublicKeys): Promise<void> {
   const encrypter = new (await import("age-encryption")).Encrypter();
-  encrypter.addRecipient(publicKey);
+  for (const key of keysIn(publicKey)) encrypter.addRecipient(key);
   await pipeline(await encrypter.encrypt(webStream(file)), fileStream(target));
 }
 

@@ -2,13 +2,14 @@
  * A cluster's snapshots in an S3 bucket, with the names that talos-backup uses.
  * Source: github.com/siderolabs/talos-backup, 0b3984d: pkg/talos/talos.go, pkg/s3/s3.go, pkg/compression.
  */
+import type { PublicKeys } from "../../config/public-keys.ts";
 import { Bucket, type BucketAccess, serverOf } from "./bucket.ts";
 
 export interface StoreAccess extends BucketAccess {
   /** Folder of the cluster's snapshots, without a slash at the end. */
   prefix: string;
-  /** Public key of age. */
-  publicKey: string;
+  /** Public keys of age. */
+  publicKey: PublicKeys;
   /** Age of the newest snapshot that causes a warning. */
   maxAgeHours: number;
 }

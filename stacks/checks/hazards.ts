@@ -7,6 +7,7 @@ import { discoveryPath } from "../../catalogue/login.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
+import { keysIn } from "../../config/public-keys.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { tokenIdProblems } from "../../config/token-id.ts";
 import type { MaybeObserved } from "../../facts/observed.ts";
@@ -110,9 +111,10 @@ function downstreamKeyProblems({ config }: Planned): Problem[] {
 
 function backupKeyHazards({ addons, config, shared }: Planned, deployed?: MaybeObserved): Hazard[] {
   // The schema checks the site's key.
-  if (shared.backup?.publicKey === exampleKey && usesSiteBucket(config, shared)) return [];
+  if (keysIn(shared.backup?.publicKey).includes(exampleKey) && usesSiteBucket(config, shared)) return [];
   const path = ["addons", backupAddon, "settings", "publicKey"];
-  if (valueAt(config, path) !== exampleKey || !addons.some(({ name }) => name === backupAddon)) return [];
+  if (![valueAt(config, path)].flat().includes(exampleKey) || !addons.some(({ name }) => name === backupAddon))
+    return [];
   const isNew = deployed !== undefined && !canHaveExampleKey(deployed);
   return [{ problem: { path: pathOf(path), ...exampleKeyProblem }, isNew }];
 }

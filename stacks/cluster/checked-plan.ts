@@ -5,16 +5,20 @@ import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from 
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import type { Confirmed, Located } from "../../facts/observed.ts";
+import { historyIn } from "../../operations/backup/retired-keys.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/canaries.ts";
+import { checkRetiredKeys } from "../checks/retired-keys.ts";
 import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
+import { bucketOf } from "../plan/backups/settings.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
 import { expectedSecrets, inheritedKeys } from "../plan/secrets.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn } from "../read/deployed.ts";
 import { withLocatedMachines } from "../read/located-machines.ts";
 import { readSecrets } from "../read/read-secrets.ts";
@@ -33,6 +37,8 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
   canaries?: PlannedCanaries;
   /** Whether a release waits that changes nothing on the canaries. @default false */
   isReleasePaused?: true;
+  /** Keys that `publicKey` has had. @default none */
+  retiredKeys?: string[];
   /** Secrets of the stack, by configuration key. */
   secrets: Record<string, pulumi.Output<string>>;
 }
@@ -69,6 +75,8 @@ export async function checkedPlan(
   const plan = await withKeptNamespaces(staged, deployed, kind);
   const found = { deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
   await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
+  const history = historyIn(clusterOutputsIn(args.apiContext.state));
+  const retiredKeys = destroying ? [] : await checkRetiredKeys(stack, history, bucketOf(plan.config), reference);
   const inherited = await readSharedSecrets(reference, inheritedKeys(plan), args.afterShared);
   return {
     ...args,
@@ -78,6 +86,7 @@ export async function checkedPlan(
     published,
     canaries,
     isReleasePaused: pause?.isIdle,
+    retiredKeys,
     secrets: readSecrets(expectedSecrets(plan), stack, inherited),
   };
 }

@@ -35,6 +35,7 @@ export function clusterOutputs(
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
     ...(backupStore ? { backupStore } : {}),
+    ...(plan.retiredKeys?.length ? { retiredKeys: plan.retiredKeys } : {}),
     ...(plan.backups
       ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply((password) => dataPassword(password)) }
       : {}),

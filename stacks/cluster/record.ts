@@ -16,6 +16,7 @@ const plain = [
   "tokenIssuer",
   "downstream",
   "backups",
+  "retiredKeys",
 ];
 const secret = ["kubeconfig", "talosconfig", "backupStore"];
 

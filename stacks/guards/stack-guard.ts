@@ -30,6 +30,7 @@ import {
   refuseUsedGroups,
 } from "../shared/dependent-clusters.ts";
 import { refuseForeignController } from "../shared/foreign-controller.ts";
+import { keyOutputs } from "../shared/key-outputs.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
 import { ConditionGuard } from "./condition-guard.ts";
@@ -99,12 +100,14 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     }
     const kept = await keepUnknownImages(files, proxmox, stacks);
     const usedFiles = kept.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+    const keys = destroying ? {} : await keyOutputs(state, files).catch(fail);
     outputs = await shared(
       kept,
       proxmox,
       { folder, urns, builds, destroying, usedFiles, isImport: importing !== undefined },
       apiContext,
     ).catch(fail);
+    Object.assign(outputs, keys);
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
     const args = {

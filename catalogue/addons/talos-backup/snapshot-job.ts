@@ -1,4 +1,6 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
+
+import { keysIn } from "../../../config/public-keys.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
 import { rcloneImage, rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
 import type { KubernetesObject, Values } from "../../addon.ts";
@@ -20,6 +22,7 @@ interface Job {
 export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: BackupSettings): KubernetesObject {
   const { endpoint, region, bucket, publicKey, everyHours, keepDays, keepAtLeast } = settings;
   const trust = podTrust(settings.authority);
+  const [firstKey = "", ...otherKeys] = keysIn(publicKey);
   const snapshot = {
     name: "snapshot",
     // A build of the main branch. The last release sends checksums that several S3 services refuse.
@@ -32,7 +35,9 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       BUCKET: bucket,
       S3_PREFIX: prefix,
       CLUSTER_NAME: cluster,
-      AGE_X25519_PUBLIC_KEY: publicKey,
+      // talos-backup joins both variables: pkg/config/service.go.
+      AGE_X25519_PUBLIC_KEY: firstKey,
+      ...(otherKeys.length > 0 && { AGE_RECIPIENT_PUBLIC_KEY: otherKeys.join(",") }),
       USE_PATH_STYLE: "true",
       HOME: "/tmp",
       ...trust.env,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { globSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { saveRecoveryFile, withSite } from "../../../fleet/recovery-file/commands.ts";
@@ -73,5 +73,36 @@ describe("the backup key of one of two clusters", function () {
     for (const file of files(/s3:\/\/(\S+)/.exec(exposure?.message ?? "")?.[1] ?? assert.fail())) rmSync(file);
     assert.equal(files().length, 2);
     assert.deepEqual(await withSite(place, findExposures), []);
+  });
+});
+
+describe("a retired backup key", function () {
+  this.timeout(600_000);
+  const site = new TestSite();
+  const place = { lab: true, folder: site.folder };
+  const setBackup = (settings: object): void =>
+    site.edit("shared", ({ backup }) => Object.assign(Object(backup), settings));
+  const open = (identity: string) =>
+    withSite(place, (engine) => openRecoveryFile(engine, { from: "latest", cwd: site.folder, identities: [identity] }));
+  after(() => site.remove());
+
+  it("opens nothing that an old checkout saves, and is only deployed again on request", async () => {
+    const old = readFileSync(await addBucket(site), "utf8");
+    const keys = [await generateIdentity(), await generateIdentity()];
+    site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
+    await site.deploy("luna");
+    setBackup({ publicKey: await Promise.all(keys.map(identityToRecipient)) });
+    await site.succeed("up luna");
+
+    setBackup({ publicKey: await identityToRecipient(old) });
+    await saveRecoveryFile(place);
+    for (const line of ["up shared", "up luna --only"])
+      await assert.rejects(site.succeed(line), /publicKey has the retired key age1/);
+    await assert.rejects(open(old), /encrypted for another key/);
+    for (const key of keys) await open(key);
+
+    setBackup({ allowRetiredKeys: true });
+    await site.succeed("up shared");
+    await open(old);
   });
 });

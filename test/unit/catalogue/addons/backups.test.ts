@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { generateX25519Identity } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { ConfigError } from "../../../../config/problems.ts";
@@ -71,6 +71,15 @@ describe("catalogue: backups", () => {
     ]);
     assert.deepEqual([schedule?.kind, at(schedule, "spec", "cluster")], ["ScheduledBackup", { name }]);
     assert.equal(secrets.find(({ configKey }) => configKey === "backupSecretKey")?.namespace, "powerdns");
+  });
+
+  it("gives the job each of several keys", async () => {
+    const keys = await Promise.all([1, 2, 3].map(async () => identityToRecipient(await generateX25519Identity())));
+    const config = configOf({ addons: { "talos-backup": backup({ publicKey: [...keys, keys[0]] }) } });
+    const text = JSON.stringify(planAddons(config, factsOf("luna")).addons.map(({ objects }) => objects));
+    const [first, ...others] = keys.toSorted();
+    assert.ok(text.includes(`"AGE_X25519_PUBLIC_KEY","value":"${first}"`));
+    assert.ok(text.includes(`"AGE_RECIPIENT_PUBLIC_KEY","value":"${others.join(",")}"`));
   });
 
   it("refuses a private key without printing it, a key with a typo, and an endpoint without a scheme", async () => {

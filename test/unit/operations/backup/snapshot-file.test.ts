@@ -38,6 +38,14 @@ describe("files with a snapshot of etcd", () => {
     for (const password of ["own", oldPassword]) assert.ok(snapshot.equals(await opened(encrypted("file", password))));
   });
 
+  it("opens one for several keys with each of them", async () => {
+    const [plain, file] = [join(folder, "a.snap"), join(folder, "a.snap.age")];
+    const keys = [await generateX25519Identity(), await generateX25519Identity()];
+    writeFileSync(plain, snapshot);
+    await encrypt(plain, file, await Promise.all(keys.map(identityToRecipient)));
+    for (const key of keys) assert.ok(snapshot.equals(await opened(file, [key])));
+  });
+
   it("opens those that talos-backup has compressed, and never prints a private key", async () => {
     const [compressed, file] = [join(folder, "a.snap.zst"), join(folder, "a.snap.zst.age")];
     const key = await generateX25519Identity();
