@@ -9,9 +9,17 @@ import { applyDefinitions } from "../../operations/addons/definitions.ts";
 import type { Addon } from "../addon.ts";
 import { filesIn } from "../charts/archive.ts";
 
-interface Definition {
+export interface Definition {
   kind?: string;
-  spec?: { group: string };
+  metadata: { name: string };
+  spec?: { group: string; versions?: { name: string }[] };
+}
+
+/** @param archive path of the chart */
+export function definitionsIn(archive: string): Definition[] {
+  return filesIn(readFileSync(archive), /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.(ya?ml|json)$/)
+    .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as Definition | null))
+    .filter((object): object is Definition => object?.kind === "CustomResourceDefinition");
 }
 
 /**
@@ -26,8 +34,6 @@ export async function updateDefinitions(
   kubeconfig: string,
 ): Promise<void> {
   const groups = new Set(Object.keys(definitions).map(groupOf));
-  const items = filesIn(readFileSync(archive), /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.ya?ml$/)
-    .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as Definition | null))
-    .filter((object) => object?.kind === "CustomResourceDefinition" && groups.has(object.spec?.group ?? ""));
+  const items = definitionsIn(archive).filter(({ spec }) => groups.has(spec?.group ?? ""));
   if (items.length > 0) await applyDefinitions(name, items, kubeconfig);
 }

@@ -38,6 +38,7 @@ import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../add
 import { catalogue } from "../addons/index.ts";
 import type { StoredObjects } from "../ownership/footprints.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
+import { entryOf } from "../versions/upgrade-rules.ts";
 import { automated, cascade, engineNamespace } from "./argocd.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";
@@ -45,6 +46,7 @@ import { fluxNamespaceName } from "./flux.ts";
 import { waitForDefinition } from "./late-definitions.ts";
 import { gitHooks } from "./left-in-git.ts";
 import { keepNetworkHook, networkResources } from "./network-hook.ts";
+import { type ChartInputs, updateOwnDefinitions } from "./own-definitions.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
@@ -129,8 +131,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const recover = hook("recover", async ({ oldInputs, newInputs }, config) => {
     const place = placeOfRelease(newInputs, config);
     await endInterrupted(place);
-    const [before, after] = [oldInputs, newInputs] as { chart: string }[];
-    if (before?.chart !== after?.chart) await updateChartDefinitions(newInputs, config);
+    const [before, after] = [oldInputs, newInputs] as [ChartInputs, ChartInputs];
+    if (before.chart === after.chart) return;
+    if (entryOf(place.name)?.definitions) return updateChartDefinitions(newInputs, config);
+    for (const warning of await updateOwnDefinitions([before, after], args, config)) hookLog("warn")(warning);
   });
   const newClasses = hook("new-classes", async ({ oldInputs, newInputs }, config) => {
     const [before, after] = [releaseIn(oldInputs), releaseIn(newInputs)];

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Values, Workload } from "../../catalogue/addon.ts";
+import { definitionsIn } from "../../catalogue/delivery/chart-definitions.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
@@ -10,7 +11,7 @@ import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
 import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
-import { providerManager } from "./managers.ts";
+import { noteProvider, providerManager } from "./managers.ts";
 import { setUpZitadel } from "./zitadel.ts";
 
 /** Inputs of a release that affect the lab. */
@@ -73,6 +74,10 @@ export async function installRelease(api: ClusterApi, release: ReleaseInputs, ag
     throw new Error(`create: failed to create: ${notFound("namespaces", release.namespace).message}`);
   }
   if (!release.takeOwnership) assertNoForeignObjects(api, release, chart);
+  // Helm creates the missing objects of the folder `crds`, and ignores that folder in an upgrade.
+  for (const definition of definitionsIn(release.chart) as KubernetesObject[]) {
+    if (!api.live(definition)) noteProvider(api, api.create(definition));
+  }
   return roll(api, release, chart, 1, "pending-install", again);
 }
 

@@ -2,6 +2,7 @@
 import { cli } from "../../config/command-name.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { fieldManager, withKubectl } from "../clients/kubectl.ts";
+import type { LiveObject } from "../picture/owner-inventory.ts";
 
 /** A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions. */
 export const definitionsTimeoutSeconds = 600;
@@ -12,6 +13,17 @@ export async function applyDefinitions(addon: string, items: readonly unknown[],
     const timeout = `--timeout=${definitionsTimeoutSeconds}s`;
     await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, timeout, "--filename", file);
   });
+}
+
+/** Returns those of the definitions that exist, with their field managers. */
+export async function liveDefinitions(names: readonly string[], kubeconfig: string): Promise<LiveObject[]> {
+  const how = ["--ignore-not-found", "--show-managed-fields", "--output", "json"];
+  const text = await withKubectl(kubeconfig, "cannot read the definitions of custom resources", (kubectl) =>
+    kubectl("get", "customresourcedefinitions", ...names, ...how),
+  );
+  if (text.trim() === "") return [];
+  const answer = JSON.parse(text);
+  return answer.kind === "List" ? answer.items : [answer];
 }
 
 /** Returns the API groups of all custom resources in the cluster. */

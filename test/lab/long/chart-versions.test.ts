@@ -8,6 +8,7 @@ import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
 import { World } from "../../../lab/world/world.ts";
+import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import { setClock } from "../support/set-clock.ts";
 import { silent, TestSite } from "../support/site.ts";
 
@@ -38,6 +39,14 @@ describe("versions of charts", () => {
       const revision = (newestRevision(api, release)?.revision ?? 0) + 1;
       writeRevision(api, release, { name, version, workloads: () => [], definitions: {} }, revision, "deployed");
     });
+  const writeWidgets = (version: string, ...served: string[]): void => {
+    const versions = served.map((name, index) => ({ name, served: true, storage: index === 0 }));
+    const spec = { group: "example.net", scope: "Namespaced", names: { kind: "Widget", plural: "widgets" }, versions };
+    const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+    const definition = { ...type, metadata: { name: "widgets.example.net" }, spec };
+    writeAtomically(join(site.folder, "widgets/Chart.yaml"), `{ apiVersion: v2, name: widgets, version: ${version} }`);
+    writeAtomically(join(site.folder, "widgets/crds/widgets.yaml"), JSON.stringify(definition));
+  };
   const render = () =>
     renderStaged(
       { verb: "render", stack: "sol", to: join(site.folder, "git"), json: false, lab: true, folder: site.folder },
@@ -52,7 +61,8 @@ describe("versions of charts", () => {
         Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons });
       });
     }
-    setAddons("luna", { "rook-ceph": { chart: { version: "1.18.0" } } });
+    writeWidgets("1.0.0", "v1");
+    setAddons("luna", { "rook-ceph": { chart: { version: "1.18.0" } }, widgets: { chart: { path: "widgets" } } });
     setAddons("sol", { flux: true, reloader: { delivery: "flux" } });
     site.edit("sol", (config) => Object.assign(config, { after: "luna", soak: "24h" }));
     await site.succeed("up");
@@ -153,6 +163,13 @@ describe("versions of charts", () => {
     assert.match(JSON.stringify((await site.run("up luna --only", silent, { faults })).stacks[0].failure), refusal);
     assert.deepEqual(site.recordsSince(mark, "helm.upgrade"), []);
     helmInLuna("rook-ceph", "v1.19.0");
+  });
+
+  it("an upgrade of the user's chart updates its definitions", async () => {
+    writeWidgets("2.0.0", "v1", "v2");
+    assert.deepEqual(about("widgets", await up("luna")), []);
+    const clusters = Object.values(site.world().parts.kubernetes?.clusters ?? {});
+    assert.ok(clusters.some(({ definitions }) => "example.net/v2/Widget" in definitions));
   });
 
   it("the soak of a release begins even if luna does not have its new chart", async () => {

@@ -3,9 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
-import { packChart } from "../../../../catalogue/charts/archive.ts";
-import { updateDefinitions } from "../../../../catalogue/delivery/chart-definitions.ts";
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import { archivePath, packChart } from "../../../../catalogue/charts/archive.ts";
+import { type Definition, updateDefinitions } from "../../../../catalogue/delivery/chart-definitions.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
+import { updateOwnDefinitions } from "../../../../catalogue/delivery/own-definitions.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { newPlatform } from "../facts.ts";
@@ -58,6 +61,65 @@ describe("definitions in a chart", () => {
     const prefix = "customresourcedefinition.apiextensions.k8s.io";
     assert.equal(await install(`${prefix}/a.example.net\n${prefix}/backends.gateway.envoyproxy.io\n`), 1);
     assert.equal(await install(`${prefix}/a.example.net\n`), 0);
+  });
+
+  describe("of the user", () => {
+    const crd = (name: string, group = "example.net") =>
+      `${definition(name, group).replace(/ }\n$/, ", versions: [{ name: v2 }] }")}\n---\n`;
+    const write = (name: string, text: string) => {
+      const chart = { repository: "https://charts.example.net", name, version: "2.0.0" };
+      writeAtomically(join(folder, archivePath(chart)), packChart(name, chart.version, { "crds/all.yaml": text }));
+      return { name, chart, objects: [], objectsBefore: [] };
+    };
+    const live = (name: string, manager: string, more = {}, storedVersions = ["v2"]) => ({
+      metadata: { name, managedFields: [{ manager }, { manager: "kube-apiserver" }], ...more },
+      status: { storedVersions },
+    });
+    const upgrade = async (from: string) => {
+      const names = ["own", "added", "updated", "foreign", "templated", "shared", "migrated"];
+      const others = crd("gateways", "gateway.networking.k8s.io") + crd("monitors", "example.org");
+      const widgets = write("widgets", names.map((name) => crd(name)).join("") + others);
+      const addons = [widgets, write("gadgets", crd("shared")), write("gateway-api", "")] as unknown as AddonPlan[];
+      const helm = "pulumi-resource-kubernetes";
+      const items = [
+        live("own", helm),
+        live("updated", "orrery"),
+        live("foreign", "helm"),
+        live("templated", helm, { annotations: { "meta.helm.sh/release-name": "other" } }),
+        live("shared", helm),
+        live("migrated", helm, {}, ["v1", "v2"]),
+      ];
+      let applied: string[] = [];
+      kubectl.respond = (command, args) => {
+        if (command.startsWith("get ")) return JSON.stringify({ kind: "List", items });
+        applied = JSON.parse(fileOf("--filename", args)).items.map(({ metadata }: Definition) => metadata.name);
+        return "";
+      };
+      const after = { name: "widgets", chart: archivePath(widgets.chart), version: "2.0.0" };
+      const surroundings = { addons, folder, provided: ["crd:example.org"] };
+      const warnings = await updateOwnDefinitions([{ ...after, version: from }, after], surroundings, "kubeconfig");
+      return {
+        applied,
+        kept: warnings.map((text) => /CRDs (.*) are not updated, because (.*?);/.exec(text)?.slice(1)),
+      };
+    };
+
+    it("are updated if the stack has created them for this chart alone", async () => {
+      assert.deepEqual(await upgrade("1.0.0"), {
+        applied: ["own", "added", "updated"],
+        kept: [
+          ["foreign, templated", "another tool has installed them"],
+          ["shared", "they also belong to add-on gadgets"],
+          ["migrated", "the chart lacks a version in their status.storedVersions"],
+          ["gateways", "they also belong to add-on gateway-api"],
+          ["monitors", "they also belong to another tool"],
+        ],
+      });
+    });
+
+    it("stay in a downgrade", async () => {
+      assert.deepEqual(await upgrade("3.0.0"), { applied: [], kept: [] });
+    });
   });
 
   it("need no change if the chart has none", async () => {

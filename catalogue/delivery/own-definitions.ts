@@ -1,0 +1,99 @@
+/**
+ * Updates the folder `crds` of a chart whose add-on does not list its definitions. Such a chart can bring along those of
+ * other software, and Helm marks none of them, so only those that this stack has created for this chart alone are changed.
+ * Source: github.com/helm/helm, v3.18.6: pkg/action/install.go (`installCRDs` skips existing ones), pkg/kube/client.go
+ * (`getManagedFieldsManager`).
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { cli } from "../../config/command-name.ts";
+import { compareVersions } from "../../config/compatibility.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { groupOf } from "../../facts/facts.ts";
+import { applyDefinitions, liveDefinitions } from "../../operations/addons/definitions.ts";
+import { type LiveObject, managersOf } from "../../operations/picture/owner-inventory.ts";
+import type { AddonPlan } from "../addon.ts";
+import { archivePath } from "../charts/archive.ts";
+import { applicationOf, releaseIdOf } from "../ownership/owners.ts";
+import { entryOf } from "../versions/upgrade-rules.ts";
+import { type Definition, definitionsIn } from "./chart-definitions.ts";
+
+/** Inputs of a Helm release; `chart` is the path of its archive in the project. */
+export interface ChartInputs {
+  name: string;
+  chart: string;
+  version?: string;
+}
+
+interface Surroundings {
+  addons: readonly AddonPlan[];
+  /** Capabilities of other tools. @default none */
+  provided?: readonly string[];
+  /** Folder of the project. @default the current folder */
+  folder?: string;
+}
+
+/**
+ * A downgrade changes nothing, because older definitions would drop fields of the objects.
+ * @returns warnings about the definitions that stay
+ * @throws Error with the output of kubectl
+ */
+export async function updateOwnDefinitions(
+  [before, after]: [ChartInputs, ChartInputs],
+  surroundings: Surroundings,
+  kubeconfig: string,
+): Promise<string[]> {
+  const { name, chart, version = "" } = after;
+  if (compareVersions(version, before.version ?? "") < 0) return [];
+  const all = definitionsIn(join(surroundings.folder ?? "", chart));
+  if (all.length === 0) return [];
+  const live = await liveDefinitions(
+    all.map(({ metadata }) => metadata.name),
+    kubeconfig,
+  );
+  const ownerOf = plannedOwners(name, surroundings);
+  const byReason = Map.groupBy(all, (definition) => {
+    const found = live.find(({ metadata }) => metadata.name === definition.metadata.name);
+    const owner = ownerOf(definition, found !== undefined);
+    return owner ? `they also belong to ${owner}` : found && obstacleIn(found, definition);
+  });
+  const own = byReason.get(undefined);
+  if (own) await applyDefinitions(name, own, kubeconfig);
+  return [...byReason].flatMap(([reason, kept]) => {
+    const names = kept.map(({ metadata }) => metadata.name).join(", ");
+    const hint = `if ${version} needs newer ones, apply them from the folder crds of ${chart} with \`${cli("kubectl")} apply --server-side\``;
+    return reason ? `add-on ${name}: the CRDs ${names} are not updated, because ${reason}; ${hint}` : [];
+  });
+}
+
+/** The lookup returns what else in the plan has a definition. */
+function plannedOwners(
+  addon: string,
+  { addons, provided = [], folder = "" }: Surroundings,
+): (definition: Definition, exists: boolean) => string | undefined {
+  const others = addons.map(({ name, chart, objects, objectsBefore }) => {
+    const archive = chart && name !== addon ? join(folder, archivePath(chart)) : "";
+    const groups = Object.keys(entryOf(name)?.definitions ?? {}).map(groupOf);
+    const inChart = groups.length === 0 && existsSync(archive) ? definitionsIn(archive) : [];
+    const applied = [...objectsBefore, ...objects].filter(({ kind }) => kind === "CustomResourceDefinition");
+    return { name, groups, inChart, applied };
+  });
+  return ({ metadata, spec: { group } = { group: "" } }, exists) => {
+    if (provided.includes(`crd:${group}`)) return "another tool";
+    // Helm creates a missing one for whichever chart comes first.
+    const owner = others.find(
+      ({ groups, inChart, applied }) =>
+        groups.includes(group) ||
+        [...applied, ...(exists ? inChart : [])].some((other) => other.metadata.name === metadata.name),
+    );
+    return owner && `add-on ${owner.name}`;
+  };
+}
+
+function obstacleIn(live: LiveObject, { spec }: Definition): string | undefined {
+  const isCreated = managersOf(live).some((manager) => /^(pulumi-|orrery$)/.test(manager));
+  if (!isCreated || releaseIdOf(live) || applicationOf(live)) return "another tool has installed them";
+  const stored = (valueAt(live, ["status", "storedVersions"]) ?? []) as string[];
+  const isKept = (version: string): boolean => spec?.versions?.some(({ name }) => name === version) === true;
+  return stored.every(isKept) ? undefined : "the chart lacks a version in their status.storedVersions";
+}
