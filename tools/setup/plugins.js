@@ -3,7 +3,7 @@
  * The files of a release have no such limit.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/workspace/plugins.go.
  */
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { inTests } from "./in-tests.js";
@@ -58,8 +58,6 @@ export function planPlugins(env, cwd) {
         report("downloading");
         const { failure } = await downloadAsset(asset, archive, env, signal);
         if (failure) return `is not available: ${failure}`;
-        // The CLI would install any other file as the program of the plugin, such as the login page of a proxy.
-        if (!isGzip(archive)) return `is not available: the server's answer for ${asset.name} is not an archive`;
         const args = ["plugin", "install", "resource", plugin.name, plugin.version, "--exact", "--file", archive];
         return await runQuietly("pulumi", args, { cwd, env, signal, what: `installing ${asset.name}` });
       } catch (error) {
@@ -73,17 +71,14 @@ export function planPlugins(env, cwd) {
 }
 
 /**
- * Returns the file of a plugin's release for this machine.
+ * Returns the file of a plugin's release for this machine, and the list of its checksums.
+ * Source: `.goreleaser.yml` of each repository, and `.github/workflows/publish.yml` of pulumiverse/pulumi-talos.
  * @param {Plugin} plugin
  */
 export function assetOf({ name, version, repository }) {
   const system = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;
-  return { repository, tag: `v${version}`, name: `pulumi-resource-${name}-v${version}-${system}.tar.gz` };
-}
-
-/** @param {string} file */
-function isGzip(file) {
-  return readFileSync(file).toString("hex", 0, 3) === "1f8b08";
+  const checksums = `pulumi-${name}_${version}_checksums.txt`;
+  return { repository, tag: `v${version}`, name: `pulumi-resource-${name}-v${version}-${system}.tar.gz`, checksums };
 }
 
 /** @param {string} [value] of a variable of Pulumi */

@@ -19,7 +19,7 @@ const answerSeconds = { first: 5, later: 60 };
  * @param {string} asset.repository such as `siderolabs/talos`
  * @param {string} asset.tag such as `v1.11.5`
  * @param {string} asset.name file name in the release
- * @param {string} [asset.checksums] name of the file with SHA-256 sums; without it, nothing is verified
+ * @param {string} [asset.checksums] name of the file with SHA-256 or SHA-1 sums; without it, nothing is verified
  * @param {string} target path of the downloaded file
  * @param {NodeJS.ProcessEnv} env `ORRERY_GITHUB` names a mirror to use instead of https://github.com
  * @param {AbortSignal} signal
@@ -36,7 +36,7 @@ export async function downloadAsset({ repository, tag, name, checksums }, target
 /**
  * Like {@link downloadAsset}, for any site.
  * @param {string} url
- * @param {{ url: string, read: (text: string) => string | undefined } | undefined} checksum file with the SHA-256 sum
+ * @param {{ url: string, read: (text: string) => string | undefined } | undefined} checksum file with the checksum
  * @param {string} target
  * @param {AbortSignal} signal
  * @returns {Promise<Download>}
@@ -82,7 +82,8 @@ export async function builtInstead(failure, build) {
 async function save(file, { url, expected, target }, signal) {
   mkdirSync(path.dirname(target), { recursive: true });
   const temporary = `${target}.${process.pid}.tmp`;
-  const hash = createHash("sha256");
+  // The provider for Talos only publishes SHA-1.
+  const hash = createHash(expected?.length === 40 ? "sha1" : "sha256");
   const hashing = new Transform({
     transform(chunk, _encoding, done) {
       hash.update(chunk);
@@ -126,10 +127,10 @@ function get(url, signal, read) {
 }
 
 /**
- * @param {string} list lines of `sha256sum`
+ * @param {string} list lines of `sha256sum` or `shasum`
  * @param {string} name
  */
 function checksumOf(list, name) {
-  const line = list.split("\n").find((each) => each.trim().split(/\s+\*?/)[1] === name);
+  const line = list.split("\n").find((each) => each.trim().split(/\s+\*?(?:\.\/)?/)[1] === name);
   return line?.trim().split(/\s+/)[0];
 }

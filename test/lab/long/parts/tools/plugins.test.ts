@@ -1,6 +1,7 @@
 /** The Pulumi CLI is real. The mirror has scripts instead of plugins. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
@@ -10,13 +11,14 @@ import { create } from "tar";
 import { checkDownloads } from "../../../../../fleet/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../../../lab/loopback.ts";
 import { projectFolder } from "../../../../../tools/setup/places.js";
-import { missingPlugins, planPlugins } from "../../../../../tools/setup/plugins.js";
+import { assetOf, missingPlugins, planPlugins } from "../../../../../tools/setup/plugins.js";
 
 describe("the plugins of the providers", () => {
   let home: string;
   let env: NodeJS.ProcessEnv;
   let requests: string[];
   let contentOf: (name: string) => Buffer | string;
+  let missing: string;
   let mirror: Awaited<ReturnType<typeof listenOnLoopback>>;
 
   const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: home, env });
@@ -26,18 +28,28 @@ describe("the plugins of the providers", () => {
   function archiveOf(name: string): Buffer {
     const [program, file] = [`pulumi-resource-${name}`, join(home, "archive")];
     writeFileSync(join(home, program), "#!/bin/sh\n", { mode: 0o755 });
-    create({ sync: true, gzip: true, cwd: home, file }, [program]);
+    create({ sync: true, gzip: true, portable: true, noMtime: true, cwd: home, file }, [program]);
     return readFileSync(file);
+  }
+
+  /** Has the format of each publisher. */
+  function checksumsOf(name: string, version: string): string {
+    const [algorithm, folder] = name === "talos" ? ["sha1", "./"] : ["sha256", ""];
+    const sum = createHash(algorithm).update(archiveOf(name)).digest("hex");
+    return `${sum}  ${folder}${assetOf({ name, version, repository: "" }).name}\n`;
   }
 
   beforeEach(async () => {
     home = mkdtempSync(join(tmpdir(), "orrery-plugins-"));
     requests = [];
     contentOf = archiveOf;
+    missing = "talos";
     const server = createServer(({ url = "" }, response) => {
+      const [, listed = "", version = ""] = /pulumi-(\w+)_([\d.]+)_checksums\.txt$/.exec(url) ?? [];
+      if (listed) return void response.end(checksumsOf(listed, version));
       requests.push(url);
       const [, name = ""] = /pulumi-resource-(\w+)/.exec(url) ?? [];
-      if (name === "talos") response.writeHead(404).end();
+      if (name === missing) response.writeHead(404).end();
       else response.end(contentOf(name));
     });
     mirror = await listenOnLoopback(server);
@@ -82,6 +94,14 @@ describe("the plugins of the providers", () => {
     contentOf = (name) => (name === "command" ? archiveOf(name).subarray(0, 20) : "<html>Please log in</html>");
     const { stdout } = await setup();
     assert.match(stdout, /except for these plugins: proxmoxve, command, kubernetes, talos;/);
+  });
+
+  it("are only installed if they have the published checksum", async () => {
+    missing = "";
+    contentOf = (name) => archiveOf(name === "command" ? "kubernetes" : name);
+    const { stdout, stderr } = await setup();
+    assert.match(stdout, /except for these plugins: command;/);
+    assert.match(stderr, /pulumi-resource-command-\S+ has the checksum \w{64}, but the release lists \w{64}/);
   });
 
   it("do not delay a command that runs no provider", async () => {
