@@ -40,9 +40,37 @@ export function chartRule(folder: string) {
   };
 }
 
+/** Returns the rules for the upgrade paths of the add-ons, and for those that have one version. */
+export function limitRules(folder: string): object[] {
+  const addons = addonsOf(folder);
+  const groups = Map.groupBy(addons, ({ name, sameVersionAs }) => sameVersionAs ?? name);
+  const namesOf = (group: Addon[]): string[] => [...new Set(group.map(({ name }) => name))];
+  const stepwise = [...groups.values()].filter((group) => group.some(({ upgradePath }) => upgradePath?.up === "minor"));
+  const together = [...groups].flatMap(([first, group]) => {
+    const groupName = first.replace(/-.*/, "");
+    const description = `The charts of ${groupName.replace(/^./, (letter) => letter.toUpperCase())} have one version`;
+    return namesOf(group).length > 1 ? { description, matchDepNames: namesOf(group), groupName } : [];
+  });
+  return [
+    {
+      description: "These charts cannot skip a minor version",
+      matchDepNames: stepwise.flatMap(namesOf),
+      separateMinorPatch: true,
+      separateMultipleMinor: true,
+      automerge: false,
+    },
+    ...together,
+  ];
+}
+
+function addonsOf(folder: string): Addon[] {
+  useAddonsOf(folder);
+  return [...[...builtInFiles().values()].sort().map(loadEntry), ...addonFiles().flatMap(loadIfValid)];
+}
+
 /** Renovate reads one file at a time, so the rule needs the repositories of own add-ons whose version is in a release. */
 function chartSources(folder: string): string[][] {
-  useAddonsOf(folder);
+  const addons = addonsOf(folder);
   const clusters = existsSync(folder) ? Object.values(checkStackFiles(folder).clusters) : [];
   const own = clusters
     .flatMap(({ addons }) => Object.entries(addons))
@@ -50,7 +78,6 @@ function chartSources(folder: string): string[][] {
       const { repository, name = addon } = (typeof entry === "object" && entry.chart) || {};
       return repository ? [[addon, repository.replace(/\/+$/, ""), name]] : [];
     });
-  const addons = [...[...builtInFiles().values()].sort().map(loadEntry), ...addonFiles().flatMap(loadIfValid)];
   const known = addons.flatMap(({ name, chart }) =>
     chart ? [[name, chart.repository, chart.manifests ? "" : chart.name]] : [],
   );

@@ -6,7 +6,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { manifestOf } from "./existing-project.ts";
 import type { Files } from "./new-site.ts";
 import { earlierPatterns } from "./renovate.compat.ts";
-import { chartRule, chartRuleDescription } from "./renovate-charts.ts";
+import { chartRule, chartRuleDescription, limitRules } from "./renovate-charts.ts";
 
 const sharedFile = ["/(^|/)Pulumi\\.shared\\.yaml$/"];
 
@@ -117,15 +117,6 @@ const rules = {
       automerge: false,
     },
     {
-      description: "These charts cannot skip a minor version",
-      matchDepNames: ["cilium", "crossplane", "istio*", "longhorn", "rook-ceph*"],
-      separateMinorPatch: true,
-      separateMultipleMinor: true,
-      automerge: false,
-    },
-    { description: "The charts of Istio have one version", matchDepNames: ["istio*"], groupName: "istio" },
-    { description: "The charts of Rook have one version", matchDepNames: ["rook-ceph*"], groupName: "rook" },
-    {
       description: "Renovate does not update the lock file for a tarball",
       matchManagers: ["custom.regex"],
       matchDepNames: ["orrery"],
@@ -152,7 +143,11 @@ export function renovateFiles(folder: string): Files {
 }
 
 function rulesFor(folder: string) {
-  return { ...rules, customManagers: [...rules.customManagers, chartRule(folder)] };
+  return {
+    ...rules,
+    customManagers: [...rules.customManagers, chartRule(folder)],
+    packageRules: [...rules.packageRules, ...limitRules(folder)],
+  };
 }
 
 /**
