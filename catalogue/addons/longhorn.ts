@@ -54,6 +54,8 @@ export default defineAddon({
         ...(nodesForPods(facts) === 1 || replicas === 1 ? { nodeDrainPolicy: "allow-if-replica-is-stopped" } : {}),
         // For the pods that the manager creates.
         taintToleration: tolerations.map(({ key, effect }) => `${key}:${effect}`).join(";") || undefined,
+        // By default, volumes keep their engine after an upgrade. Only detached and healthy ones get the new one.
+        concurrentAutomaticEngineUpgradePerNodeLimit: 1,
         // Disables the check for new versions, because the version is pinned.
         upgradeChecker: false,
         allowCollectingLonghornUsageMetrics: false,

@@ -14,6 +14,7 @@ sol:
     defaultSettings:
       defaultDataPath: /var/lib/longhorn
       defaultReplicaCount: 3
+      concurrentAutomaticEngineUpgradePerNodeLimit: 1
       upgradeChecker: false
       allowCollectingLonghornUsageMetrics: false
     preUpgradeChecker:
