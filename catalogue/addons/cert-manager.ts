@@ -43,7 +43,7 @@ export default defineAddon({
   chart: {
     repository: "https://charts.jetstack.io",
     name: "cert-manager",
-    version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.1" }),
+    version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.2" }),
   },
   kubernetes: {
     "1.18": { from: "1.29", to: "1.33" },

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { minorNumber } from "../../config/compatibility.ts";
+import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { certificateName, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
@@ -74,6 +74,11 @@ export default defineAddon({
     "1.7 - 1.8": { from: "1.32", to: "1.35" },
     "1.9": { from: "1.33", to: "1.36" },
   },
+  // This is also why the default stays at v1.9.0. Source: envoyproxy/gateway, release-notes/v1.9.1.yaml, issue 9918.
+  stepWarning: (from, to) =>
+    compareVersions(from, "1.9.0") === 0 && compareVersions(to, from) > 0
+      ? `after the upgrade from ${from}, running proxies fail all TLS handshakes until their pods are replaced; restart their Deployments as soon as \`up\` has finished`
+      : undefined,
   warnings: (facts) =>
     hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)
       ? []

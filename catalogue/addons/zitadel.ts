@@ -39,10 +39,11 @@ export default defineAddon({
   sources: [
     "https://github.com/zitadel/zitadel-charts, zitadel-9.34.0 (v4.13.0): charts/zitadel/values.yaml, templates/, Chart.yaml: Kubernetes 1.30 and newer",
     "https://github.com/zitadel/zitadel-charts, zitadel-9.34.0: examples/cloudnativepg, examples/3-referenced-secrets",
+    "https://github.com/zitadel/zitadel-charts/pull/593: 9.34.1 has v4.13.1, and other probes for the login",
     "https://github.com/zitadel/zitadel-charts/issues/614: last tags of the image with kubectl",
     "https://github.com/zitadel/zitadel, v4: apps/login/Dockerfile: HOSTNAME; cmd/setup/03.go: the first user's login name",
   ],
-  chart: { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.0" },
+  chart: { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" },
   kubernetes: { "9.34": { from: "1.30" } },
   // The login's pods have an init container whose privileges the chart does not restrict.
   namespace: { name, podSecurity: "baseline" },

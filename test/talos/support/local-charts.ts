@@ -19,7 +19,7 @@ export async function vendorLocalCharts({ site, plan }: RealCluster): Promise<vo
     if (source && file) {
       writeFileSync(join(folder, archiveFile(chart)), packManifests(chart, file, readFileSync(source, "utf8")));
     } else if (source) {
-      const { code, stderr } = await run("helm", ["package", source, "--destination", folder]);
+      const { code, stderr } = await run("helm", ["package", source, "--version", chart.version, "-d", folder]);
       if (code !== 0) throw new Error(`cannot pack ${source}: ${stderr.trim()}`);
     }
   }

@@ -33,6 +33,7 @@ function foundIn(file: string, managers = customManagers) {
 
 /** Limits, examples and placeholders. */
 const notPinned = [
+  "catalogue/addons/envoy-gateway.ts 1.9.0",
   "catalogue/addons/gateway-api/version.ts 1.6.1",
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",

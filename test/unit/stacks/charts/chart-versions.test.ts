@@ -240,6 +240,17 @@ describe("limits of charts", () => {
     assert.deepEqual(warningsOf({}, { kubernetes: "1.37.4", cilium: "1.99.0" }), []);
   });
 
+  it("warn about the upgrade of Envoy Gateway that interrupts TLS", () => {
+    const plan = planOf({ addons: { "envoy-gateway": at("v1.9.1") } });
+    const comingFrom = (from: string) =>
+      stepWarnings(plannedCharts(plan), ({ addon }) => (addon === "envoy-gateway" ? from : undefined));
+    assert.match(
+      comingFrom("v1.9.0").join(),
+      /^add-on envoy-gateway: after the upgrade from v1.9.0, running proxies fail/,
+    );
+    assert.deepEqual(comingFrom("v1.8.3"), []);
+  });
+
   it("include the default version of each add-on, with the release of a new site", () => {
     const { facts } = planOf({});
     for (const addon of catalogue().filter(({ kubernetes }) => kubernetes)) {

@@ -2,7 +2,7 @@ sol:
   chart:
     repository: https://charts.jetstack.io
     name: cert-manager
-    version: v1.21.1
+    version: v1.21.2
   namespace:
     name: cert-manager
     podSecurity: restricted

@@ -2,7 +2,7 @@ sol:
   chart:
     repository: https://charts.zitadel.com
     name: zitadel
-    version: 9.34.0
+    version: 9.34.1
   namespace:
     name: zitadel
     podSecurity: baseline
