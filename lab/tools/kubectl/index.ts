@@ -402,12 +402,20 @@ function create({ kubernetes, clusterId, parsed, files }: Command): string {
 /** `apply --server-side --filename <file>`, for an object that exists. It removes no field. */
 function apply({ kubernetes, clusterId, parsed, files }: Command): string {
   const fields = parse(files[lastOf(parsed, "filename") ?? ""] ?? "") as KubernetesObject;
-  const { apiVersion, kind, metadata } = fields;
+  const { apiVersion, kind, metadata, items } = fields;
+  const manager = lastOf(parsed, "field-manager") ?? "kubectl";
+  // Only definitions of custom resources come as a list.
+  if (kind === "List") {
+    const managedFields = [{ manager, operation: "Apply" }];
+    return (items as KubernetesObject[])
+      .map((item) => kubernetes.api(clusterId).apply(merged(item, { metadata: { managedFields } }) as KubernetesObject))
+      .map((item) => `${qualified(item)}/${item.metadata.name} serverside-applied\n`)
+      .join("");
+  }
   const object = kubernetes.api(clusterId).get(apiVersion, kind, metadata.name, metadata.namespace);
   if (!object || !parsed.switches["server-side"]) {
     throw new ToolFailure("error: the lab only applies existing objects, with --server-side");
   }
-  const manager = lastOf(parsed, "field-manager") ?? "kubectl";
   kubernetes.replaceObject(clusterId, merged(object, fields) as KubernetesObject, { manager, fields });
   return `${qualified(object)}/${metadata.name} serverside-applied\n`;
 }
