@@ -25,10 +25,13 @@ export default defineCommand({
       type: "boolean",
       description: "make this cluster's data the latest, even if another cluster has later backups of it",
     },
+    policy: { type: "boolean", description: "only print the S3 policy for an access key of this cluster alone" },
     ...commonOptions,
   },
-  check({ names, options: { to, "public-key": key, "accept-data": acceptsData } }) {
+  check({ names, options: { to, "public-key": key, "accept-data": acceptsData, policy } }) {
     if (acceptsData && names.length === 0) throw new UsageError("--accept-data requires a cluster");
+    if (policy && (names.length === 0 || to !== undefined))
+      throw new UsageError("--policy requires a cluster, and excludes --to");
     if (to === "") throw new UsageError("--to must be the path of a new file or of a folder");
     if (key === undefined) return;
     if (to === undefined) throw new UsageError("--public-key requires --to");
@@ -43,6 +46,11 @@ export default defineCommand({
       import("../backup/full-backup.ts"),
       import("../command-line/result.ts"),
     ]);
+    if (options.policy) {
+      const { policyOf } = await import("../backup/policy.ts");
+      const policy = policyOf(cluster ?? "", options, openTerminal(options));
+      return report(options.json, policy, (result) => JSON.stringify(result, undefined, 2));
+    }
     const accepted = { acceptsStates: options["accept-states"], acceptsData: options["accept-data"] };
     const request = { ...options, ...accepted, publicKey: options["public-key"] };
     const work = fullBackup(cluster, request, interruptible(openTerminal(options)));

@@ -131,7 +131,7 @@ async function withStack<T>(
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),
       earlierFolder: join(project, ".orrery", "snapshots"),
-      store: withGivenKey(storeOf(folders, name), shared?.backup),
+      store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? picture.settings),
       hasJob: addons.some((addon) => addon.name === backupAddon),
       identity: async () => identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${name}`),
       authority: async (api) => authorityIn(resourcesOf(picture.state), api),

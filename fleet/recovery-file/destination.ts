@@ -2,11 +2,13 @@
 import { basename } from "node:path";
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { exampleKey } from "../../config/backup.ts";
+import type { ClusterConfig } from "../../config/cluster.ts";
 import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import type { SharedConfig } from "../../config/shared.ts";
 import { Bucket, type BucketAccess, serverOf } from "../../operations/backup/bucket.ts";
 import { Store } from "../../operations/backup/store.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { entryOf } from "../../stacks/plan/backups/settings.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { storeOf } from "../backup/backup-status.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -74,8 +76,18 @@ async function secretOf(engine: Engine, destination: Destination): Promise<strin
   );
 }
 
-/** Prefers a given secret for the site's bucket, because the key in the state can be revoked by the time of a recovery. */
-export function withGivenKey(store: Store | undefined, site: SharedConfig["backup"]): Store | undefined {
+/**
+ * Prefers a given secret for the site's bucket, because the key in the state can be revoked by the time of a recovery.
+ * A cluster with its own access key keeps that, because commands copy the key into its namespaces.
+ * @param config undefined if it is not readable
+ */
+export function withGivenKey(
+  store: Store | undefined,
+  site: SharedConfig["backup"],
+  config: ClusterConfig | undefined,
+): Store | undefined {
+  const wanted = config ? (entryOf(config).settings?.accessKeyId ?? site?.accessKeyId) : store?.access.accessKeyId;
+  if (wanted !== site?.accessKeyId) return store;
   const secretAccessKey = process.env[secretVariable];
   if (!store || !secretAccessKey || store.access.endpoint !== site?.endpoint || store.access.bucket !== site.bucket)
     return store;

@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { siteBackup } from "../../../../config/backup.ts";
+import type { ClusterConfig } from "../../../../config/cluster.ts";
 import { type RecoveryFile, seal, unseal } from "../../../../fleet/recovery-file/archive.ts";
+import { withGivenKey } from "../../../../fleet/recovery-file/destination.ts";
 import { latestFile, RecoveryStore } from "../../../../fleet/recovery-file/store.ts";
 import { conflictOf, type Version, type Versions } from "../../../../fleet/recovery-file/versions.ts";
 import type { Bucket } from "../../../../operations/backup/bucket.ts";
+import { Store } from "../../../../operations/backup/store.ts";
+import { ownBackupSettings } from "../../../support/backup-settings.ts";
 
 const at = (timeMs: number, origin = "first"): Version => ({ origin, timeMs, digest: `${origin} ${timeMs}` });
 
@@ -100,5 +105,21 @@ describe("the recovery files in a bucket", () => {
   it("accept a plain destroy, and a file that another command has saved during this one", () => {
     assert.equal(conflictOf({ luna: at(5) }, { luna: { timeMs: 6, digest: "" } }), undefined);
     assert.equal(conflictOf({ luna: at(5) }, { luna: at(3) }, { luna: 4 }), undefined);
+  });
+});
+
+describe("a given secret of the site's access key", () => {
+  const site = siteBackup.parse({ ...ownBackupSettings, accessKeyId: "site" });
+  const keyFor = (deployed: string, addons?: object): string | undefined => {
+    const store = new Store({ ...site, accessKeyId: deployed, secretAccessKey: "stored", prefix: "a", maxAgeHours: 3 });
+    return withGivenKey(store, site, addons && ({ addons } as ClusterConfig))?.access.secretAccessKey;
+  };
+  before(() => Object.assign(process.env, { ORRERY_BACKUP_SECRET_KEY: "given" }));
+  after(() => delete process.env.ORRERY_BACKUP_SECRET_KEY);
+
+  it("replaces a revoked key of the site, but never reaches a cluster with its own key", () => {
+    assert.equal(keyFor("revoked", {}), "given");
+    assert.equal(keyFor("luna", { "talos-backup": { settings: { accessKeyId: "luna" } } }), "stored");
+    assert.equal(keyFor("luna"), "stored");
   });
 });

@@ -1,0 +1,21 @@
+/** The command `backup --policy`. */
+
+import { readStackFiles } from "../../config/load.ts";
+import { accessPolicy } from "../../operations/backup/access-policy.ts";
+import { bucketOf, withBackupAddons } from "../../stacks/plan/backups/settings.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { requireCluster, withStoredCluster } from "../picture/with-cluster.ts";
+import { projectFolder } from "../project/folders.ts";
+
+/** Needs no state, unless a program has the settings of the cluster. */
+export async function policyOf(stack: string, request: ProjectRequest, terminal: Terminal): Promise<object> {
+  const project = projectFolder(request);
+  requireCluster(project, stack);
+  const { shared, clusters } = readStackFiles(project);
+  const config =
+    clusters[stack] ?? (await withStoredCluster(stack, request, terminal, async ({ picture }) => picture.settings));
+  const settings = config && bucketOf(withBackupAddons(config, shared));
+  if (!settings) throw new UsageError(`cluster ${stack} has no bucket; see docs/backups.md#set-up-backups`);
+  return accessPolicy(settings.bucket, config.name ?? stack);
+}
