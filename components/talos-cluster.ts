@@ -60,6 +60,8 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   deployedStack?: DeployedStack;
   /** Whether the fleet program corrects the state before it deploys. @default false */
   correctsState?: boolean;
+  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
+  awaitsEtcd?: boolean;
   /** @deprecated Use `deployedStack`. */
   destroying?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. @default nothing */

@@ -5,6 +5,7 @@ import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
 import { types } from "../facts/resource-types.ts";
+import { beforeRestore } from "./cluster/before-restore.ts";
 import { canaryImages } from "./cluster/canary-images.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
@@ -34,12 +35,14 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
   const { preflight } = args.deployedStack;
   if (preflight) preflight.thenRequire(() => network.requireRules());
   else if (!plan.destroying && !plan.importing) await network.requireRules();
-  const forNodes = { ...order.forNodes, ...netboot.forNodes };
+  const { awaitsEtcd } = plan.recovery ?? {};
+  const forNodes = awaitsEtcd ? {} : { ...order.forNodes, ...netboot.forNodes };
   const talos = new TalosCluster(
     name,
-    { ...talosArgs(plan, image, network), ...forNodes, canaries },
+    { ...talosArgs(plan, image, network), ...forNodes, canaries, awaitsEtcd },
     place(types.talosCluster),
   );
+  if (awaitsEtcd) return beforeRestore(plan, talos, place(types.platformAddons));
   guardEmptyData(plan, talos.kubeconfig);
   const platform = new PlatformAddons(
     name,

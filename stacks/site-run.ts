@@ -27,7 +27,9 @@ export async function runInSite(
   const work = process.env.ORRERY_LAB_WORK;
   // The copy lacks the patches that only the arguments of `Cluster` name.
   const source = own?.cluster === undefined ? undefined : folder;
-  const options = run?.options ?? { folder: work ?? folder, source, env: process.env };
+  // `recover` sets it when it runs a user's own program.
+  const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null") ?? undefined;
+  const options = run?.options ?? { folder: work ?? folder, source, env: process.env, recovery };
   if (run) run.isStarted = true;
   else useAddonsOf(folder);
   try {

@@ -32,11 +32,11 @@ export function choosePoint(item: BackupItem, points: readonly RestorePoint[], a
 }
 
 /** A time without its zone could be meant as local or as UTC. */
-function timeOf(at: string): number {
+export function timeOf(at: string, others: string = "latest, the ID of a backup, or "): number {
   const text = at.replace(" ", "T").replace(/(T\d\d:\d\d)(?=[Z+-])/, "$1:00");
   if (!z.iso.datetime({ offset: true }).safeParse(text).success) {
     throw new UsageError(
-      `--at must be latest, the ID of a backup, or a time with its zone such as 2026-05-04T13:30Z or 2026-05-04T15:30+02:00, got "${at}"`,
+      `--at must be ${others}a time with its zone such as 2026-05-04T13:30Z or 2026-05-04T15:30+02:00, got "${at}"`,
     );
   }
   if (Date.parse(text) > Date.now()) throw new UsageError(`--at must be in the past, got "${at}"`);

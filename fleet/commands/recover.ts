@@ -6,7 +6,7 @@ export default defineCommand({
   names: "[clusters...]",
   details:
     "Opens the latest recovery file, checks what still exists, and shows its plan. It restores missing states, rebuilds lost\n" +
-    "clusters with their data, and lists what did not come back. It keeps newer states and existing data.\n" +
+    "clusters with their data, and checks what has come back. It keeps newer states and existing data.\n" +
     "In a fresh clone, set ORRERY_BACKUP_SECRET_KEY to the secret of the bucket's access key.\n" +
     "After an interruption, run the same command again.",
   // The backend may not exist yet.
@@ -23,6 +23,7 @@ export default defineCommand({
       value: "snapshot",
       description: "snapshot for a lost etcd (default: latest, or none if all nodes are lost)",
     },
+    at: { type: "string", value: "time", description: "restore lost data and etcd as of a time (default: latest)" },
     "state-only": { type: "boolean", description: "restore the states and credentials, and contact no node" },
     rehearsal: { type: "boolean", description: "recover on spare hosts, with own states, and only read the bucket" },
     "dry-run": { type: "boolean", description: "only show the plan" },
@@ -35,6 +36,7 @@ export default defineCommand({
       throw new UsageError("recover needs the private key; add --key <file>, or set ORRERY_BACKUP_KEY");
     }
     if (options.etcd !== undefined && names.length !== 1) throw new UsageError("--etcd requires exactly one cluster");
+    if (options["state-only"] && options.at !== undefined) throw new UsageError("--state-only accepts no --at");
     if (options["state-only"] && names.length > 0)
       throw new UsageError("--state-only restores all stacks, and accepts no names");
   },

@@ -1,40 +1,113 @@
-/** `up` can succeed without restoring the data of a downstream cluster, because Git or a tenant decides when it starts. */
+/** Asks the clusters which data has come back. An `up` that succeeds does not show that: other tools can create an item first. */
 import { orrery } from "../../config/command-name.ts";
-import { isRestored } from "../../operations/backup/data/presence.ts";
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { readCoverage } from "../../operations/backup/data/coverage.ts";
+import { isRestored, presentItems } from "../../operations/backup/data/presence.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import { machinesOf } from "../../operations/downstream/machines.ts";
+import { readClusters } from "../../operations/downstream/pause.ts";
+import { managementOf } from "../../operations/downstream/running-cluster.ts";
 import { observe } from "../../operations/picture/observation.ts";
-import { withDataContext } from "../backup/data-context.ts";
+import { noSnapshot } from "../backup/commands.ts";
 import { withStoredCluster } from "../picture/with-cluster.ts";
 import type { DataReport } from "../recovery-file/records.ts";
-import { journalId } from "./losses.ts";
+import { itemWith, type ListedItem, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";
 
-/** Returns a planned report, in which only those items of downstream clusters are restored that have a backup's data. */
-export async function confirmRestored(
-  { request, terminal }: Session,
+/** `kept`: its volume had files, so it was not filled. `unrestored`: it exists, and has not got a backup. */
+type Sight = { state: "restored" | "kept" | "unrestored" | "absent" } | { state: "unknown"; reason: string };
+
+export interface Confirmed extends Required<Pick<DataReport, "restored" | "kept" | "missing">> {
+  /** Whether all that had a backup has come back. */
+  isComplete: boolean;
+}
+
+export async function confirmRestored(session: Session, stack: string, planned: DataReport): Promise<Confirmed> {
+  const doubted = planned.missing.filter(({ isFailure, isUnlisted }) => isFailure || isUnlisted);
+  const ids = [...planned.restored, ...(planned.kept ?? []), ...doubted].map(({ item }) => item);
+  const report = compare(stack, planned, await lookAtItems(session, stack, ids));
+  if (planned.etcd && planned.etcd !== noSnapshot) report.missing.unshift(...(await withoutEtcd(session, stack)));
+  return { ...report, isComplete: !report.missing.some(({ isFailure }) => isFailure) };
+}
+
+/** Corrects a planned report by what the clusters have. */
+export function compare(
   stack: string,
   planned: DataReport,
-): Promise<DataReport> {
-  const byCluster = Map.groupBy(planned.restored, ({ item }) => / of (\S+)$/.exec(item)?.[1]);
-  const report = { restored: byCluster.get(undefined) ?? [], missing: [...planned.missing] };
-  for (const [name, entries] of byCluster) {
-    if (name === undefined) continue;
-    const seen = await observe(() =>
-      withStoredCluster(`${stack}/${name}`, request, terminal, (found) =>
-        withDataContext(found, async ({ items, kubectl }) => {
-          const ids = items.map(async (item) => ((await isRestored(item, kubectl)) ? journalId(item, name) : []));
-          return (await Promise.all(ids)).flat();
-        }),
-      ),
-    );
-    const reason = !seen.isKnown
-      ? `cannot check whether it was restored: ${seen.reason}`
-      : seen.value
-        ? `it was not restored; ${orrery(`status ${stack}/${name}`)} shows its backup`
-        : `its cluster does not exist yet; when it does, run ${orrery(`up ${stack}`)}`;
-    for (const entry of entries) {
-      if (seen.isKnown && seen.value?.includes(entry.item)) report.restored.push(entry);
-      else report.missing.unshift({ item: entry.item, reason });
+  sights: ReadonlyMap<string, Sight>,
+): Omit<Confirmed, "isComplete"> {
+  const { restored, kept, missing }: Omit<Confirmed, "isComplete"> = { restored: [], kept: [], missing: [] };
+  const fail = (item: string, reason: string): void => void missing.unshift({ item, reason, isFailure: true });
+  for (const entry of [...planned.restored, ...(planned.kept ?? [])]) {
+    const { item } = entry;
+    const [sight = { state: "absent" }, listed] = [sights.get(item), itemWith(item)];
+    if (sight.state === "unknown") fail(item, sight.reason);
+    else if (sight.state === "absent")
+      fail(item, `it was not restored, and does not exist; run ${orrery(`up ${stack}`)}`);
+    else if (!("time" in entry) || sight.state === "kept") kept.push({ item });
+    else if (sight.state === "restored") restored.push({ item, time: String(entry.time) });
+    else {
+      const canReplace = listed && listed.item.kind !== "secret";
+      const hint = canReplace ? `; to replace its data, run ${restoreCommand(stack, listed, String(entry.time))}` : "";
+      fail(item, `it was not restored, because it existed already${hint}`);
     }
   }
-  return report;
+  for (const { isUnlisted, ...entry } of planned.missing) {
+    const { state } = sights.get(entry.item) ?? {};
+    // The user has restored it since.
+    if (state === "restored" && (isUnlisted || planned.etcd === noSnapshot)) kept.push({ item: entry.item });
+    else missing.push(isUnlisted && state === "unrestored" ? { ...entry, isFailure: true } : entry);
+  }
+  return { restored, kept, missing };
+}
+
+async function lookAtItems({ request, terminal }: Session, stack: string, ids: string[]): Promise<Map<string, Sight>> {
+  const sights = new Map<string, Sight>();
+  const all = ids.flatMap((id) => itemWith(id) ?? []);
+  for (const [name, items] of Map.groupBy(all, ({ downstream }) => downstream)) {
+    const seen = await observe(() =>
+      withStoredCluster(name ? `${stack}/${name}` : stack, request, terminal, async (found) =>
+        withClusterAccess((await found.kubeconfig()) ?? "", {}, ({ kubectl }) => sightsOf(items, kubectl)),
+      ),
+    );
+    const reason = seen.isKnown
+      ? `its cluster does not exist yet; when it does, run ${orrery(`up ${stack}`)}`
+      : `cannot check whether it was restored: ${seen.reason}`;
+    const found = (seen.isKnown && seen.value) || [];
+    for (const [index, { id }] of items.entries()) sights.set(id, found[index] ?? { state: "unknown", reason });
+  }
+  return sights;
+}
+
+async function sightsOf(listed: readonly ListedItem[], kubectl: Kubectl): Promise<Sight[]> {
+  const items = listed.map(({ item }) => item);
+  // Without VolSync, or before it is bound, a PVC does not count as present.
+  const [present, coverage] = await Promise.all([presentItems(items, kubectl), readCoverage(kubectl)]);
+  const existing = [...Object.keys(present), ...coverage.map(itemId)];
+  return Promise.all(
+    items.map(async (item): Promise<Sight> => {
+      if (await isRestored(item, kubectl)) return { state: "restored" };
+      return { state: existing.includes(itemId(item)) ? "unrestored" : "absent" };
+    }),
+  );
+}
+
+/** Names the downstream clusters whose new control planes wait for a snapshot. `up` does not wait for them. */
+async function withoutEtcd({ request, terminal }: Session, stack: string): Promise<Confirmed["missing"]> {
+  const read = () =>
+    withStoredCluster(stack, request, terminal, async ({ picture, cluster }) => {
+      if (!picture.stored?.hasDownstream) return [];
+      const { kubectl } = managementOf(cluster);
+      const describe = async (name: string): Promise<Confirmed["missing"]> => {
+        if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];
+        const next = orrery(`restore ${stack}/${name} --from latest --key <file>`);
+        const reason = `the downstream cluster ${name} has not come back, because it has lost its control planes; run ${next}`;
+        return [{ item: `etcd of ${name}`, reason, isFailure: true }];
+      };
+      return (await Promise.all([...(await readClusters(kubectl)).keys()].map(describe))).flat();
+    });
+  const seen = await observe(read);
+  if (seen.isKnown) return seen.value ?? [];
+  return [{ item: "downstream clusters", reason: `cannot check them: ${seen.reason}`, isFailure: true }];
 }

@@ -6,6 +6,7 @@ import type { Journal } from "../recovery-file/records.ts";
 import { isDestroyed, versionOf } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
+import type { Loss } from "./forget.ts";
 
 /** `restore` and `replace` write the saved state. All others say why the state in the backend stays. */
 export type StateStep = "restore" | "replace" | "current" | "newer" | "destroyed" | "unrelated";
@@ -45,6 +46,8 @@ export interface Circumstances {
   downstreamDoubt?: string;
   /** Nodes that wait for repair. An empty etcd would not know their volumes. @default none */
   offline?: string[];
+  /** Whether the lost cluster has left the state, and the new one has no bootstrap yet. @default false */
+  isUnstarted?: boolean;
 }
 
 export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {
@@ -53,6 +56,13 @@ export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circums
   const those = (state: NodeRemains["state"], role?: NodeRemains["role"]) =>
     nodes.filter((node) => node.state === state && node.role === (role ?? node.role));
   const lostNodes = [...new Set([...(journal?.lostNodes ?? []), ...namesOf(those("lost"))])];
+  if (given.isUnstarted) {
+    if ((given.etcd ?? noSnapshot) === noSnapshot) return { action: "rebuild", lostNodes, etcd: noSnapshot };
+    return blocked(
+      "its recovery has begun with an empty etcd; finish it without --etcd, or destroy the stack, remove it from the backend, " +
+        "and choose a recovery file from before the loss with --from",
+    );
+  }
   if (hasQuorum && !(journal?.etcd && isRestoring))
     return journal || lostNodes.length > 0 ? { action: "deploy", lostNodes } : { action: "none" };
   // The machines can be booting. `up` and `restore` wait for them, and refuse to delete the data of etcd.
@@ -86,6 +96,26 @@ export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circums
     `etcd is lost, but volumes can still exist on ${kept.join(", ")}; ` +
       `add --etcd latest if they do, or --etcd ${noSnapshot} if these nodes were installed again`,
   );
+}
+
+/**
+ * Returns what leaves the state. A snapshot or a running etcd still knows the lost nodes, so they stay in it, unless the
+ * stack file no longer has them. `up` removes a control plane from a running etcd.
+ * @param planned names in the stack file. @default all
+ */
+export function lossOf(
+  step: ClusterStep,
+  { hasQuorum, nodes }: Remains,
+  { planned, offline = [], isBootstrapped }: { planned?: string[]; offline?: string[]; isBootstrapped: boolean },
+): Loss {
+  const lost = nodes.filter(({ state }) => state === "lost");
+  const isEtcdGone =
+    !hasQuorum && nodes.every(({ role, state }) => role === "worker" || state === "lost" || state === "idle");
+  const isEmpty = isBootstrapped && isEtcdGone && step.action === "rebuild" && step.etcd === noSnapshot;
+  const isNew = !isBootstrapped || (isEmpty && offline.length === 0 && lost.length === nodes.length);
+  const leaves = ({ name, role }: NodeRemains): boolean =>
+    isNew || (planned?.includes(name) === false && (role === "worker" || isEtcdGone));
+  return { vms: namesOf(lost.filter(({ hasVm }) => !hasVm)), nodes: namesOf(lost.filter(leaves)), isEmpty };
 }
 
 export function blocked(reason: string): ClusterStep {

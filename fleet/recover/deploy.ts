@@ -11,7 +11,9 @@ import { variablesOf } from "../access/proxmox.ts";
 import { runCli } from "../engine/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { writeRecord } from "../recovery-file/records.ts";
+import { excludedBeforeRestore } from "../run/before-restore.ts";
 import { runFleet } from "../run/run.ts";
+import type { RecoveryStep } from "../run/run-options.ts";
 import {
   type DeploymentResource,
   hasPendingOperations,
@@ -25,16 +27,13 @@ import { breakStaleLocks } from "../state-repair/locks.ts";
 import { settle } from "../state-repair/settle.ts";
 import type { Session } from "./session.ts";
 
-/**
- * @param untilRestore whether the run ends when the control planes wait for their etcd
- * @returns its warnings
- */
-export async function deploy(session: Session, stack: string, untilRestore = false): Promise<string[]> {
+/** Returns the warnings of the run. */
+export async function deploy(session: Session, stack: string, recovery: RecoveryStep = {}): Promise<string[]> {
   const { request, terminal, files } = session;
-  if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, untilRestore);
+  if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, recovery);
   const outcome = await runFleet(
     { ...request, verb: "up", stacks: [stack], only: true, refresh: true, parallel: 1 },
-    { ...terminal.options, previewFirst: false, untilRestore },
+    { ...terminal.options, previewFirst: false, recovery },
   );
   const { failure, warnings = [] } = outcome?.stacks[0] ?? {};
   if (outcome?.ok) return warnings;
@@ -45,7 +44,7 @@ export async function deploy(session: Session, stack: string, untilRestore = fal
 function deployProgram(
   { withEngine, terminal, files }: Session,
   name: string,
-  untilRestore: boolean,
+  recovery: RecoveryStep,
 ): Promise<string[]> {
   return withEngine(async (engine) => {
     const { folders, settings } = engine;
@@ -57,16 +56,20 @@ function deployProgram(
       return runCli(
         [...args, "--yes", "--skip-preview", "--stack", name],
         settings.lab ? folders.work : folders.project,
-        { ...(await engine.connect()), ...(settings.lab && { ORRERY_LAB_WORK: folders.work }) },
+        {
+          ...(await engine.connect()),
+          ORRERY_RECOVERY: JSON.stringify(recovery),
+          ...(settings.lab && { ORRERY_LAB_WORK: folders.work }),
+        },
       );
     };
-    await pulumi("refresh", ...(untilRestore ? ["--target", "**$proxmoxve:**"] : []));
+    await pulumi("refresh", ...(recovery.awaitsEtcd ? ["--target", "**$proxmoxve:**"] : []));
     await completeFrozenInputs(stack);
-    await pulumi("up").catch((error: unknown) => {
-      // This run always fails. `restore` checks whether it has configured the control planes.
-      if (!untilRestore) throw new Error(`${messageOf(error)}; for the cause, run ${orrery(`up ${name}`)}`);
+    const excluded = recovery.awaitsEtcd ? excludedBeforeRestore(await stack.state.read()) : [];
+    await pulumi("up", ...excluded.flatMap((urn) => ["--exclude", urn])).catch((error: unknown) => {
+      throw new Error(`${messageOf(error)}; for the cause, run ${orrery(`up ${name}`)}`);
     });
-    if (!untilRestore) writeRecord(folders, name, "recovering");
+    if (!recovery.continues) writeRecord(folders, name, "recovering");
     return [];
   });
 }

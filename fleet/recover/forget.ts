@@ -1,6 +1,6 @@
 /** Removes from a state what a recovery has seen to be gone. The cluster's secrets and the keys of its downstream clusters stay. */
 import { types } from "../../facts/resource-types.ts";
-import { nameOf, providerReference } from "../../facts/urn.ts";
+import { chainOf, fullTypeOf, nameOf, providerReference } from "../../facts/urn.ts";
 import { dated } from "../recovery-file/versions.ts";
 import {
   type Bag,
@@ -53,6 +53,21 @@ export function withoutRestoreSteps(state: ExportedState): ExportedState {
   const isStep = ({ type, urn }: DeploymentResource): boolean =>
     type === types.localCommand && /-backups-(hold$|restore-)/.test(nameOf(urn));
   return withoutAll(state, childrenOf(state, types.platformAddons).filter(isStep));
+}
+
+/**
+ * Removes the order in which the nodes were last configured, which the next complete `up` stores again. The run before a
+ * restore excludes them, and the engine fails if an excluded resource is registered before one that it has depended on.
+ */
+export function withoutNodeOrder(state: ExportedState): ExportedState {
+  const isOrder = (urn: string): boolean =>
+    fullTypeOf(urn) === types.configurationApply || chainOf(urn).includes(types.platformAddons);
+  const resources = resourcesOf(state).map((each) =>
+    each.type === types.configurationApply && Array.isArray(each.dependencies)
+      ? { ...each, dependencies: each.dependencies.filter((urn) => !isOrder(urn)) }
+      : each,
+  );
+  return withResources(state, resources);
 }
 
 /** Changes the outputs of the stack, or those that the `Cluster` of a user's own program has recorded. */

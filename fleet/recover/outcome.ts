@@ -1,11 +1,31 @@
 /** The plan and the result of a recovery. `--json` prints the same values. */
 import { cliWithoutStack } from "../../config/command-name.ts";
+import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
-import type { DataReport } from "../recovery-file/records.ts";
+import type { Confirmed } from "./confirm-restored.ts";
 import type { ClusterStep, StateStep } from "./decide.ts";
 
+interface Aged {
+  time: string;
+  ageSeconds: number;
+}
+
+/** What the plan expects. */
+interface PlannedData extends Pick<Confirmed, "kept" | "missing"> {
+  /** @default etcd gets none, or the user has named it */
+  snapshot?: Aged & { name: string };
+  restored: (Aged & { item: string })[];
+}
+
 export type ClusterRecovery = ClusterStep &
-  Partial<DataReport> & { cluster: string; warnings: string[]; error?: string };
+  Partial<Confirmed> & {
+    cluster: string;
+    warnings: string[];
+    planned?: PlannedData;
+    /** File that keeps an incomplete recovery open. */
+    record?: string;
+    error?: string;
+  };
 
 export interface Recovery {
   ok: boolean;
@@ -54,7 +74,16 @@ function stateText(stack: string, action: StateStep): string {
 }
 
 export function clusterLines(step: ClusterRecovery): string[] {
-  return [`cluster ${step.cluster}: ${stepText(step)}`, ...step.warnings.map((text) => `  warning: ${text}`)];
+  const { snapshot, restored = [], kept = [], missing = [] } = step.planned ?? {};
+  const when = ({ time, ageSeconds }: Aged): string => `${time}, ${ageText(ageSeconds)} old`;
+  const details = [
+    ...(snapshot ? [`restore etcd from its snapshot of ${when(snapshot)}`] : []),
+    ...restored.map((each) => `restore ${each.item} from its backup of ${when(each)}`),
+    ...kept.map(({ item }) => `keep ${item}`),
+    ...missing.map(({ item, reason }) => `does not come back: ${item}: ${reason}`),
+    ...step.warnings.map((text) => `warning: ${text}`),
+  ];
+  return [`cluster ${step.cluster}: ${stepText(step)}`, ...details.map((text) => `  ${text}`)];
 }
 
 function stepText(step: ClusterStep): string {
@@ -64,7 +93,7 @@ function stepText(step: ClusterStep): string {
   if (step.action === "rebuild") {
     steps.push(
       step.etcd === noSnapshot
-        ? "start an empty etcd; restore the data from its backups"
+        ? "start an empty etcd"
         : `restore etcd from ${step.etcd}; reboot the workers that run pods`,
     );
   }
@@ -82,16 +111,19 @@ export function resultLines(recovery: Recovery): string[] {
     ...clusters.flatMap(clusterResult),
     ...(missing.length > 0 ? ["did not come back:", ...missing] : []),
     ...(ok ? [] : ["next: fix the cause, then run the same command again"]),
+    ...clusters.flatMap(({ cluster, record }) => (record ? `to accept ${cluster} as it is, delete ${record}` : [])),
   ];
 }
 
 function clusterResult(step: ClusterRecovery): string[] {
-  const { cluster, error, restored = [], warnings } = step;
+  const { cluster, error, restored = [], kept = [], isComplete, warnings } = step;
   if (error !== undefined) return [`${cluster}: failed: ${error.replaceAll("\n", "\n  ")}`];
   if (step.action === "blocked") return [`${cluster}: not recovered: ${step.reason}`];
+  const done = step.action === "none" ? "no node was changed" : "recovered";
   return [
-    `${cluster}: ${step.action === "none" ? "no node was changed" : "recovered"}`,
+    `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : done}`,
     ...restored.map(({ item, time }) => `  restored ${item} from its backup of ${time}`),
+    ...kept.map(({ item }) => `  kept the data of ${item}`),
     ...warnings.map((text) => `  warning: ${text}`),
   ];
 }

@@ -1,59 +1,155 @@
-/** Brings one cluster back with the commands that a user would run. `up` itself restores the data. */
+/** Brings one cluster back: removes from its state what is gone, gives it an etcd, and deploys it. `up` restores the data. */
 import { join } from "node:path";
-import { orrery } from "../../config/command-name.ts";
+import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "../../facts/message.ts";
+import { isOfFamily } from "../../facts/resource-types.ts";
+import { nameOf } from "../../facts/urn.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
-import { latestOf } from "../../operations/backup/data/folders.ts";
-import { methodOf } from "../../operations/backup/data/methods.ts";
-import { dataOwner, dataPassword } from "../../operations/backup/data/record.ts";
-import { acceptEmptyStart } from "../../operations/backup/kept-snapshots.ts";
-import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
-import { machinesOf } from "../../operations/downstream/machines.ts";
+import { acceptEmptyStart, keepSnapshots } from "../../operations/backup/kept-snapshots.ts";
+import { abandonRestore, readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
+import { openStore } from "../../operations/backup/store.ts";
 import { describePause, pauseOf, readClusters } from "../../operations/downstream/pause.ts";
 import { managementOf } from "../../operations/downstream/running-cluster.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { storeOf } from "../backup/backup-status.ts";
 import { noSnapshot, openSnapshot, restore } from "../backup/commands.ts";
-import { withDataContext } from "../backup/data-context.ts";
-import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import { ConditionReader, requireAllowed } from "../conditions/condition-reader.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { withStoredCluster } from "../picture/with-cluster.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { type Journal, readRecord, writeRecord } from "../recovery-file/records.ts";
+import { type Journal, writeRecord } from "../recovery-file/records.ts";
+import { saveInBucket } from "../recovery-file/save.ts";
+import { deployedOf } from "../state/deployed.ts";
+import type { ExportedState } from "../state/format.ts";
+import { asSecret } from "../state/secrets.ts";
+import { breakStaleLocks } from "../state-repair/locks.ts";
+import { readNotes, withNotes, writeNotes } from "../state-repair/pending-creations.ts";
 import { deploy, renewCredentials } from "./deploy.ts";
-import { dataReportOf, journalId } from "./losses.ts";
+import { withOutputs, withoutLost, withoutNodeOrder, withoutRestoreSteps } from "./forget.ts";
+import type { Findings } from "./look.ts";
+import { dataReportOf, itemsIn } from "./losses.ts";
+import { clearLost, erasedItems, type Running, restoreErased } from "./lost-data.ts";
 import type { Session } from "./session.ts";
 
-interface Work extends Pick<Journal, "etcd" | "lostNodes"> {
+interface Work extends Findings {
   cluster: string;
-  plan?: ClusterPlan;
+  /** Value for `restore --from`. @default etcd runs */
+  etcd?: string;
   /** Deploys the boot images and the networks, once for all clusters. */
   deployShared: () => Promise<unknown>;
 }
 
 /** Returns the warnings of the last `up`. */
 export async function rebuild(session: Session, work: Work): Promise<string[]> {
-  const { request, terminal } = session;
-  const { cluster, etcd } = work;
-  const folders = foldersOf(projectFolder(request), request.lab);
-  const journal = (await begin(session, work)) ?? notDeployed(cluster);
+  const { cluster, etcd, plan, data } = work;
+  const folders = foldersOf(projectFolder(session.request), session.request.lab);
+  let { journal } = work;
+  const note = (change?: Partial<Journal>): Journal => {
+    if (!change) return journal;
+    journal = { ...journal, ...change };
+    writeRecord(folders, cluster, "recovering", journal);
+    writeRecord(folders, cluster, "recovered", dataReportOf({ cluster, journal, data, ...itemsIn(plan) }));
+    return journal;
+  };
+  const running: Running = { cluster, plan, data, note };
+
+  if (etcd && etcd !== noSnapshot) await checkSnapshot(session, work, etcd);
+  const needsRestore = await begin(session, work, () => note({}));
   await work.deployShared();
-  if (etcd) {
-    const progress = readProgress(restoreRecordIn(join(folders.root, cluster)));
-    const begun = progress && !progress.isOutdated && "snapshot" in progress ? progress.snapshot : undefined;
-    if (!begun) await deploy(session, cluster, true);
-    terminal.options.stop.run.throwIfAborted();
-    const log = (line: string) => terminal.log(`${cluster}: ${line}`);
-    await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });
-  }
-  writeRecord(folders, cluster, "recovering", { ...journal, hasEtcd: true });
+  if (etcd && needsRestore) await restoreEtcd(session, cluster, etcd);
+  note({ hasEtcd: true });
   if (journal.etcd && journal.etcd !== noSnapshot) await requireResumed(session, cluster);
-  const warnings = await deploy(session, cluster);
-  if (journal.etcd !== noSnapshot) return [...warnings, ...(journal.etcd ? await withoutEtcd(session, cluster) : [])];
-  await session.withEngine(async () => {
+  if (journal.etcd !== noSnapshot) await clearLost(session, running);
+  const continues = erasedItems(running).length > 0;
+  const warnings = await deploy(session, cluster, { until: journal.until, continues });
+  if (continues) await restoreErased(session, running);
+  if (!continues && journal.etcd !== noSnapshot) return warnings;
+
+  writeRecord(folders, cluster, "recovering");
+  await session.withEngine(async (engine) => {
     const store = storeOf(folders, cluster);
-    if (store) await acceptEmptyStart(store).catch((error: unknown) => warnings.push(messageOf(error)));
+    // The latest recovery file still has the journal.
+    const ending = continues ? saveInBucket(engine, { isRequested: true }) : store && acceptEmptyStart(store);
+    await ending?.catch((error: unknown) => warnings.push(messageOf(error)));
   });
   return warnings;
+}
+
+async function checkSnapshot({ request, terminal }: Session, { cluster, access }: Work, from: string): Promise<void> {
+  // The lab changes the working directory.
+  const cwd = process.cwd();
+  await withStoredCluster(cluster, request, terminal, async (found) => {
+    const own = { ...found, store: openStore(access, request.lab) };
+    await withPrivateFolder((folder) => openSnapshot(own, { from, key: request.key }, cwd, folder)).catch(
+      (error: unknown) => {
+        throw new Error(
+          `${messageOf(error)}; name a snapshot of etcd with --etcd, or start without one: --etcd ${noSnapshot}`,
+        );
+      },
+    );
+  });
+}
+
+/**
+ * Writes the journal, and then corrects the state.
+ * @returns false if the next `up` bootstraps the cluster
+ */
+function begin(
+  { request, terminal, files, withEngine }: Session,
+  work: Work,
+  writeJournal: () => void,
+): Promise<boolean> {
+  const { cluster, loss, access } = work;
+  const log = (line: string): void => terminal.log(`${cluster}: ${line}`);
+  return withEngine(async (engine) => {
+    const stack = await engine.openOrCreate(cluster);
+    const conditions = await new ConditionReader(engine, files.shared.proxmox).read(stack, (text) =>
+      log(`warning: ${text}`),
+    );
+    requireAllowed("up --refresh", conditions);
+    writeJournal();
+    const { isBootstrapped = false } = deployedOf(withoutLost(stack.opened, loss));
+    const store = loss.isEmpty && !isBootstrapped ? openStore(access, request.lab) : undefined;
+    if (store) await keepSnapshots(store, undefined, log);
+    if (!isBootstrapped) abandonRestore(restoreRecordIn(join(engine.folders.root, cluster)));
+    await correctState(stack, work);
+    for (const name of [sharedStack, cluster]) {
+      const each = await engine.open(name);
+      if (each) await renewCredentials(each, files.shared.proxmox);
+    }
+    return isBootstrapped;
+  });
+}
+
+/** The commands read the bucket from the state, so another bucket goes there before `up` can store it. */
+async function correctState(stack: EngineStack, { etcd, loss, journal, access, hasMoved }: Work): Promise<void> {
+  const corrected = (state: ExportedState): ExportedState => {
+    const unordered = etcd && deployedOf(state).isBootstrapped ? withoutNodeOrder(state) : state;
+    const rest = withoutLost(journal.etcd === noSnapshot ? unordered : withoutRestoreSteps(unordered), loss);
+    return hasMoved ? withOutputs(rest, (outputs) => ({ ...outputs, backupStore: asSecret(access) })) : rest;
+  };
+  const next = corrected(stack.opened);
+  if (isDeepStrictEqual(next, stack.opened)) return;
+  await breakStaleLocks(stack);
+  // An import discards the operations of a killed run. Those on what is gone need no search.
+  const { pending_operations: pending = [] } = withNotes(stack.opened, readNotes(stack.notesFile)).deployment ?? {};
+  const open = pending.filter(({ resource: { type, urn } }) =>
+    isOfFamily(type, "kubernetes") ? !loss.isEmpty : !loss.vms.includes(nameOf(urn)),
+  );
+  if (pending.length > 0) writeNotes(stack.notesFile, open);
+  const { pending_operations: _, ...deployment } = next.deployment ?? {};
+  await stack.state.replace(stack.opened, { ...stack.opened, deployment });
+}
+
+async function restoreEtcd(session: Session, cluster: string, etcd: string): Promise<void> {
+  const { request, terminal } = session;
+  const { root } = foldersOf(projectFolder(request), request.lab);
+  const progress = readProgress(restoreRecordIn(join(root, cluster)));
+  const begun = progress && !progress.isOutdated && "snapshot" in progress ? progress.snapshot : undefined;
+  if (!begun) await deploy(session, cluster, { awaitsEtcd: true, continues: true });
+  terminal.options.stop.run.throwIfAborted();
+  const log = (line: string) => terminal.log(`${cluster}: ${line}`);
+  await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });
 }
 
 /** A refresh would take the objects with which `resume` adopts the VMs out of the state. An earlier run can have paused. */
@@ -65,72 +161,4 @@ async function requireResumed({ request, terminal }: Session, stack: string): Pr
     pauseOf(object) === "management-restore" ? describePause(stack, name, "management-restore") : [],
   );
   if (texts.length > 0) throw new Error(texts.join("\n"));
-}
-
-/** Names the downstream clusters whose new control planes wait for a snapshot. `up` does not wait for them. */
-async function withoutEtcd({ request, terminal }: Session, stack: string): Promise<string[]> {
-  const texts = await withStoredCluster(stack, request, terminal, async ({ picture, cluster }) => {
-    if (!picture.stored?.hasDownstream) return [];
-    const { kubectl } = managementOf(cluster);
-    const describe = async (name: string): Promise<string[]> => {
-      if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];
-      const next = orrery(`restore ${stack}/${name} --from latest --key <file>`);
-      return [`the downstream cluster ${name} has not come back, because it has lost its control planes; run ${next}`];
-    };
-    return (await Promise.all([...(await readClusters(kubectl)).keys()].map(describe))).flat();
-  });
-  return texts ?? [];
-}
-
-/** Checks the backups, and notes all that cannot be observed after the first change. */
-function begin(
-  { request, terminal, files }: Session,
-  { cluster, etcd, lostNodes, plan }: Work,
-): Promise<Journal | undefined> {
-  // The lab changes the working directory.
-  const cwd = process.cwd();
-  return withStoredCluster(cluster, { ...request, action: "up --refresh" }, terminal, async (found) => {
-    const { stack } = found.picture;
-    const { folders } = stack.engine;
-    if (etcd && etcd !== noSnapshot) {
-      await withPrivateFolder((folder) => openSnapshot(found, { from: etcd, key: request.key }, cwd, folder)).catch(
-        (error: unknown) => {
-          throw new Error(
-            `${messageOf(error)}; name a snapshot of etcd with --etcd, or start without one: --etcd ${noSnapshot}`,
-          );
-        },
-      );
-    }
-    const earlier = readRecord(folders, cluster, "recovering");
-    const items = plan?.backups?.items ?? [];
-    const downstream = (plan?.downstream?.clusters ?? []).map(({ name, backups }) => ({
-      name,
-      items: backups?.items ?? [],
-    }));
-    const readBackups = () =>
-      withDataContext(found, async (context) => {
-        const { password } = await found.identity();
-        const times = [{ name: undefined, items }, ...downstream].flatMap(({ name, items }) => {
-          const own = { ...context, cluster: dataOwner(context.cluster, name), password: dataPassword(password, name) };
-          return items.map(async (item) => [
-            journalId(item, name),
-            latestOf(await methodOf(item).list(item, own))?.time,
-          ]);
-        });
-        return Object.fromEntries(await Promise.all(times));
-      });
-    // A rebuilt cluster takes backups too.
-    const backups = (!etcd && earlier?.backups) || (await readBackups()) || {};
-    const journal = { etcd: etcd ?? earlier?.etcd, hasEtcd: !etcd, lostNodes, backups };
-    writeRecord(folders, cluster, "recovering", journal);
-    writeRecord(
-      folders,
-      cluster,
-      "recovered",
-      dataReportOf({ cluster, journal, data: readRecord(folders, cluster, "data"), items, downstream }),
-    );
-    for (const each of [await stack.engine.open(sharedStack), stack])
-      if (each) await renewCredentials(each, files.shared.proxmox);
-    return journal;
-  });
 }

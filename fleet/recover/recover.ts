@@ -9,6 +9,7 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { once } from "../../operations/nodes/node-operations.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { markRehearsal } from "../backend/rehearsal-backend.ts";
+import { timeOf } from "../backup/restore-point.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
@@ -19,13 +20,16 @@ import { requireCluster } from "../picture/with-cluster.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { backendName, versionsOf } from "../recovery-file/backend-states.ts";
 import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
-import { readRecord, writeRecord } from "../recovery-file/records.ts";
+import { readRecord, recordFile, writeRecord } from "../recovery-file/records.ts";
+import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { runSteps } from "../run/schedule.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { confirmRestored } from "./confirm-restored.ts";
 import { stateStep } from "./decide.ts";
 import { deploy } from "./deploy.ts";
-import { fileWarning, lookAt, secretsWarning } from "./look.ts";
+import { fileWarning, secretsWarning } from "./file-warnings.ts";
+import { type Look, lookAt, type Wishes } from "./look.ts";
+import { dataReportOf, itemsIn } from "./losses.ts";
 import {
   type ClusterRecovery,
   clusterLines,
@@ -38,7 +42,7 @@ import {
 import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal } from "./rehearsal.ts";
 import type { RecoverRequest, Session } from "./session.ts";
-import { existingStates, restoreStack, useCredentials } from "./states.ts";
+import { existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
 /** Asks the user to accept the plan that was just printed. */
 type Confirm = () => Promise<boolean>;
@@ -47,6 +51,7 @@ type Confirm = () => Promise<boolean>;
 export async function recover(request: RecoverRequest, terminal: Terminal, confirm: Confirm): Promise<Recovery> {
   const project = projectFolder(request);
   for (const name of request.clusters) requireCluster(project, name);
+  const wishes = wishesIn(request);
   const files = readStackFiles(project);
   if (request.rehearsal) beginRehearsal(request, files);
   const identities = readIdentities(request.key && resolve(request.key));
@@ -60,7 +65,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
 
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
     const file = await openRecoveryFile(engine, source);
-    return { file, saveCredentials: useCredentials(engine, file), recovery: await plan(session, engine, file) };
+    return { file, saveCredentials: useCredentials(engine, file), recovery: await plan(session, engine, file, wishes) };
   });
   for (const line of planLines(recovery)) terminal.log(line);
   if (request.dryRun) return recovery;
@@ -69,6 +74,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   if (isRehearsal()) markRehearsal(request);
   saveCredentials();
   await session.withEngine(async (engine) => {
+    saveDeployedFiles(engine, file);
     for (const [name, saved] of Object.entries(file.stacks)) await restoreStack(engine, name, saved);
   });
   const deployShared = once(() => deploy(session, sharedStack));
@@ -83,16 +89,34 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     // An interrupted run can have finished this cluster.
     const planned = readRecord(folders, each.cluster, "recovered");
     if (planned) Object.assign(each, await confirmRestored(session, each.cluster, planned));
-    if (clusters.every(isFine)) writeRecord(folders, each.cluster, "recovered");
+    if (each.isComplete === false) each.record = recordFile(folders, each.cluster, "recovered");
   }
-  return { ...recovery, ok: clusters.every(isFine), clusters };
+  const ok = clusters.every(isFine);
+  if (ok) for (const { cluster } of clusters) writeRecord(folders, cluster, "recovered");
+  return { ...recovery, ok, clusters };
 }
 
-function isFine({ action, error }: ClusterRecovery): boolean {
-  return action !== "blocked" && error === undefined;
+function isFine({ action, error, isComplete }: ClusterRecovery): boolean {
+  return action !== "blocked" && error === undefined && isComplete !== false;
 }
 
-async function plan({ request, files }: Session, engine: Engine, file: OpenedFile): Promise<Recovery> {
+function wishesIn({ etcd, at = "latest" }: RecoverRequest): Wishes {
+  return { etcd, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
+}
+
+function recoveryOf(cluster: string, { step, warnings, findings }: Look): ClusterRecovery {
+  if (!findings) return { cluster, ...step, warnings };
+  const { journal, data, plan, snapshot } = findings;
+  const { restored, kept = [], missing } = dataReportOf({ cluster, journal, data, ...itemsIn(plan) });
+  const aged = <T extends { time: string }>(each: T) => ({
+    ...each,
+    ageSeconds: Math.max(0, Math.round((Date.now() - Date.parse(each.time)) / 1000)),
+  });
+  const planned = { snapshot: snapshot && aged(snapshot), restored: restored.map(aged), kept, missing };
+  return { cluster, ...step, warnings, planned };
+}
+
+async function plan({ request, files }: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
   const { project, root } = engine.folders;
   const own = await existingStates(engine, file);
   const saved = Object.entries(file.stacks);
@@ -127,9 +151,10 @@ async function plan({ request, files }: Session, engine: Engine, file: OpenedFil
     if (deployedOf(state).clusterNames.length > 0) {
       const stack = new EngineStack(engine, name, state);
       const fromFile = written.includes(name) ? file.stacks[name] : undefined;
-      const picture = fromFile ? new ClusterPicture(stack, state) : await ClusterPicture.read(stack);
-      const { step, warnings } = await aboutStack({ name }, () => lookAt(picture, files, request.etcd, fromFile));
-      clusters.push({ cluster: name, ...step, warnings });
+      const picture = fromFile
+        ? new ClusterPicture(stack, await revealedState(state, file))
+        : await ClusterPicture.read(stack);
+      clusters.push(recoveryOf(name, await aboutStack({ name }, () => lookAt(picture, files, wishes, fromFile))));
     } else if (!file.stacks[name]) {
       const problem = `neither the recovery file nor the backend has cluster ${name}`;
       if (request.clusters.length > 0) throw new UsageError(problem);
@@ -167,18 +192,20 @@ async function recoverCluster(
   let current = planned;
   try {
     terminal.options.stop.run.throwIfAborted();
-    const { step, warnings, plan } = await session.withEngine(async (engine) => {
+    const look = await session.withEngine(async (engine) => {
       const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
       await picture.saveCredentials();
-      return lookAt(picture, files, request.etcd);
+      return lookAt(picture, files, wishesIn(request));
     });
-    current = { cluster, ...step, warnings };
-    if (step.action === "none" || step.action === "blocked") return current;
+    const { step, findings } = look;
+    current = recoveryOf(cluster, look);
+    if (!findings) return current;
     if (clusterLines(current)[0] !== clusterLines(planned)[0]) {
       for (const line of clusterLines(current)) terminal.log(line);
       if (!(await confirm())) throw new Error("its plan was not confirmed");
     }
-    return { ...current, warnings: await rebuild(session, { cluster, ...step, plan, deployShared }) };
+    const etcd = step.action === "rebuild" ? step.etcd : undefined;
+    return { ...current, warnings: await rebuild(session, { cluster, etcd, ...findings, deployShared }) };
   } catch (error) {
     return { ...current, warnings: [], error: messageOf(error) };
   }

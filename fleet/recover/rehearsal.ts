@@ -12,6 +12,7 @@ import { type Engine, EngineStack } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { OpenedFile } from "../recovery-file/open.ts";
+import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { lookAt } from "./look.ts";
 import type { RecoverRequest } from "./session.ts";
@@ -39,8 +40,11 @@ export async function checkRehearsal(
 ): Promise<string> {
   for (const [name, saved] of Object.entries(file.stacks)) {
     if (!written.includes(name) || deployedOf(saved.state).clusterNames.length === 0) continue;
-    const picture = new ClusterPicture(new EngineStack(engine, name, saved.state), saved.state);
-    const { step, plan } = await aboutStack({ name }, () => lookAt(picture, files, undefined, saved));
+    const picture = new ClusterPicture(
+      new EngineStack(engine, name, saved.state),
+      await revealedState(saved.state, file),
+    );
+    const { step, findings } = await aboutStack({ name }, () => lookAt(picture, files, {}, saved));
     if (picture.deployed.isBootstrapped && (step.action !== "rebuild" || step.etcd !== noSnapshot)) {
       const reason = step.action === "blocked" ? step.reason : "some of its machines exist";
       throw new Error(
@@ -48,7 +52,7 @@ export async function checkRehearsal(
           "name spare hosts in the stack files of this clone, and use a network without a route to production",
       );
     }
-    const problem = plan && rehearsalProblem(plan);
+    const problem = findings?.plan && rehearsalProblem(findings.plan);
     if (problem) throw new Error(`cluster ${name}: ${problem}`);
   }
   return (

@@ -13,6 +13,8 @@ export interface RecoverRequest extends ProjectRequest {
   from?: string;
   /** Value for `restore --from`. @default depends on the nodes that are left */
   etcd?: string;
+  /** Time with its zone, for the data and for etcd. @default the latest backups */
+  at?: string;
   stateOnly?: boolean;
   dryRun?: boolean;
   rehearsal?: boolean;

@@ -79,6 +79,15 @@ export function useCredentials(engine: Engine, { passphrase, tokens = "", author
   };
 }
 
+/** Saves the deployed stack files. An unfinished recovery can have deployed some of the site's files since its start. */
+export function saveDeployedFiles({ folders }: Engine, { stacks }: RecoveryFile): void {
+  const isUnfinished = Object.keys(stacks).some((name) => readRecord(folders, name, "recovered"));
+  for (const [name, { stackFile }] of Object.entries(stacks)) {
+    const path = join(folders.root, "recovered", stackFileName(name));
+    if (stackFile && !(isUnfinished && existsSync(path))) writePrivate(path, stackFile);
+  }
+}
+
 /** Stores a saved state, unless the backend has a better one by now. */
 export async function restoreStack(engine: Engine, name: string, saved: SavedStack): Promise<void> {
   const { folders, settings } = engine;
@@ -87,7 +96,6 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   await engine.removeTornSidecars(name);
   const found = await engine.readState(name);
   const step = stateStep(saved.state, await usedState(engine, name, found));
-  if (saved.stackFile) writePrivate(join(recovered, stackFileName(name)), saved.stackFile);
   if (step === "destroyed" || step === "unrelated") return;
 
   // The salt of a stack without secrets is only in the engine's copy, like all secrets of the lab.

@@ -51,7 +51,9 @@ async function collectStack(stack: EngineStack, isAsked: boolean): Promise<Saved
   // The service that has the key of a state can be lost too.
   const plain = engine.settings.lab || saltOf(opened) ? undefined : await stack.state.read({ showSecrets: true });
   const recorded = readRecord(folders, name, "deployed");
-  const isCurrent = recorded && recorded.timeMs >= versionOf(opened).timeMs;
+  const journal = readRecord(folders, name, "recovering");
+  // An unfinished recovery has changed the state, but has not deployed the site's file.
+  const isCurrent = recorded && (journal || recorded.timeMs >= versionOf(opened).timeMs);
   const saved = {
     state: withNotes(plain ?? opened, readNotes(stack.notesFile)),
     stackFile: isCurrent ? recorded.text : (textIfAny(join(folders.work, stackFileName(name))) ?? recorded?.text),
@@ -65,7 +67,6 @@ async function collectStack(stack: EngineStack, isAsked: boolean): Promise<Saved
         string,
         string | undefined
       >);
-  const journal = readRecord(folders, name, "recovering");
   // During a recovery, and while the cluster does not answer, the earlier list says what it had.
   if (kubeconfig && !journal && (isAsked || !readRecord(folders, name, "data"))) {
     const items = await readDataPlaces(kubeconfig);

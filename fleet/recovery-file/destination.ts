@@ -15,7 +15,7 @@ import type { Engine } from "../engine/engine.ts";
 import { type BucketChoice, choicesOf } from "./coverage.ts";
 import { RecoveryStore, type Retention } from "./store.ts";
 
-const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
+export const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
 
 export interface Destination extends Omit<BucketAccess, "secretAccessKey">, Retention {
   publicKey: PublicKeys;
@@ -59,7 +59,7 @@ export async function openClusterStore(engine: Engine, stack: string, bucket: Bu
   return new RecoveryStore(new Bucket({ ...bucket, secretAccessKey }), siteName(engine));
 }
 
-async function secretOf(engine: Engine, destination: Destination): Promise<string> {
+export async function secretOf(engine: Engine, destination: Destination): Promise<string> {
   const { stacks, endpoint, accessKeyId } = destination;
   // The lab's own buckets accept any secret.
   if (serverOf(endpoint) !== endpoint) return "lab";

@@ -23,6 +23,13 @@ export const dataListSchema = z.object({
 });
 export type DataList = z.infer<typeof dataListSchema>;
 
+/**
+ * What has become of an item. `absent`: the cluster does not have it, so `up` restores it. `erased`: its volumes were only
+ * on disks that are gone. `doubtful`: they were only on lost nodes, which can still have the disks.
+ */
+const fateSchema = z.enum(["kept", "absent", "erased", "doubtful"]);
+export type Fate = z.infer<typeof fateSchema>;
+
 /** Findings of `recover` from before it changed a cluster. It cannot observe them again after an interruption. */
 export const journalSchema = z.object({
   /** Value for `restore --from`. Absent if etcd has survived. */
@@ -30,15 +37,41 @@ export const journalSchema = z.object({
   /** Whether etcd has run since. */
   hasEtcd: z.boolean(),
   lostNodes: z.array(z.string()),
-  /** Time of the newest backup of each item, by its ID. */
+  /** Lost nodes of which no disk with data is left. */
+  wipedNodes: z.array(z.string()).optional(),
+  /** Value of `--at` in ISO 8601. */
+  until: z.string().optional(),
+  /** Time of the backup that each item gets if it is lost, by its ID. */
   backups: z.record(z.string(), z.string()),
+  /** Those backups; null for an item without one. */
+  points: z
+    .record(z.string(), z.object({ folder: z.string(), id: z.string(), time: z.string() }).nullable())
+    .optional(),
+  /** IDs of the items that had scheduled backups. */
+  scheduled: z.array(z.string()).optional(),
+  /** As the cluster has shown them when it had etcd again, with the result of `presentItems`. */
+  fates: z.record(z.string(), fateSchema).optional(),
+  identities: z.record(z.string(), z.string()).optional(),
 });
 export type Journal = z.infer<typeof journalSchema>;
 
-/** The data that a recovery restores, and what does not come back. It is kept until `recover` has printed it. */
+/** The data that a recovery restores, and what does not come back. It is kept until `recover` has seen that data. */
 const dataReportSchema = z.object({
   restored: z.array(z.object({ item: z.string(), time: z.string() })),
-  missing: z.array(z.object({ item: z.string(), reason: z.string() })),
+  /** Items that keep the data that they have. */
+  kept: z.array(z.object({ item: z.string() })).optional(),
+  missing: z.array(
+    z.object({
+      item: z.string(),
+      reason: z.string(),
+      /** Whether the recovery is incomplete without it. */
+      isFailure: z.boolean().optional(),
+      /** Whether it has left the setting `backup`. That is a failure if it exists without its data. */
+      isUnlisted: z.boolean().optional(),
+    }),
+  ),
+  /** As in the journal. */
+  etcd: z.string().optional(),
 });
 export type DataReport = z.infer<typeof dataReportSchema>;
 
@@ -51,18 +84,22 @@ const schemas = {
 };
 type Records = { [Name in keyof typeof schemas]: z.infer<(typeof schemas)[Name]> };
 
-export function readRecord<N extends keyof Records>({ root }: Folders, stack: string, name: N): Records[N] | undefined {
-  return parseJson<unknown>(schemas[name], textIfAny(join(root, stack, `${name}.json`))) as Records[N] | undefined;
+export function recordFile({ root }: Folders, stack: string, name: keyof Records): string {
+  return join(root, stack, `${name}.json`);
+}
+
+export function readRecord<N extends keyof Records>(folders: Folders, stack: string, name: N): Records[N] | undefined {
+  return parseJson<unknown>(schemas[name], textIfAny(recordFile(folders, stack, name))) as Records[N] | undefined;
 }
 
 /** @param value undefined deletes the record */
 export function writeRecord<N extends keyof Records>(
-  { root }: Folders,
+  folders: Folders,
   stack: string,
   name: N,
   value?: Records[N],
 ): void {
-  const file = join(root, stack, `${name}.json`);
+  const file = recordFile(folders, stack, name);
   if (value) writePrivate(file, JSON.stringify(value));
   else rmSync(file, { force: true });
 }

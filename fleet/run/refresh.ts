@@ -24,10 +24,7 @@ const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
 export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
   stack.purpose.isRefreshed = true;
   if (await refreshAll(run, stack)) return deploy();
-  const resources = resourcesOf(await stack.state.read());
-  const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
-  const urns = machines.map(({ urn }) => urn);
-  await refreshResources(run, stack, urns, "refreshing the machines, because Kubernetes is down");
+  await refreshMachines(run, stack);
   await deploy();
   run.earlierChanges = run.changes;
   if (!(await refreshAll(run, stack))) {
@@ -39,6 +36,14 @@ export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, depl
   const result = await deploy();
   if (run.touched) run.outcome.result = "changed";
   return result;
+}
+
+/** Refreshes all that is outside of Kubernetes. */
+export async function refreshMachines(run: StackRun, stack: EngineStack): Promise<void> {
+  const resources = resourcesOf(await stack.state.read());
+  const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
+  const urns = machines.map(({ urn }) => urn);
+  await refreshResources(run, stack, urns, "refreshing the machines, because Kubernetes is down");
 }
 
 /**

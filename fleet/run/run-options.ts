@@ -1,3 +1,4 @@
+import type { RecoveryRun } from "../../stacks/options.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
 import type { Display } from "../progress/display.ts";
 import type { Stop } from "./stop.ts";
@@ -25,6 +26,11 @@ export interface RunOptions extends LabSettings {
   skipUpToDate?: boolean;
   /** Whether `up` previews a stack before it deploys the stack. @default true */
   previewFirst?: boolean;
-  /** Whether an `up` succeeds if it stops because the control planes wait for a restore. @default false */
-  untilRestore?: boolean;
+  /** @default the `up` is not a step of `recover` */
+  recovery?: RecoveryStep;
+}
+
+export interface RecoveryStep extends RecoveryRun {
+  /** Whether further steps follow. Otherwise, a successful `up` ends the recovery. @default false */
+  continues?: boolean;
 }

@@ -145,9 +145,8 @@ async function runStack(run: StackRun): Promise<boolean> {
       interrupted: run.stopped.aborted,
       stopReason: run.stopped.reason,
     });
-    const isExpected = fleet.options.untilRestore && failure.causes.some(({ reason }) => reason === "lost-etcd");
     if (error instanceof NotConfirmed) Object.assign(outcome, { result: "skipped", skipped: notConfirmed });
-    else Object.assign(outcome, isExpected ? { result: "changed" } : { result: "failed", failure });
+    else Object.assign(outcome, { result: "failed", failure });
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
   const { verb } = fleet.request;

@@ -29,9 +29,10 @@ import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
 import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
+import { excludedBeforeRestore } from "./before-restore.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
-import { deployRefreshed, refreshResources } from "./refresh.ts";
+import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts";
 import { runningRelease } from "./running-versions.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
@@ -56,6 +57,8 @@ export async function up(run: StackRun): Promise<void> {
   if (request.refresh || replacedNode !== undefined) requireSameGroups(stack, selection.files.shared.proxmox);
   if (request.refresh) await excludeUnreadableImages(run, stack);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
+  stack.purpose.recovery = options.recovery;
+  if (options.recovery?.awaitsEtcd) return installLostNodes(run, stack);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 
   if (replacedNode !== undefined && plan) {
@@ -79,7 +82,7 @@ export async function up(run: StackRun): Promise<void> {
     run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   }
   recordDeployedFile(folders, run.stack);
-  if ((request.refresh || run.touched) && !options.untilRestore) writeRecord(folders, run.stack, "recovering");
+  if ((request.refresh || run.touched) && !options.recovery?.continues) writeRecord(folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);
   const { summary, warnings, conditions = [] } = run.outcome;
   if (conditions.some(({ kind }) => kind === "shutdown")) return;
@@ -91,6 +94,18 @@ export async function up(run: StackRun): Promise<void> {
   await reportDownstreamAddons(run);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
+}
+
+/** Deploys only what needs no etcd. */
+async function installLostNodes(run: StackRun, stack: EngineStack): Promise<void> {
+  const planned = run.plan?.facts.nodes;
+  await refreshMachines(run, stack);
+  await completeFrozenInputs(stack, planned);
+  await clearLastUp(run, stack);
+  const exclude = excludedBeforeRestore(await stack.state.read(), planned);
+  run.touched = true;
+  await upWithRetry(run, stack, { ...run.begin("installing the lost nodes"), exclude });
+  report(run);
 }
 
 /** Empties a node, so that the next operation creates it again. A VM that no longer exists only has to leave the state. */
@@ -230,7 +245,7 @@ async function upWithRetry(run: StackRun, stack: EngineStack, options: Operation
     const again = run.returnTo(phase, tracker);
     if (!settled || settled.adopted.length === 0) throw error;
     tracker.clearFailures();
-    return upWithRetry(run, stack, again);
+    return upWithRetry(run, stack, { ...options, ...again });
   }
 }
 

@@ -80,8 +80,13 @@ async function answer(request: IncomingMessage, key: Buffer, token: string): Pro
  * @param encryptedKey data key in the stack file
  */
 export function stackEncrypter(folder: string, encryptedKey: string): (secret: string) => string {
-  const dataKey = decrypt(keyIn(join(folder, "vault.key")), Buffer.from(encryptedKey, "base64").toString());
+  const dataKey = dataKeyOf(keyIn(join(folder, "vault.key")), encryptedKey);
   return (secret) => ["v1", ...seal(dataKey, Buffer.from(secret)).map((part) => part.toString("base64"))].join(":");
+}
+
+/** Returns the key that encrypts the secrets of a stack. */
+export function dataKeyOf(key: Buffer, encryptedKey: string): Buffer {
+  return decrypt(key, Buffer.from(encryptedKey, "base64").toString());
 }
 
 function encrypt(key: Buffer, plaintext: Buffer): string {

@@ -66,6 +66,8 @@ interface NodeHooksArgs
   configurations: Map<string, pulumi.Output<string>>;
   /** State of the stack. Nodes of a destroyed cluster are not removed from it first. */
   deployedStack: DeployedStack;
+  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
+  awaitsEtcd?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. */
   beforeChanges: () => Promise<void>;
   /** Returns the values of a node that a preview can print. */

@@ -117,6 +117,14 @@ export class Rejoin extends Operation<RejoinOptions> {
     return done;
   }
 
+  /** Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured ones. */
+  prepareRestore(): Promise<void> {
+    const { cluster, created } = this.options;
+    // An interrupted run can have created the VM of a control plane.
+    const booting = cluster.nodes.filter(({ name, role }) => role === "controlplane" || lostMachine(name, created));
+    return this.tools.use(async (tools) => this.configureLost(await this.findLost(booting, tools), tools));
+  }
+
   /** Finds the nodes that {@link run} will restore or report. Empty if no node answers. */
   preview(): Promise<Absence[]> {
     const { cluster, created } = this.options;
@@ -229,19 +237,17 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   /** Returns the cluster's members; undefined if it is not available and nothing can be done about it. */
   private async membership(tools: Tools): Promise<Membership | undefined> {
-    const { cluster, created, healthTimeoutSeconds, log } = this.options;
+    const { cluster, created, log } = this.options;
     let found: Membership | undefined;
     const reasons = await tryUntil(async () => {
       found = await readMembership(cluster.nodes, tools);
     }, answerSeconds);
     // `pulumi destroy` also runs the program for a cluster that was never bootstrapped.
     if (found || cluster.isNew) return found;
-    const recreated = cluster.nodes.filter(({ name }) => lostMachine(name, created));
-    await Promise.all(recreated.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
-    await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
-    await Promise.all(cluster.nodes.map((node) => this.checkMachine(node, tools)));
-    await this.waitForInstalled(tools);
-    const lost = await this.lostControlPlanes(tools);
+    const lost = await this.findLost(
+      cluster.nodes.filter(({ name }) => lostMachine(name, created)),
+      tools,
+    );
     if (lost.length === 0) {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
       return undefined;
@@ -254,13 +260,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     await this.options.beforeRepair?.();
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
-    // New nodes wait for their resource: without it in the state, nothing would remove them from the cluster again.
-    const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
-    for (const { node, remedy } of lost) if (remedy === "configure" && isRecorded(node)) await this.apply(node, tools);
-    // After a restore, Kubernetes reports lost workers as ready for a minute, so the next `up` would skip them.
-    for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
-      if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
-    }
+    await this.configureLost(lost, tools);
     // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
     const loss = failureMessage("lost-etcd", "has lost its data: no control plane has a working etcd member");
     throw new RunError(
@@ -268,6 +268,27 @@ export class Rejoin extends Operation<RejoinOptions> {
         `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
         "and `--from none` starts an empty cluster",
     );
+  }
+
+  /** Waits for machines that boot, and returns the control planes without data. */
+  private async findLost(booting: GateNode[], tools: Tools): Promise<Absence[]> {
+    const { cluster, healthTimeoutSeconds } = this.options;
+    await Promise.all(booting.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
+    await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
+    await Promise.all(cluster.nodes.map((node) => this.checkMachine(node, tools)));
+    await this.waitForInstalled(tools);
+    return this.lostControlPlanes(tools);
+  }
+
+  private async configureLost(lost: Absence[], tools: Tools): Promise<void> {
+    const { cluster, created } = this.options;
+    // New nodes wait for their resource: without it in the state, nothing would remove them from the cluster again.
+    const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
+    for (const { node, remedy } of lost) if (remedy === "configure" && isRecorded(node)) await this.apply(node, tools);
+    // After a restore, Kubernetes reports lost workers as ready for a minute, so the next `up` would skip them.
+    for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
+      if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
+    }
   }
 
   /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */

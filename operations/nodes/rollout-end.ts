@@ -23,6 +23,8 @@ interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
   isPreview: boolean;
   /** Whether this run creates the cluster. */
   isBootstrapping: boolean;
+  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
+  awaitsEtcd?: boolean;
   proxmox: ProxmoxApi;
   lock: RolloutLock;
   repairs: Repairs;
@@ -47,6 +49,7 @@ export class RolloutEnd {
 
   /** A preview changes nothing, and returns the nodes that `up` would repair. */
   async run(operations: NodeOperations): Promise<PlannedRepairs> {
+    if (this.args.awaitsEtcd) return operations.rejoin.prepareRestore().then(() => ({}));
     // New nodes cannot be absent.
     if (operations.options.cluster.nodes.every((node) => operations.created.configurations.has(node.name))) {
       if (!this.args.isBootstrapping) return {};

@@ -28,6 +28,8 @@ export interface NodeRemains extends Pick<GateNode, "name" | "role"> {
   state: "alive" | "idle" | "lost" | "foreign" | "unknown";
   /** Why it is unknown, as a clause that names the node. */
   reason?: string;
+  /** Whether the VM of a lost node exists. @default false */
+  hasVm?: true;
 }
 
 export interface Remains {
@@ -48,7 +50,7 @@ export interface KnownVms {
   hosts: string[];
 }
 
-type Finding = Pick<NodeRemains, "state" | "reason">;
+type Finding = Pick<NodeRemains, "state" | "reason" | "hasVm">;
 
 export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Remains> {
   return new ClusterTools(cluster).use(async (tools) => {
@@ -74,7 +76,7 @@ async function find(node: GateNode, cluster: RunningCluster, known: KnownVms, to
     return isForeign ? { state: "foreign" } : unknown(`${node.name} answers with an error (${answer.reason})`);
   }
   const vm = known.vms.get(node.name);
-  if (vm) return answer.kind === "empty" ? { state: "lost" } : findVm({ ...vm, name: node.name }, known);
+  if (vm) return answer.kind === "empty" ? { state: "lost", hasVm: true } : findVm({ ...vm, name: node.name }, known);
   const problem = await unknownMachineProblem(node, tools);
   if (problem) return unknown(problem);
   return answer.kind === "empty" || (await findWaiting(node, tools))

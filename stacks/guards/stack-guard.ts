@@ -74,7 +74,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const deployedStack = new DeployedStack(urns, destroying);
   const stored = deployedIn(state);
   const isRunning = stack === sharedStack ? !isEmpty(state) : stored.isBootstrapped;
-  if (isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing) {
+  if (isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing && !options.recovery?.awaitsEtcd) {
     const isReplacing = emptiedNode !== undefined;
     deployedStack.preflight = new Preflight({ state, storedKubeconfig: stored.kubeconfig?.(), isReplacing });
   }

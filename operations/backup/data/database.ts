@@ -7,7 +7,6 @@ import { isRehearsal } from "../rehearsal.ts";
 import {
   folderOf,
   foldersOf,
-  latestOf,
   listPoints,
   loadObjects,
   restoredAnnotation,
@@ -16,6 +15,7 @@ import {
 } from "./folders.ts";
 import { type Hold, hold, readHold, release } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
+import { pointFor } from "./point-for.ts";
 import { endOfWal, pointsIn } from "./postgres/barman.ts";
 import { type Database, hasOwnArchive, partsOf, readDatabase } from "./postgres/cluster.ts";
 import { testBackup } from "./postgres/copy.ts";
@@ -111,7 +111,7 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
   // A new database adopts the PVCs that a user has kept.
   const claims = await partsOf(item, kubectl, "persistentvolumeclaims");
   if (claims.some(({ metadata }) => !("ownerReferences" in metadata))) return false;
-  const point = latestOf(await list(item, context));
+  const point = pointFor(item, await list(item, context), context);
   if (point) await hold<Restore>(item, context, { point, objects: await objectsFor(item, point, context) });
   return point !== undefined;
 }

@@ -14,10 +14,10 @@ interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name"> {
 /** A cluster that is down must not delay the end of a command for long. */
 const answerMs = 20_000;
 
-export function readDataPlaces(kubeconfig: string): Promise<Observation<DataPlace[]>> {
+export function readDataPlaces(kubeconfig: string, timeoutMs: number = answerMs): Promise<Observation<DataPlace[]>> {
   return observe(() =>
     withPrivateFolder(async ({ write }) => {
-      const kubectl = kubectlFor(await write("kubeconfig", kubeconfig), AbortSignal.timeout(answerMs));
+      const kubectl = kubectlFor(await write("kubeconfig", kubeconfig), AbortSignal.timeout(timeoutMs));
       const all = await readCoverage(kubectl);
       if (all.length === 0) return [];
       const { holdings } = await readVolumeCopies(kubectl);

@@ -3,9 +3,10 @@ import { cli, orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../facts/message.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
-import { latestOf, listPoints, restoredAnnotation, warnIfUnrelated } from "./folders.ts";
+import { listPoints, restoredAnnotation, warnIfUnrelated } from "./folders.ts";
 import { type Hold, hold, mustStop, passLabels, podsWith, readHold, release, stopPods } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
+import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
 import { type ClaimManifest, classBeside, discardClaim, originOf, readClaim } from "./volsync/claims.ts";
@@ -54,7 +55,7 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
   const claim = await readClaim(item, context.kubectl);
   // Git can create the PVC first. Without a volume, it has no files that a restore would replace.
   const isWaiting = claim && !claim.spec.volumeName && originOf(claim) === undefined;
-  if ((claim && !isWaiting) || !latestOf(await list(item, context))) return false;
+  if ((claim && !isWaiting) || !pointFor(item, await list(item, context), context)) return false;
   await hold(item, context);
   // An application that has started in the meantime can have written files.
   if (
@@ -70,7 +71,7 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
 async function recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined> {
   const held = await readHold(item, context);
   if (!held) return undefined;
-  const point = held.point ?? latestOf(await list(item, context));
+  const point = held.point ?? pointFor(item, await list(item, context), context);
   if (!point) throw new Error(`the backups of ${itemId(item)} no longer exist`);
   const saved = await loadSaved(point.folder, context);
   const origin = held.point ? undefined : originOf((await readClaim(item, context.kubectl)) ?? saved.claim);

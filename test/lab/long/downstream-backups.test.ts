@@ -107,7 +107,7 @@ describe("backups of a downstream cluster that Git manages", function () {
     const ofTenant = "volume default/files of tenant";
     const restored = [database, claimed, ofTenant].map((item) => ({ item, time: "2026-01-01T00:00:00Z" }));
     writeRecord(foldersOf(site.folder, true), "sol", "recovered", { restored, missing: [] });
-    const [sol] = ((await runCommand(site, 0, "recover", "--key", key)) as Recovery).clusters;
+    const [sol] = ((await runCommand(site, 1, "recover", "--key", key)) as Recovery).clusters;
     assert.deepEqual(sol?.restored, restored.slice(0, 1));
     assert.match(JSON.stringify(sol?.missing), /of tenant".*does not exist yet.*files of media".*was not restored/);
   });

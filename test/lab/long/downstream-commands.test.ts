@@ -205,7 +205,7 @@ describe("commands for a downstream cluster", () => {
     fleet("backup media");
     fleet("backup sol");
     await lose(["solcp01", ...vms()]);
-    assert.match(fleet(`${recover} sol --etcd latest`), /media has not come back.*restore sol\/media --from latest/);
+    assert.match(fleet(`${recover} sol --etcd latest`, 1), /media has not come back.*restore sol\/media --from latest/);
     fleet(`restore sol/media --from latest --key ${key}`);
     await site.pass(900);
     assert.match(fleet("status media"), /^sol: healthy/m);

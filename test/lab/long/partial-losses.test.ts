@@ -67,7 +67,7 @@ describe("recover, for a cluster of VMs", function () {
     setOffline();
   });
 
-  it("refuses to rebuild a cluster from a stack file that has removed a node", async () => {
+  it("refuses to rebuild a cluster from a stack file that has removed a running node", async () => {
     site.edit("luna", (config) => Object.assign(config, { workers: {} }));
     assert.match(await outcome(), /"blocked".*its stack file no longer has lunawk01/);
     site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
@@ -78,11 +78,11 @@ describe("recover, for a cluster of VMs", function () {
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("v1", "Namespace", "manual")));
   });
 
-  it("does not remove nodes from a running cluster if Git is behind", async () => {
+  it("removes a lost worker that the stack file no longer has from a running cluster", async () => {
     await withLab(site, ({ env }) => stopVms(env, ["lunawk01"], "delete"));
     site.edit("luna", (config) => Object.assign(config, { workers: {} }));
-    assert.match(await outcome(), /"blocked".*its stack file no longer has lunawk01/);
-    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
+    assert.match(await outcome(), /"deploy","lostNodes":\["lunawk01"\]/);
+    await byHand(site, "luna", async ({ api }) => assert.equal(api.all("nodes").length, 1));
   });
 
   it("is the way out of `up --only` on new hosts, even if Git is ahead", async () => {

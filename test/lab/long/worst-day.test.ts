@@ -34,7 +34,7 @@ describe("sol after the loss of its hosts and of the laptop", function () {
   let saved: { backups: string[]; openbao?: string };
 
   /** Runs `recover`, and kills it with its engine as soon as it has reached a step. */
-  async function killAt(isReached: (output: string) => boolean): Promise<void> {
+  async function killAt(isReached: () => boolean): Promise<void> {
     const args = [join(projectFolder, "fleet/main.ts"), "recover", "--key", key, "--lab", "--folder", site.folder];
     // Other tests save time without checkpoints, but users have them.
     const env = { ...process.env, PULUMI_SKIP_CHECKPOINTS: "false" };
@@ -42,7 +42,7 @@ describe("sol after the loss of its hosts and of the laptop", function () {
     let output = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
     const watch = setInterval(() => {
-      if (!child.pid || !isReached(output)) return;
+      if (!child.pid || !isReached()) return;
       clearInterval(watch);
       process.kill(-child.pid, "SIGKILL");
     }, 100);
@@ -79,11 +79,11 @@ describe("sol after the loss of its hosts and of the laptop", function () {
   });
   after(() => site.remove());
 
-  const steps: Record<string, (output: string) => boolean> = {
+  const steps: Record<string, () => boolean> = {
     "restores the states": () => existsSync(join(lab, "state/.pulumi/stacks/orrery/sol.json")),
     "deploys shared": () => JSON.stringify(site.world().parts.proxmox?.files).includes("talos-"),
     "creates the VMs": () => Object.keys(site.world().parts.proxmox?.vms ?? {}).length > 1,
-    "starts etcd": (output) => output.includes("sol: waiting for Kubernetes"),
+    "starts etcd": () => Object.keys(site.world().parts.kubernetes?.clusters ?? {}).length > 0,
     "restores the data": () => Object.keys(site.world().parts.databases ?? {}).length > 0,
   };
   for (const [step, isReached] of Object.entries(steps)) {

@@ -5,9 +5,10 @@
 import { messageOf } from "../../../../facts/message.ts";
 import { requireWithin } from "../../../../machines/wait.ts";
 import { readObject } from "../../../clients/kubectl.ts";
-import { latestOf, loadObjects, restoredAnnotation } from "../folders.ts";
+import { loadObjects, restoredAnnotation } from "../folders.ts";
 import { type Hold, hold, readHold, release, stopPods } from "../hold.ts";
 import { createMissing, mergeInto, placeOf } from "../objects.ts";
+import { pointFor } from "../point-for.ts";
 import { itemId } from "../record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "../types.ts";
 import { backupName, restoreJob, type ServerPod, serverPodOf } from "./jobs.ts";
@@ -49,16 +50,20 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
     return false;
   }
   if (await readHold(item, context)) return true;
-  if ((await claimsOf(item, context)).length > 0 || (await listSnapshots(item, context)).length === 0) return false;
+  if ((await claimsOf(item, context)).length > 0 || !(await hasBackup(item, context))) return false;
   await hold(item, context, { claims: [firstClaimName(item)] });
   return true;
+}
+
+async function hasBackup(item: BackupItem, context: DataContext): Promise<boolean> {
+  return pointFor(item, await listSnapshots(item, context), context) !== undefined;
 }
 
 async function recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined> {
   const { kubectl, progress } = context;
   const held = await readHold<OpenbaoHold>(item, context);
   if (!held) return undefined;
-  const point = held.point ?? latestOf(await listSnapshots(item, context));
+  const point = held.point ?? pointFor(item, await listSnapshots(item, context), context);
   if (!point)
     throw new Error(`${itemId(item)} no longer has a backup; add ${item.namespace}/${item.name} to backup.startEmpty`);
   const { server, spec } = await prepare(point, context);

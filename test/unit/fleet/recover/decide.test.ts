@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { StackFiles } from "../../../../config/load.ts";
-import { type Circumstances, clusterStep } from "../../../../fleet/recover/decide.ts";
+import { type Circumstances, clusterStep, lossOf } from "../../../../fleet/recover/decide.ts";
 import { dataReportOf } from "../../../../fleet/recover/losses.ts";
 import { inOrder } from "../../../../fleet/recover/recover.ts";
 import type { Client } from "../../../../machines/proxmox/group-access.ts";
@@ -10,8 +10,39 @@ import { findVm, type NodeRemains } from "../../../../operations/picture/remains
 
 const journal = { etcd: "none", hasEtcd: false, lostNodes: ["wk"], backups: {} };
 
+/** @param states of two control planes and a worker */
+function nodesIn(states: string): NodeRemains[] {
+  return states
+    .split(" ")
+    .map((state, index) => ({ name: `n${index}`, role: index < 2 ? "controlplane" : "worker", state }) as NodeRemains);
+}
+
+describe("what a recovery removes from the state", () => {
+  // The stack file only has the first node.
+  const cases: [states: string, etcd: string | undefined, nodes: string, isEmpty: boolean][] = [
+    ["lost lost lost", "none", "n0 n1 n2", true],
+    ["lost lost unknown", "none", "n1", true],
+    ["lost unknown lost", "none", "n2", false],
+    ["lost lost lost", "latest", "n1 n2", false],
+    ["alive lost lost", undefined, "n2", false],
+  ];
+  for (const [states, etcd, expected, isEmpty] of cases) {
+    it(`is ${expected}${isEmpty ? " and the objects" : ""} for ${states} with etcd from ${etcd ?? "its members"}`, () => {
+      const step = {
+        lostNodes: [],
+        ...(etcd ? ({ action: "rebuild", etcd } as const) : ({ action: "deploy" } as const)),
+      };
+      const loss = lossOf(
+        step,
+        { hasQuorum: !etcd, nodes: nodesIn(states) },
+        { planned: ["n0"], isBootstrapped: true },
+      );
+      assert.deepEqual([loss.nodes.join(" "), loss.isEmpty], [expected, isEmpty]);
+    });
+  }
+});
+
 describe("the plan of a recovery", () => {
-  // The states of two control planes and a worker.
   const cases: [states: string, hasQuorum: boolean, given: Circumstances, step: string][] = [
     ["alive alive unknown", true, { etcd: "none" }, "none"],
     ["alive alive lost", true, {}, "deploy"],
@@ -29,15 +60,12 @@ describe("the plan of a recovery", () => {
     ["alive alive alive", true, { journal, isRestoring: true }, "rebuild none"],
     ["alive alive alive", true, { journal }, "deploy"],
     ["lost lost alive", false, { journal: { ...journal, hasEtcd: true } }, "rebuild latest"],
+    ["unknown alive lost", false, { isUnstarted: true }, "rebuild none"],
+    ["lost lost lost", false, { isUnstarted: true, etcd: "latest" }, "blocked"],
   ];
   for (const [states, hasQuorum, given, expected] of cases) {
     it(`is "${expected}" for ${states} with ${Object.keys(given).join(", ") || "nothing else"}`, () => {
-      const nodes = states
-        .split(" ")
-        .map(
-          (state, index) => ({ name: `n${index}`, role: index < 2 ? "controlplane" : "worker", state }) as NodeRemains,
-        );
-      const step = clusterStep({ hasQuorum, nodes }, given);
+      const step = clusterStep({ hasQuorum, nodes: nodesIn(states) }, given);
       assert.equal(step.action === "rebuild" ? `rebuild ${step.etcd}` : step.action, expected);
     });
   }

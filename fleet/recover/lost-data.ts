@@ -1,0 +1,112 @@
+/** Restores the items whose objects are in etcd, but whose volumes were on lost nodes. */
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { hold } from "../../operations/backup/data/hold.ts";
+import { readDataPlaces } from "../../operations/backup/data/places.ts";
+import { isRestored, presentItems } from "../../operations/backup/data/presence.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
+import { readClaim } from "../../operations/backup/data/volsync/claims.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { restoreData } from "../backup/restore-data.ts";
+import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import type { DataList, Fate, Journal } from "../recovery-file/records.ts";
+import { fateOf } from "./losses.ts";
+import type { Session } from "./session.ts";
+
+/** An API server that has just started is slow. */
+const answerMs = 180_000;
+
+/** A recovery whose etcd runs. */
+export interface Running {
+  cluster: string;
+  plan?: ClusterPlan;
+  data?: DataList;
+  /** Stores a change of the journal, and returns the result. */
+  note: (change?: Partial<Journal>) => Journal;
+}
+
+/**
+ * Runs before the last `up`. It notes what has become of each item, deletes the PVCs of erased volumes so that `up` restores
+ * them before their applications start, and deletes the lost nodes that the state and the stack file no longer have.
+ */
+export async function clearLost(session: Session, running: Running): Promise<void> {
+  const { cluster, plan, note } = running;
+  const items = plan?.backups?.items ?? [];
+  const unplanned = note().lostNodes.filter((name) => plan && !plan.facts.nodes.some((node) => node.name === name));
+  if (items.length === 0 && unplanned.length === 0) return;
+  await withKubernetes(session, cluster, async ({ kubectl, kubeconfig, nodes }) => {
+    if (!note().fates && items.length > 0) note(await survey(running, kubeconfig, kubectl));
+    for (const { item, point, identity } of erasedItems(running))
+      if (item.kind === "volume") await discardClaim(item, point, identity, kubectl);
+    for (const name of unplanned.filter((each) => !nodes.includes(each)))
+      await kubectl("delete", "node", name, "--ignore-not-found");
+  });
+}
+
+/** Runs after the last `up`, because a database and OpenBAO need their nodes and their operators. */
+export async function restoreErased(session: Session, running: Running): Promise<void> {
+  const { request, terminal } = session;
+  const { cluster, note } = running;
+  for (const { item, point, identity } of erasedItems(running)) {
+    const isDone = await withKubernetes(
+      session,
+      cluster,
+      async ({ kubectl }) =>
+        (await presentItems([item], kubectl))[itemId(item)] !== identity && isRestored(item, kubectl),
+    );
+    const named = item.kind === "openbao" ? {} : { [item.kind]: `${item.namespace}/${item.name}` };
+    if (!isDone) await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
+    note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
+  }
+}
+
+export function erasedItems({ plan, note }: Running): { item: BackupItem; point: RestorePoint; identity: string }[] {
+  const { fates, points, identities } = note();
+  return (plan?.backups?.items ?? []).flatMap((item) => {
+    const [point, identity] = [points?.[itemId(item)], identities?.[itemId(item)]];
+    return fates?.[itemId(item)] === "erased" && point && identity && !item.startEmpty ? { item, point, identity } : [];
+  });
+}
+
+/** The list in the recovery file can be old, so only Kubernetes can show that a volume is erased. */
+async function survey({ plan, data, note }: Running, kubeconfig: string, kubectl: Kubectl): Promise<Partial<Journal>> {
+  const [items, journal] = [plan?.backups?.items ?? [], note()];
+  const [identities, places] = await Promise.all([presentItems(items, kubectl), readDataPlaces(kubeconfig, answerMs)]);
+  const located = places.isKnown ? places.value.filter(({ nodes }) => nodes.length > 0) : [];
+  const others = data?.items.filter((place) => !located.some((each) => itemId(each) === itemId(place))) ?? [];
+  const fateNow = (item: BackupItem): Fate => {
+    if (!(itemId(item) in identities)) return "absent";
+    const fate = fateOf(item, [...located, ...others], journal);
+    return fate === "erased" && fateOf(item, located, journal) !== "erased" ? "doubtful" : fate;
+  };
+  return { identities, fates: Object.fromEntries(items.map((item) => [itemId(item), fateNow(item)])) };
+}
+
+/** The PVC stays until its pods have stopped, which those on a lost node only do when that node is back. */
+async function discardClaim(item: BackupItem, point: RestorePoint, identity: string, kubectl: Kubectl): Promise<void> {
+  const { uid, deletionTimestamp } = (await readClaim(item, kubectl))?.metadata ?? {};
+  if (uid !== identity.split(" ")[0] || deletionTimestamp) return;
+  await hold(item, { kubectl }, { point });
+  await kubectl("delete", "persistentvolumeclaims", item.name, "--namespace", item.namespace, "--wait=false");
+}
+
+interface Access {
+  kubectl: Kubectl;
+  kubeconfig: string;
+  /** Names of the nodes in the state. */
+  nodes: string[];
+}
+
+async function withKubernetes<T>(
+  { request, terminal }: Session,
+  cluster: string,
+  work: (access: Access) => Promise<T>,
+): Promise<T> {
+  const result = await withStoredCluster(cluster, request, terminal, async (found) => {
+    const kubeconfig = (await found.kubeconfig()) ?? notDeployed(cluster);
+    const nodes = [...found.picture.deployed.nodes.keys()];
+    return { value: await withClusterAccess(kubeconfig, { kubeconfig, nodes }, work) };
+  });
+  return (result ?? notDeployed(cluster)).value;
+}

@@ -1,0 +1,95 @@
+/** Chooses the snapshot of etcd and the backup of each item, before a recovery changes anything. */
+import { orrery } from "../../config/command-name.ts";
+import { deployedSteps } from "../../operations/backup/data/step-record.ts";
+import type { Store, StoredSnapshot } from "../../operations/backup/store.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import type { Remains } from "../../operations/picture/remains.ts";
+import type { StoredCluster } from "../../operations/picture/stored.ts";
+import type { ClusterPicture } from "../picture/cluster-picture.ts";
+import type { Journal } from "../recovery-file/records.ts";
+import { backupOf } from "./bucket.ts";
+import type { ClusterStep } from "./decide.ts";
+import type { Loss } from "./forget.ts";
+import { type Before, fateIn, listItems, scheduledIn } from "./losses.ts";
+
+interface Situation {
+  /** @default no recovery was interrupted */
+  earlier?: Journal;
+  wishes: { until?: string };
+  loss: Loss;
+  remains: Remains;
+  stored: StoredCluster;
+}
+
+/**
+ * Continues the journal of an interrupted recovery. A further loss, or another restore of etcd, needs a new look at the data.
+ * @throws Error if the time differs from that of data that can be restored already
+ */
+export function journalFor(
+  step: Extract<ClusterStep, { lostNodes: string[] }>,
+  { earlier, wishes, loss, remains, stored }: Situation,
+): Journal {
+  const { lostNodes } = step;
+  const etcd = step.action === "rebuild" ? step.etcd : undefined;
+  if (earlier && !etcd && lostNodes.length === earlier.lostNodes.length) {
+    if ((wishes.until ?? earlier.until) === earlier.until) return earlier;
+    throw new Error(
+      `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`,
+    );
+  }
+  const hasOneDisk = (name: string): boolean => stored.nodes.find((node) => node.name === name)?.disks?.length === 1;
+  const wiped = remains.nodes.filter(({ name, state }) => {
+    const isVm = stored.nodes.some((node) => node.name === name && (node.vmId ?? node.formerVm) !== undefined);
+    return state === "lost" && isVm && (loss.vms.includes(name) || hasOneDisk(name));
+  });
+  // Once the cluster has run again, a reinstalled node can have new data.
+  const stillWiped = earlier?.fates ? [] : (earlier?.wipedNodes ?? []);
+  return {
+    etcd: etcd ?? earlier?.etcd,
+    hasEtcd: !etcd,
+    lostNodes,
+    wipedNodes: [...new Set([...stillWiped, ...wiped.map(({ name }) => name)])],
+    until: wishes.until ?? earlier?.until,
+    backups: {},
+    ...(earlier?.scheduled && { scheduled: earlier.scheduled }),
+  };
+}
+
+/**
+ * Returns the journal with the backups of the items that it does not have yet. A rebuilt cluster takes backups too, so
+ * the others stay.
+ * @throws Error if the backups of a lost item are unknown
+ */
+export async function withBackups(before: Before, picture: ClusterPicture, store: Store | undefined): Promise<Journal> {
+  const journal = { ...before.journal, backups: { ...before.journal.backups }, points: { ...before.journal.points } };
+  const open = listItems(before).filter(({ id }) => !(id in journal.points || id in journal.backups));
+  await Promise.all(
+    open.map(async (listed) => {
+      const found = await observe(async () => store && backupOf(listed, picture, store, journal.until));
+      if (found.isKnown) journal.points[listed.id] = found.value ?? null;
+      else if (fateIn(before, listed) !== "kept" && !listed.item.startEmpty)
+        throw new Error(`cannot read the backups of ${listed.id}: ${found.reason}`);
+      if (found.isKnown && found.value) journal.backups[listed.id] = found.value.time;
+    }),
+  );
+  return { scheduled: scheduledIn(deployedSteps(picture.deployed)), ...journal };
+}
+
+/**
+ * Returns the newest snapshot; undefined if the restore has to explain why there is none.
+ * @throws Error if none is from before `until`
+ */
+export async function newestSnapshot(
+  stack: string,
+  store: Store | undefined,
+  until: string | undefined,
+): Promise<StoredSnapshot | undefined> {
+  if (until === undefined) return (await store?.list())?.at(-1);
+  const all = (await store?.list()) ?? [];
+  const found = all.findLast(({ time }) => Date.parse(time) <= Date.parse(until));
+  if (found) return found;
+  const oldest = all[0] ? `the oldest is from ${all[0].time}; ` : "";
+  throw new Error(
+    `it has no snapshot of etcd from before ${until}; ${oldest}to choose another one, run ${orrery(`recover ${stack} --etcd <snapshot>`)}`,
+  );
+}
