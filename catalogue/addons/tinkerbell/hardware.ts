@@ -47,14 +47,24 @@ export function hardwareOf(machine: NetbootMachine, namespace: string): Kubernet
 
 /**
  * Returns the iPXE script, to which Smee adds the first line. It tries the disks first, so that an installed machine runs
- * its own system even if its firmware prefers the network. With UEFI, drive 0 means all disks.
+ * its own system even if its firmware prefers the network.
+ *
+ * With UEFI, all timers of Smee's iPXE stop once `sanboot` has searched a disk, so it could never repeat a download
+ * (github.com/ipxe/ipxe, commit 94138656d). The script therefore only searches the disks, as drive 0, if Talos' volume
+ * `EFI` has a boot loader. The attempt with drive 0xff, which does not exist, makes the firmware connect all disks.
  */
 function bootScript(scriptUrl: string): string {
-  return `prompt --key 0x69 --timeout 3000 Press i to skip the disks and boot Talos from the network && goto talos ||
-iseq \${platform} efi && set drive 0 || set drive 0x80
-sanboot --no-describe --drive \${drive} ||
+  return `iseq \${buildarch} arm64 && set arch arm64 || set arch amd64
+prompt --key 0x69 --timeout 3000 Press i to skip the disks and boot Talos from the network && goto talos ||
+iseq \${platform} efi && goto uefi ||
+sanboot --no-describe --drive 0x80 || goto talos
+:uefi
+sanboot --no-describe --drive 0xff ||
+iseq \${arch} arm64 && set loader BOOTAA64.EFI || set loader BOOTX64.EFI
+imgfetch --name loader file://EFI/EFI/BOOT/\${loader} || goto talos
+imgfree loader
+sanboot --no-describe --drive 0 || exit 1
 :talos
-iseq \${buildarch} arm64 && set arch arm64 || set arch amd64
 set attempt:int32 0
 :retry
 chain --autofree ${scriptUrl}\${arch} ||
