@@ -162,6 +162,7 @@ jobs:
           - { file: cluster-deletion, programs: argocd capi ipam capmox }
           - { file: crossplane, programs: crossplane provider-kubernetes function-go-templating function-auto-ready addon-controller }
           - { file: delivery, programs: argocd source-controller helm-controller kustomize-controller }
+          - { file: dex, programs: argocd dex kubectl-oidc_login }
           - { file: dns, programs: external-dns, packages: postgresql pdns-server pdns-backend-pgsql }
           - { file: kube-route, programs: addon-controller event-manager sveltos-agent }
           - { file: login }
