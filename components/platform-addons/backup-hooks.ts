@@ -6,6 +6,7 @@ import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { release } from "../../operations/backup/data/hold.ts";
 import { holdIfDue, requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
@@ -109,7 +110,8 @@ function holdStep(again: string): Step {
 function restoreStep(addons: readonly AddonPlan[], again: string): Step {
   const restore = async (item: BackupItem, context: DataContext): Promise<void> => {
     const method = methodOf(item);
-    if (!(await method.holdIfLost(item, context))) return;
+    // An earlier run can have ended in the middle of the release.
+    if (!(await method.holdIfLost(item, context))) return release(item, context);
     const needed = neededFor(item, addons);
     const deployments = addons
       .filter(({ name, fromGit }) => fromGit && needed.includes(name))
@@ -118,7 +120,7 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
     if (deployments.length > 0)
       context.progress(`waiting for Git to install ${deployments.map(({ name }) => name).join(", ")}`);
     await waitForOperator(item, deployments, context.kubectl);
-    const point = await method.recover(item, context);
+    const point = await method.recover(item, { ...context, addons });
     if (point) context.warn?.(`${itemId(item)} was restored from its backup of ${point.time}`);
   };
   return {

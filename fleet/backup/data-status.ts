@@ -113,15 +113,18 @@ async function inBucket(
   const status = { kind, namespace, name, ...stateOf(item, { isKnown: true, value: latest?.time }, nowMs) };
   const lines = linesOf(points.value);
   if (lines) return { ...status, problem: `${linesText(item, lines)}; ${twoWritersHint(stack)}` };
-  if (latest && latest !== points.value.at(-1)) return { ...status, problem: unrelatedWarning(item, latest) };
+  const last = points.value.at(-1);
+  if (latest && last?.isUnrelated) return { ...status, problem: unrelatedWarning(item, latest) };
+  const reason = `\`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot`;
+  if (last?.isIncomplete) return { ...status, problem: `the last backup of ${itemId(item)} lacks files; ${reason}` };
   if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;
   const problem = latest
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`
     : `${itemId(item)} has no backup yet`;
-  return { ...status, problem: `${problem}; \`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot` };
+  return { ...status, problem: `${problem}; ${reason}` };
 }
 
-/** A job that cannot read a file fails, but Restic still saves a snapshot of the other files. */
+/** The bucket does not always show that a snapshot is from a job that has failed. */
 function beforeFailure(stored: ItemStatus, lastSuccess: Coverage["lastBackup"], nowMs: number): ItemStatus {
   const { newest, ...rest } = stored;
   if (stored.kind !== "volume" || !newest || !lastSuccess.isKnown) return stored;

@@ -58,7 +58,14 @@ export function restoredText({ cluster, item, backups, restored }: RestoredData)
   if (backups.length === 0) return `${itemId(item)} has no backups; to take one, run ${orrery(`backup ${cluster}`)}`;
   const latest = latestOf(backups);
   const lineOf = (point: RestorePoint): string => {
-    const note = point === latest ? "latest" : point.isUnrelated ? "after it had started empty" : "";
+    const note =
+      point === latest
+        ? "latest"
+        : point.isIncomplete
+          ? "lacks files"
+          : point.isUnrelated
+            ? "after it had started empty"
+            : "";
     return `  ${shownTime(point)}  ${point.id}  ${note}`.trimEnd();
   };
   const option = item.kind === "openbao" ? "--openbao" : `--${itemId(item)}`;

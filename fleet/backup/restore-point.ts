@@ -20,8 +20,9 @@ export function choosePoint(item: BackupItem, points: readonly RestorePoint[], a
   const listed =
     at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, each.time, shownTime(each)].includes(at));
   if (listed) return listed;
+  if (at === "latest") throw new UsageError(`all backups of ${itemId(item)} lack files; choose one by its ID`);
   const atMs = timeOf(at);
-  const before = points.findLast(({ time }) => Date.parse(time) <= atMs);
+  const before = points.findLast(({ time, isIncomplete }) => !isIncomplete && Date.parse(time) <= atMs);
   if (!before) {
     throw new UsageError(
       `--at must not be before the oldest backup of ${itemId(item)}, ${shownTime(oldest)}, got "${at}"`,

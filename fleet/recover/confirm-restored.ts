@@ -2,7 +2,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { readCoverage } from "../../operations/backup/data/coverage.ts";
-import { isRestored, presentItems } from "../../operations/backup/data/presence.ts";
+import { isKept, isRestored, presentItems } from "../../operations/backup/data/presence.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { Kubectl } from "../../operations/clients/kubectl.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
@@ -88,6 +88,7 @@ async function sightsOf(listed: readonly ListedItem[], kubectl: Kubectl): Promis
   return Promise.all(
     items.map(async (item): Promise<Sight> => {
       if (await isRestored(item, kubectl)) return { state: "restored" };
+      if (await isKept(item, kubectl)) return { state: "kept" };
       return { state: existing.includes(itemId(item)) ? "unrestored" : "absent" };
     }),
   );

@@ -6,7 +6,7 @@ export function policyRefusal(
   api: { all(resource: string): KubernetesObject[] },
   { apiVersion, kind, metadata, spec }: KubernetesObject,
 ): string | undefined {
-  if (kind !== "Pod" && kind !== "Cluster") return undefined;
+  if (!["Pod", "Cluster", "PersistentVolumeClaim"].includes(kind)) return undefined;
   const names: string[] =
     kind === "Pod" ? (spec?.volumes ?? []).map((each: Yaml) => each.persistentVolumeClaim?.claimName) : [metadata.name];
   for (const binding of api.all("validatingadmissionpolicybindings")) {
@@ -17,6 +17,7 @@ export function policyRefusal(
     const { namespaceSelector, objectSelector, resourceRules } = policy.matchConstraints;
     const isRefused =
       resourceRules[0].apiGroups.includes(apiVersion.split("/").at(-2) ?? "") &&
+      resourceRules[0].resources.includes(`${kind.toLowerCase()}s`) &&
       namespaceSelector.matchLabels["kubernetes.io/metadata.name"] === metadata.namespace &&
       metadata.labels?.[objectSelector.matchExpressions[0].key] === undefined &&
       names.some((name) => JSON.parse(held.expression).includes(name));

@@ -11,6 +11,7 @@ import { admit } from "./cluster-api/webhooks.ts";
 import { ApiError, noMatch, notFound } from "./errors.ts";
 import { recordType } from "./helm-record.ts";
 import { type Kind, type Kinds, kindsOf, qualifiedPlural } from "./kinds.ts";
+import { withResticKey } from "./restic-format.ts";
 import { withSchema } from "./schema.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -53,7 +54,7 @@ export class ClusterApi {
     const refusal = before ? undefined : policyRefusal(this, object);
     if (refusal) throw new ApiError("Forbidden", refusal);
     validateDatabase(object, before);
-    const admitted = admit(this.defined(kind, object, before), before);
+    const admitted = withResticKey(admit(this.defined(kind, object, before), before));
     this.state.revision += 1;
     const stored: KubernetesObject = {
       ...withoutSecrets(admitted),
@@ -311,7 +312,9 @@ export function withoutSecrets(object: KubernetesObject): KubernetesObject {
   const { name, namespace } = object.metadata;
   const hasKeys = ["talos", "talosconfig", "ca"].some((ending) => name === `${namespace}-${ending}`);
   if (hasKeys || object.type === "cluster.x-k8s.io/secret") return { ...rest, data: encodedData(object) };
-  const digests = Object.entries(encodedData(object)).map(([key, value]) => [key, `sha256:${sha256(String(value))}`]);
+  // A value that a client has read and writes again stays the same.
+  const digestOf = (value: string): string => (value.startsWith("sha256:") ? value : `sha256:${sha256(value)}`);
+  const digests = Object.entries(encodedData(object)).map(([key, value]) => [key, digestOf(String(value))]);
   return { ...rest, data: Object.fromEntries(digests) };
 }
 

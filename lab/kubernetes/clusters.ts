@@ -12,6 +12,7 @@ import { runCrossplane } from "./crossplane/crossplane.ts";
 import { runDatabases } from "./databases.ts";
 import { runInside } from "./downstream/controllers.ts";
 import { argocdFor } from "./engines/argocd.ts";
+import { installApplications } from "./engines/flux-attempts.ts";
 import { sveltosFor } from "./engines/sveltos.ts";
 import { deliver, deliverInto } from "./engines.ts";
 import { pushSecrets } from "./external-secrets.ts";
@@ -88,6 +89,7 @@ export class Clusters {
     runStatefulSets(api, this.machines.runningNodes(clusterId));
     publishRootCa(api, this.machines.runningNodes(clusterId));
     const running = this.machines.runningNodes(clusterId);
+    installApplications(api);
     provisionVolumes(api, running);
     runDatabases(api);
     runLonghorn(api, running);

@@ -2,6 +2,7 @@
 import type { KubernetesObject } from "../talos/interface.ts";
 import { runSnapshotJob } from "../vault/snapshots.ts";
 import type { ClusterApi } from "./api.ts";
+import { looksIntoVolume } from "./volsync.ts";
 
 interface PodTemplate {
   spec: Partial<Record<"initContainers" | "containers", { envFrom?: { secretRef?: { name: string } }[] }[]>>;
@@ -9,6 +10,8 @@ interface PodTemplate {
 
 /** Completes a job. Without a Secret for its variables, a pod waits, and the job does not end. */
 export function runJob(api: ClusterApi, job: KubernetesObject): void {
+  // The controller of the volumes runs it.
+  if (looksIntoVolume(job)) return;
   const { initContainers = [], containers = [] } = (job.spec?.template as PodTemplate | undefined)?.spec ?? {};
   const secrets = [...initContainers, ...containers].flatMap(({ envFrom = [] }) =>
     envFrom.flatMap(({ secretRef }) => secretRef?.name ?? []),

@@ -19,6 +19,8 @@ declare module "../world/state.ts" {
     volumeFiles: Record<string, Files>;
     /** Newest backup by repository, password and identity. */
     volumeBackups: Record<string, Files>;
+    /** Duration of a restore with Restic, which writes its first file at the start. */
+    transfers: { restoreSeconds: number };
   }
 }
 
@@ -27,11 +29,19 @@ const apiVersion = "volsync.backube/v1alpha1";
 /** The lab treats every schedule as daily. */
 const dayMs = 86_400_000;
 
+/** The longest pause of a Job between two pods. */
+const backOffMs = 360_000;
+
 export function volumeFiles(world: World): Record<string, Files> {
   return world.part("volumeFiles", () => ({}));
 }
 
+export function looksIntoVolume({ spec }: KubernetesObject): boolean {
+  return spec?.template?.spec?.containers?.[0]?.name === "look";
+}
+
 export function runVolsync(api: ClusterApi): void {
+  for (const job of api.all("jobs")) if (!job.status && looksIntoVolume(job)) look(api, job);
   for (const source of api.all("replicationsources.volsync.backube")) {
     const [owner] = (source.metadata.ownerReferences ?? []) as Yaml[];
     const live = owner && api.get(owner.apiVersion, owner.kind, owner.name, source.metadata.namespace);
@@ -58,6 +68,29 @@ export function populatedFiles(api: ClusterApi, { metadata, spec }: KubernetesOb
   return image && volumeFiles(api.world)[image.name];
 }
 
+/** Runs the Job that fails if a volume has files. */
+function look(api: ClusterApi, job: KubernetesObject): void {
+  const { metadata, spec } = job.spec.template;
+  const claimName = spec.volumes[0].persistentVolumeClaim.claimName;
+  const volume = volumeFor(api, { ...job.metadata, labels: metadata.labels }, claimName);
+  if (!volume) return;
+  const isEmpty = Object.keys(volumeFiles(api.world)[volume] ?? {}).every((path) => path === "lost+found");
+  const end = isEmpty ? { type: "Complete" } : { type: "Failed", reason: "PodFailurePolicy" };
+  api.setStatus(job, { conditions: [{ ...end, status: "True" }] });
+}
+
+/** Returns the volume that a pod mounts; undefined while that pod cannot start. */
+function volumeFor(api: ClusterApi, metadata: KubernetesObject["metadata"], claimName: string): string | undefined {
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata,
+    spec: { volumes: [{ persistentVolumeClaim: { claimName } }] },
+  };
+  if (policyRefusal(api, pod)) return undefined;
+  return api.get("v1", "PersistentVolumeClaim", claimName, metadata.namespace)?.spec.volumeName;
+}
+
 function isDue({ world }: ClusterApi, { spec: { trigger = {} }, status }: KubernetesObject): boolean {
   if (!status || status.lastSyncStartTime) return true;
   if (trigger.manual) return trigger.manual !== status.lastManualSync;
@@ -75,22 +108,32 @@ function synchronize(api: ClusterApi, object: KubernetesObject): object | undefi
 }
 
 function runMover(api: ClusterApi, object: KubernetesObject, secret: KubernetesObject): object | undefined {
-  const { metadata, spec } = object;
-  const claimName = spec.sourcePVC ?? spec.restic.destinationPVC;
-  const volume = api.get("v1", "PersistentVolumeClaim", claimName, metadata.namespace)?.spec.volumeName;
-  const pod = {
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: { ...metadata, labels: spec.restic.moverPodLabels },
-    spec: { volumes: [{ persistentVolumeClaim: { claimName } }] },
-  };
-  if (!volume || policyRefusal(api, pod)) return undefined;
+  const { metadata, spec, status } = object;
+  const { nowMs } = api.world.clock;
+  const volume = volumeFor(
+    api,
+    { ...metadata, labels: spec.restic.moverPodLabels },
+    spec.sourcePVC ?? spec.restic.destinationPVC,
+  );
+  if (!volume || nowMs < status?.nextPodAtMs) return undefined;
   const files = volumeFiles(api.world);
   files[volume] ??= {};
-  const logs = runRestic(api.world, object, secret, files[volume]);
+  const restoreMs = spec.sourcePVC ? 0 : (api.world.state.parts.transfers?.restoreSeconds ?? 0) * 1000;
+  const isFinished = api.isOlderThan(object, restoreMs) || restoreMs === 0;
+  const result = runRestic(api.world, object, secret, files[volume], isFinished);
+  if (result?.hasFailed) {
+    const latestMoverStatus = { result: "Failed", logs: result.logs };
+    api.setStatus(object, {
+      ...status,
+      lastSyncStartTime: timestamp(nowMs),
+      latestMoverStatus,
+      nextPodAtMs: nowMs + backOffMs,
+    });
+  }
+  if (!result || result.hasFailed || !isFinished) return undefined;
   const reason = spec.trigger.manual ? "WaitingForManual" : "WaitingForSchedule";
   const conditions = [{ type: "Synchronizing", status: "False", reason }];
-  return logs === undefined ? undefined : { conditions, latestMoverStatus: { result: "Successful", logs } };
+  return { conditions, latestMoverStatus: { result: "Successful", logs: result.logs } };
 }
 
 /** Returns undefined while the Secret of the repository is missing. */

@@ -16,6 +16,13 @@ import { controlled, controllerOf, takeControl } from "./owners.ts";
 import type { ClusterState } from "./state.ts";
 import { populatedFiles, runVolsync, volumeFiles } from "./volsync.ts";
 
+declare module "../world/state.ts" {
+  interface WorldParts {
+    /** The volume that was last given each folder of a NAS. */
+    nasFolders: Record<string, string>;
+  }
+}
+
 /** Revision of each cluster after which nothing was left to do. */
 const settled = new WeakMap<ClusterState, number>();
 
@@ -98,9 +105,26 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
   });
   volume.status = { phase: "Bound" };
   if (Object.keys(files).length > 0) volumeFiles(api.world)[volumeName] = { ...files };
+  reuseFolder(api, found, claim, volumeName);
   claim.spec = { ...claim.spec, storageClassName: found.metadata.name, volumeName };
   claim.status = { phase: "Bound" };
   api.world.record("volume.create", `${namespace}/${name}`);
+}
+
+/**
+ * A class can name the folder of a volume after its claim, so a later claim finds the files.
+ * Source: github.com/kubernetes-csi/csi-driver-nfs, docs/driver-parameters.md (`subDir`).
+ */
+function reuseFolder(api: ClusterApi, { parameters }: KubernetesObject, claim: KubernetesObject, volume: string): void {
+  const { server, share, subDir } = (parameters ?? {}) as Yaml;
+  if (typeof subDir !== "string") return;
+  const names: Yaml = { pvc: claim.metadata, pv: { name: volume } };
+  const folder = `${server}:${share}/${subDir.replaceAll(/\$\{(pvc?)\.metadata\.(\w+)\}/g, (_, kind, key) => names[kind][key])}`;
+  const [folders, files] = [api.world.part("nasFolders", () => ({})), volumeFiles(api.world)];
+  const earlier = folders[folder] ?? "";
+  if (files[earlier]) files[volume] = files[earlier];
+  delete files[earlier];
+  folders[folder] = volume;
 }
 
 /** OpenEBS creates a folder on the node of the first pod, and binds the volume to that node. */
@@ -123,5 +147,7 @@ function reclaim(api: ClusterApi, volume: KubernetesObject): void {
     return;
   }
   api.delete("v1", "PersistentVolume", volume.metadata.name);
+  const folders = api.world.state.parts.nasFolders ?? {};
+  for (const [folder, name] of Object.entries(folders)) if (name === volume.metadata.name) delete folders[folder];
   api.world.record("volume.delete", `${claimRef.namespace}/${claimRef.name}`);
 }

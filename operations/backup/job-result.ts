@@ -35,7 +35,7 @@ export function endOf(job: JobObject | undefined): ObjectCondition | undefined {
 }
 
 /** Returns why a container cannot start, or the last line of its log, which is the message of a failed one. */
-async function podProblem(job: string, namespace: string, kubectl: Kubectl): Promise<JobFailure | undefined> {
+export async function podProblem(job: string, namespace: string, kubectl: Kubectl): Promise<JobFailure | undefined> {
   const pods = await listObjects<PodObject>(kubectl, "pods", "--namespace", namespace, "--selector", `job-name=${job}`);
   const all = pods.flatMap(({ status }) => [
     ...(status?.initContainerStatuses ?? []),

@@ -12,6 +12,7 @@ import type { ClusterApi } from "../api.ts";
 import { helmOwner, newestRevision, type ReleaseInputs, writeRevision } from "../helm.ts";
 import type { Problem } from "../state.ts";
 import { type Engine, type Order, releaseOf } from "./delivery-engine.ts";
+import { isApplication } from "./flux-attempts.ts";
 
 const sourceApi = "source.toolkit.fluxcd.io/v1";
 const releaseApi = "helm.toolkit.fluxcd.io/v2";
@@ -25,6 +26,7 @@ export const flux: Engine = {
 
   orderOf(object, api): Order | undefined {
     const { metadata, spec } = object;
+    if (isApplication(object)) return undefined;
     const own = metadata.namespace ?? "default";
     const { targetNamespace: target, suspend = false, values = {}, maxHistory = 5 } = spec;
     const chart = chartOf(spec, own, api);

@@ -37,6 +37,11 @@ const databaseFailures: Record<string, string> = {
   LastBackupFailed: "its last backup has failed",
 };
 
+const moverFailures: [RegExp, string][] = [
+  [/already locked|failure locking/, "its repository has a lock, which is stale after 30 minutes"],
+  [/source file could not be read/, "it cannot read all files"],
+];
+
 /** Like {@link readCoverage}, with a short timeout. @param kubeconfig path of the file */
 export function coverageAt(kubeconfig: string): Promise<Coverage[]> {
   return readCoverage(quickKubectl(kubeconfig));
@@ -78,8 +83,9 @@ function ofVolume(claim: NamespacedObject, sources: Observation<Source[]>): Cove
     .flatMap(({ spec, status }) => (status && (spec.restic ?? spec.kopia ?? spec.rclone) ? status : []));
   const saved = statuses.filter(({ latestMoverStatus }) => !/Directory is empty/i.test(latestMoverStatus?.logs ?? ""));
   const times = saved.map(({ lastSyncTime }) => lastSyncTime);
-  const hasFailed = statuses.some(({ latestMoverStatus }) => latestMoverStatus?.result === "Failed");
-  const problem = hasFailed && { problem: "its last backup has failed" };
+  const failed = statuses.find(({ latestMoverStatus }) => latestMoverStatus?.result === "Failed")?.latestMoverStatus;
+  const [, cause] = moverFailures.find(([pattern]) => pattern.test(failed?.logs ?? "")) ?? [];
+  const problem = failed && { problem: `its last backup has failed${cause ? `, because ${cause}` : ""}` };
   return { kind: "volume", namespace, name, lastBackup: newestFor(claim, times), ...problem };
 }
 

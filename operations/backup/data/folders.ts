@@ -117,7 +117,7 @@ export async function listPoints(
 
 /** Returns the backup that a recovery uses. An item that has started empty does not hide the data before it. */
 export function latestOf(points: readonly RestorePoint[]): RestorePoint | undefined {
-  return points.findLast(({ isUnrelated }) => !isUnrelated);
+  return points.findLast(({ isUnrelated, isIncomplete }) => !isUnrelated && !isIncomplete);
 }
 
 /** Notes what the latest incarnation replaces, and reports if a recovery would not use the backups of the live object. */

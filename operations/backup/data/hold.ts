@@ -9,6 +9,7 @@ import { sha256 } from "../../../machines/tools/checksums.ts";
 import { pause, requireWithin } from "../../../machines/wait.ts";
 import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
 import type { PodObject, WorkloadObject } from "../../clients/objects.ts";
+import { resumeReleases } from "./flux.ts";
 import { findObject, mergeInto, placeOf, putObject } from "./objects.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
@@ -29,7 +30,13 @@ type Context = Pick<DataContext, "kubectl">;
 
 const group = "admissionregistration.k8s.io";
 const bindings = `validatingadmissionpolicybindings.${group}`;
+const policies = `validatingadmissionpolicies.${group}`;
 const noteAnnotation = "orrery/hold";
+
+const hasHeldName = "object.metadata.name in variables.held";
+const mountsHeldClaim =
+  "has(object.spec.volumes) && object.spec.volumes.exists(v, " +
+  "has(v.persistentVolumeClaim) && v.persistentVolumeClaim.claimName in variables.held)";
 
 /** API servers load changed policies once a second. */
 const reloadSeconds = 2;
@@ -37,15 +44,27 @@ const stopSeconds = 900;
 
 /** Refuses the creation of a database, or of pods that mount the item's PVCs. Replaces the note of an earlier hold. */
 export async function hold<Note extends Hold>(item: BackupItem, { kubectl }: Context, note?: Note): Promise<void> {
-  const name = nameOf(item);
-  await putObject(kubectl, policyOf(item, note?.claims ?? [item.name]));
-  await putObject(kubectl, {
-    apiVersion: `${group}/v1`,
-    kind: "ValidatingAdmissionPolicyBinding",
-    metadata: { name, annotations: { [noteAnnotation]: JSON.stringify(note ?? {}) } },
-    spec: { policyName: name, validationActions: ["Deny"] },
-  });
+  await enforce(holdPolicy(item, note?.claims ?? [item.name]), note ?? {}, kubectl);
+}
+
+/** Replaces the note of an existing hold. */
+export function updateHold<Note extends Hold>(item: BackupItem, { kubectl }: Context, note: Note): Promise<void> {
+  const annotations = { [noteAnnotation]: JSON.stringify(note) };
+  return mergeInto(kubectl, [bindings, nameOf(item)], { metadata: { annotations } });
+}
+
+/** Refuses a new PVC with the item's name, so that a release of the hold only applies to the one that exists. */
+export function refuseSuccessor(item: BackupItem, { kubectl }: Context): Promise<void> {
+  const rule = { apiGroup: "", resource: "persistentvolumeclaims", isHeld: hasHeldName };
+  return enforce(policyOf(successorPolicy(item), item, [item.name], rule), {}, kubectl);
+}
+
+export async function admitSuccessor(item: BackupItem, { kubectl }: Context): Promise<void> {
+  const name = successorPolicy(item);
+  if (!(await findObject(kubectl, policies, name))) return;
+  await kubectl("delete", bindings, name, "--ignore-not-found");
   await pause(reloadSeconds);
+  await kubectl("delete", policies, name, "--ignore-not-found");
 }
 
 /** Returns the note of an item's hold; undefined if it has none. */
@@ -54,13 +73,15 @@ export async function readHold<Note extends Hold>(item: BackupItem, { kubectl }:
   return binding && JSON.parse(binding.metadata.annotations?.[noteAnnotation] ?? "{}");
 }
 
-/** Ends the hold of an item, if it has one. */
+/** Ends the hold of an item, if it has one. It also finishes a call that was interrupted. */
 export async function release(item: BackupItem, { kubectl }: Context): Promise<void> {
-  const policy = [`validatingadmissionpolicies.${group}`, nameOf(item)];
-  await kubectl("delete", bindings, nameOf(item), "--ignore-not-found");
+  const policy = [policies, nameOf(item)];
   if (!(await findObject(kubectl, ...policy))) return;
+  await kubectl("delete", bindings, nameOf(item), "--ignore-not-found");
   await pause(reloadSeconds);
   if (item.kind !== "database") await wakeWorkloads(item.namespace, kubectl);
+  // A chart can use several items, so its next attempt waits for the last one.
+  if (!(await hasHolds(item.namespace, kubectl))) await resumeReleases(item.namespace, kubectl);
   await kubectl("delete", ...policy, "--ignore-not-found");
 }
 
@@ -93,20 +114,45 @@ function nameOf(item: BackupItem): string {
   return `orrery-restore-${item.namespace}-${sha256(itemId(item)).slice(0, 10)}`;
 }
 
-function policyOf(item: BackupItem, names: readonly string[]): KubernetesObject {
-  const [apiGroup, resource, isHeld] =
+function successorPolicy(item: BackupItem): string {
+  return `${nameOf(item)}-successor`;
+}
+
+async function hasHolds(namespace: string, kubectl: Kubectl): Promise<boolean> {
+  const all = await listObjects<KubernetesObject>(kubectl, bindings);
+  return all.some(({ metadata }) => /^orrery-restore-(.+)-[0-9a-f]{10}$/.exec(metadata.name)?.[1] === namespace);
+}
+
+async function enforce(policy: KubernetesObject, note: object, kubectl: Kubectl): Promise<void> {
+  const { name } = policy.metadata;
+  await putObject(kubectl, policy);
+  await putObject(kubectl, {
+    apiVersion: `${group}/v1`,
+    kind: "ValidatingAdmissionPolicyBinding",
+    metadata: { name, annotations: { [noteAnnotation]: JSON.stringify(note) } },
+    spec: { policyName: name, validationActions: ["Deny"] },
+  });
+  await pause(reloadSeconds);
+}
+
+function holdPolicy(item: BackupItem, names: readonly string[]): KubernetesObject {
+  const rule =
     item.kind === "database"
-      ? ["postgresql.cnpg.io", "clusters", "object.metadata.name in variables.held"]
-      : [
-          "",
-          "pods",
-          "has(object.spec.volumes) && object.spec.volumes.exists(v, " +
-            "has(v.persistentVolumeClaim) && v.persistentVolumeClaim.claimName in variables.held)",
-        ];
+      ? { apiGroup: "postgresql.cnpg.io", resource: "clusters", isHeld: hasHeldName }
+      : { apiGroup: "", resource: "pods", isHeld: mountsHeldClaim };
+  return policyOf(nameOf(item), item, names, rule);
+}
+
+function policyOf(
+  name: string,
+  item: BackupItem,
+  names: readonly string[],
+  { apiGroup, resource, isHeld }: { apiGroup: string; resource: string; isHeld: string },
+): KubernetesObject {
   return {
     apiVersion: `${group}/v1`,
     kind: "ValidatingAdmissionPolicy",
-    metadata: { name: nameOf(item) },
+    metadata: { name },
     spec: {
       matchConstraints: {
         namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": item.namespace } },

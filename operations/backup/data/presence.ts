@@ -4,10 +4,12 @@ import { requireWithin } from "../../../machines/wait.ts";
 import { failedWith } from "../../clients/errors.ts";
 import { type Kubectl, listType, readObject } from "../../clients/kubectl.ts";
 import { restoredAnnotation } from "./folders.ts";
+import { readHold } from "./hold.ts";
 import { findObject } from "./objects.ts";
 import { firstClaimName } from "./openbao/snapshots.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem } from "./types.ts";
+import { type Result, readClaim, resultOf } from "./volsync/claims.ts";
 
 interface Live {
   metadata: { name: string; namespace: string; uid: string };
@@ -41,17 +43,28 @@ export async function presentItems(items: readonly BackupItem[], kubectl: Kubect
   return Object.fromEntries((await Promise.all(entries)).flat());
 }
 
+/** Returns whether a restore has left a volume alone, because it had files. */
+export async function isKept(item: BackupItem, kubectl: Kubectl): Promise<boolean> {
+  return item.kind === "volume" && (await volumeResult(item, kubectl)) === "kept";
+}
+
 /** Returns whether an item has got its data from a backup. */
 export async function isRestored(item: BackupItem, kubectl: Kubectl): Promise<boolean> {
   const { kind, namespace, name } = item;
+  if (kind === "volume") return (await volumeResult(item, kubectl)) === "restored";
+  if (await readHold(item, { kubectl })) return false;
   const places = {
-    volume: ["persistentvolumeclaims", name],
     database: ["clusters.postgresql.cnpg.io", name],
     openbao: ["persistentvolumeclaims", firstClaimName(item)],
     secret: ["secrets", name],
   };
   const live = await findObject(kubectl, ...places[kind], "--namespace", namespace);
   return live?.metadata.annotations?.[restoredAnnotation] !== undefined;
+}
+
+async function volumeResult(item: BackupItem, kubectl: Kubectl): Promise<Result | undefined> {
+  const [claim, held] = await Promise.all([readClaim(item, kubectl), readHold(item, { kubectl })]);
+  return claim && !claim.metadata.deletionTimestamp && !held ? resultOf(claim) : undefined;
 }
 
 async function objectsOf(

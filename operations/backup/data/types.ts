@@ -1,4 +1,5 @@
 /** Types for the backups of applications' data, which the program and the commands share. */
+import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
 import type { StoreAccess } from "../store.ts";
 
@@ -21,6 +22,13 @@ export interface DataContext {
   password: string;
   /** Only open the backups from before the cluster got new keys; secret. @default none */
   earlierPasswords?: readonly string[];
+  /** The plan of the add-ons, which tells the storage class of a new PVC. @default it is not known */
+  addons?: readonly {
+    name: string;
+    namespace: { name: string };
+    values: unknown;
+    objects: readonly KubernetesObject[];
+  }[];
   /** Cron expression with five fields, in UTC. */
   schedule: string;
   keepDays: number;
@@ -43,6 +51,8 @@ export interface RestorePoint {
   isUnrelated?: true;
   /** True if it was taken after another incarnation had replaced its own; see `lines.ts`. @default false */
   isContested?: true;
+  /** True if its job could not read all files. Such a backup is never "latest". @default false */
+  isIncomplete?: true;
 }
 
 /** How one kind of item is backed up. Each step can be repeated after an interruption, and throws if a request fails. */

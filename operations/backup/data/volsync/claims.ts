@@ -1,9 +1,10 @@
 /** The PVCs of backups: how they are saved, copied and deleted. */
 import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { requireWithin } from "../../../../machines/wait.ts";
 import { type Kubectl, listType, readObject } from "../../../clients/kubectl.ts";
 import type { ClaimObject } from "../../../clients/objects.ts";
-import { manifestOf } from "../folders.ts";
-import { mergeInto, placeOf } from "../objects.ts";
+import { manifestOf, restoredAnnotation } from "../folders.ts";
+import { createMissing, mergeInto, placeOf } from "../objects.ts";
 
 interface StorageClass {
   provisioner: string;
@@ -19,11 +20,44 @@ interface SnapshotClass extends KubernetesObject {
 const selectedNode = "volume.kubernetes.io/selected-node";
 const savedNode = "orrery/node";
 
+const deleteSeconds = 300;
+
+/** What a restore has done with a PVC. */
+export type Result = "restored" | "kept";
+
+/** Its value has the PVC's UID, because tools and people copy annotations to other objects. */
+const resultAnnotation = "orrery/restore-result";
+
 export function readClaim(
   { name, namespace = "" }: KubernetesObject["metadata"],
   kubectl: Kubectl,
 ): Promise<ClaimObject | undefined> {
   return readObject<ClaimObject>(kubectl, "persistentvolumeclaims", name, "--namespace", namespace);
+}
+
+/** Returns the live PVC for a manifest. It creates the PVC if that does not exist or is being deleted. */
+export async function claimFrom(manifest: ClaimManifest, kubectl: Kubectl): Promise<ClaimObject> {
+  if ((await readClaim(manifest.metadata, kubectl))?.metadata.deletionTimestamp) {
+    // `kubectl wait` would also wait for a new PVC with that name.
+    await requireWithin(deleteSeconds, async () => {
+      const { metadata } = (await readClaim(manifest.metadata, kubectl)) ?? {};
+      return metadata?.deletionTimestamp ? [`PVC ${metadata.namespace}/${metadata.name} is still being deleted`] : [];
+    });
+  }
+  await createMissing(kubectl, manifest);
+  return JSON.parse(await kubectl("get", ...placeOf(manifest), "--output", "json"));
+}
+
+/** @param folder of the backup */
+export function markResult(claim: ClaimObject, result: Result, folder: string, kubectl: Kubectl): Promise<void> {
+  const source = result === "restored" && { [restoredAnnotation]: folder };
+  const annotations = { [resultAnnotation]: `${result} ${claim.metadata.uid}`, ...source };
+  return mergeInto(kubectl, placeOf(claim), { metadata: { annotations } });
+}
+
+export function resultOf({ metadata: { uid, annotations } }: ClaimObject): Result | undefined {
+  const results: Result[] = annotations?.[restoredAnnotation] ? ["restored", "kept"] : ["kept"];
+  return results.find((result) => annotations?.[resultAnnotation] === `${result} ${uid}`);
 }
 
 /** Returns the node for which the scheduler has had the volume created. */
@@ -39,7 +73,7 @@ export function unbound(claim: ClaimObject): ClaimManifest {
   const { metadata, ...manifest } = manifestOf(claim);
   const { volumeName, dataSource: _, dataSourceRef, ...spec } = claim.spec;
   const own = Object.entries(metadata.annotations ?? {}).filter(
-    ([key]) => !/^(pv|volume|volume\.beta)\.kubernetes\.io\//.test(key),
+    ([key]) => key !== resultAnnotation && !/^(pv|volume|volume\.beta)\.kubernetes\.io\//.test(key),
   );
   const node = nodeOf(claim);
   const isPopulated = dataSourceRef && !["VolumeSnapshot", "PersistentVolumeClaim"].includes(dataSourceRef.kind);

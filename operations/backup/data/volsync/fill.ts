@@ -12,8 +12,10 @@ import { itemId } from "../record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 import { nodeOf } from "./claims.ts";
 import { apiVersion, cacheFor, type Mover } from "./mover.ts";
-import { removeStaleLocks, repositoryFields, repositorySecret, snapshotsIn } from "./repository.ts";
+import { removeStaleLocks, repositoryFields, repositorySecret, type Snapshot, snapshotsIn } from "./repository.ts";
 import { prepareNamespace, type Saved } from "./schedule.ts";
+
+type Toleration = { key: string; operator: "Exists" };
 
 export interface Filling {
   item: BackupItem;
@@ -23,56 +25,70 @@ export interface Filling {
   mover: Mover;
   /** Whether to delete other files. Without root, that fails at a closed folder, such as `lost+found`. @default false */
   hasOldFiles?: boolean;
+  /** Returns whether the target still exists. It runs during all waits. @default it does */
+  isCurrent?: () => Promise<boolean>;
 }
 
-/** Returns the snapshots in the folder of a backup. @throws Error if that backup has expired */
-export async function requirePoint(item: BackupItem, point: RestorePoint, context: DataContext): Promise<string[]> {
-  const ids = (await snapshotsIn(point.folder, context)).map(({ id }) => id);
-  if (ids.includes(point.id)) return ids;
+/** @throws Error if the backup has expired */
+export async function requirePoint(item: BackupItem, point: RestorePoint, context: DataContext): Promise<Snapshot> {
+  const found = (await snapshotsIn(item, point.folder, context)).find(({ id }) => id === point.id);
+  if (found) return found;
   throw new Error(`the backup of ${itemId(item)} from ${point.time} no longer exists`);
 }
 
-/** Restores a backup into the target. It continues the job of an interrupted call. */
-export async function fill(
-  { item, point, saved, target, mover, hasOldFiles = false }: Filling,
-  context: DataContext,
-): Promise<void> {
+/**
+ * Restores a backup into the target. It continues the job of an interrupted call.
+ * @returns false if the target is deleted in the meantime
+ */
+export async function fill(filling: Filling, context: DataContext): Promise<boolean> {
+  const { item, point, saved, target, mover, hasOldFiles = false, isCurrent = async () => true } = filling;
   const { kubectl } = context;
-  const ids = await requirePoint(item, point, context);
-  const previous = ids.length - 1 - ids.indexOf(point.id);
+  const { startTime } = await requirePoint(item, point, context);
   const { moverSecurityContext } = await prepareNamespace(item, context, async () => saved.user);
-  const node = await usableNode(nodeOf(target) ?? nodeOf(saved.claim), kubectl);
-  const manual = `${point.id}-${previous}-${target.metadata.uid}`;
+  const { affinity, tolerations } = await placementFor(filling, kubectl);
+  const manual = `${point.id}-${target.metadata.uid}`;
   const earlier = await mover.read();
   if (earlier && (earlier.spec.trigger?.manual !== manual || "deletionTimestamp" in earlier.metadata))
     await mover.remove();
-  await removeStaleLocks(point.folder, context);
+  await removeStaleLocks(item, point.folder, context);
   const password = await passwordOfFolder(point.folder, context);
   await putObject(kubectl, repositorySecret(mover.metadata, point.folder, { ...context, password }));
   const restic = {
     ...repositoryFields(mover.metadata.name, context),
     copyMethod: "Direct",
     destinationPVC: target.metadata.name,
-    previous,
+    // VolSync cannot name a snapshot. It takes the last one that has started by this second.
+    restoreAsOf: startTime.replace(/\.\d+/, ""),
     enableFileDeletion: hasOldFiles,
     moverSecurityContext,
     moverPodLabels: passLabels,
-    // The first pod decides where a local volume is, and all volumes of an application must be on its node.
-    moverAffinity: node && !target.spec.volumeName ? affinityTo(node) : undefined,
+    moverAffinity: affinity,
     ...cacheFor(target),
   };
   const spec = { trigger: { manual }, restic };
   await createMissing(kubectl, { apiVersion, kind: "ReplicationDestination", metadata: mover.metadata, spec });
   const goal = `the restore of ${itemId(item)}${target.metadata.name === item.name ? "" : " into a temporary volume"}`;
-  const log = await mover.finish(goal, context, (pod) => tolerate(pod, node, kubectl)).finally(() => mover.remove());
+  const onPending = (pod: PodObject): Promise<void> => tolerate(pod, tolerations, kubectl);
+  const log = await mover.finish(goal, context, { onPending, isWanted: isCurrent }).finally(() => mover.remove());
+  if (!(await isCurrent())) return false;
   const [, id] = /restoring <?snapshot ([0-9a-f]{8})/i.exec(log) ?? [];
   if (id === undefined)
     throw new Error(`${goal} has restored nothing: ${log.replaceAll("\n", "; ") || "it has no log"}`);
-  // A copy of the bucket has other upload times, but Restic still finds the newest snapshot.
-  if (id === point.id || (previous === 0 && ids.includes(id))) return;
-  throw new Error(
-    `${goal} has used snapshot ${id} instead of ${point.id}: a backup has just ended, or the bucket is a copy with other upload times`,
-  );
+  if (id === point.id) return true;
+  throw new Error(`${goal} has used snapshot ${id} instead of ${point.id}, which is probably damaged`);
+}
+
+/** The first pod decides where a local volume is, and all volumes of an application must be on its node. */
+export async function placementFor(
+  { target, saved }: Filling,
+  kubectl: Kubectl,
+): Promise<{ affinity?: object; tolerations: Toleration[] }> {
+  const node = await usableNode(nodeOf(target) ?? nodeOf(saved.claim), kubectl);
+  const taints = (node?.spec?.taints ?? []).filter(({ key }) => !key.startsWith("node."));
+  return {
+    affinity: node && !target.spec.volumeName ? affinityTo(node) : undefined,
+    tolerations: taints.map(({ key }) => ({ key, operator: "Exists" })),
+  };
 }
 
 async function usableNode(name: string | undefined, kubectl: Kubectl): Promise<NodeObject | undefined> {
@@ -87,11 +103,9 @@ function affinityTo({ metadata }: NodeObject): object {
 }
 
 /** Admits a mover to the volume's node. VolSync only copies tolerations from a pod that uses the volume. */
-async function tolerate(pod: PodObject, node: NodeObject | undefined, kubectl: Kubectl): Promise<void> {
+async function tolerate(pod: PodObject, needed: readonly Toleration[], kubectl: Kubectl): Promise<void> {
   const { tolerations = [] } = pod.spec;
-  const missing = (node?.spec?.taints ?? [])
-    .filter(({ key }) => !key.startsWith("node.") && !tolerations.some((each) => each.key === key))
-    .map(({ key }) => ({ key, operator: "Exists" }));
+  const missing = needed.filter(({ key }) => !tolerations.some((each) => each.key === key));
   if (missing.length > 0)
     await mergeInto(kubectl, placeOf(pod), { spec: { tolerations: [...tolerations, ...missing] } });
 }

@@ -28,6 +28,13 @@ export interface Replication extends KubernetesObject {
   };
 }
 
+interface Watch {
+  /** Receives a pod that has no node. */
+  onPending?: (pod: PodObject) => Promise<void>;
+  /** Runs before each poll, and can end the wait. */
+  isWanted?: () => Promise<boolean>;
+}
+
 const ownLabel = "orrery/backup";
 
 /** Time without a running pod after which a wait ends, in seconds. A transfer has no limit. */
@@ -74,6 +81,12 @@ export class Mover {
     return (await this.pods()).some(({ status }) => status?.phase === "Running");
   }
 
+  /** Returns the ends of the logs of the last job, and of the pods that have failed since. */
+  async logs(): Promise<string[]> {
+    const last = (await this.read())?.status?.latestMoverStatus?.logs ?? "";
+    return [last, ...(await Promise.all((await this.pods()).filter(hasFailed).map((pod) => this.logOf(pod))))];
+  }
+
   async remove(): Promise<void> {
     if (await this.read()) {
       await discardClaim({ ...this.metadata, name: `${this.job}-cache` }, this.kubectl);
@@ -84,14 +97,10 @@ export class Mover {
 
   /**
    * Waits until the current job has succeeded, and returns VolSync's excerpt of its log.
-   * @param onPending receives a pod that has no node
+   * @returns an empty text if the job is no longer wanted
    * @throws Error with the reason if its pods fail or do not start
    */
-  async finish(
-    goal: string,
-    { progress }: DataContext,
-    onPending?: (pod: PodObject) => Promise<void>,
-  ): Promise<string> {
+  async finish(goal: string, { progress }: DataContext, { onPending, isWanted }: Watch = {}): Promise<string> {
     const earlier = await this.pods();
     // Their cause may be fixed by now. VolSync creates the job again.
     if (earlier.length > 0 && earlier.every(hasFailed))
@@ -99,6 +108,10 @@ export class Mover {
     const isNew = (pod: PodObject) => !earlier.some(({ metadata }) => metadata.name === pod.metadata.name);
     const seen: { log?: string; failed?: PodObject; hasRun?: boolean } = {};
     const poll = reporting(goal, progress, async () => {
+      if (isWanted && !(await isWanted())) {
+        seen.log = "";
+        return [];
+      }
       const { status } = (await this.read()) ?? {};
       const [condition] = status?.conditions ?? [];
       if (status?.lastSyncTime && !status.lastSyncStartTime && condition?.reason?.startsWith("WaitingFor")) {
@@ -127,11 +140,14 @@ export class Mover {
     await this.kubectl("delete", ...place, "--ignore-not-found", "--cascade=foreground", "--timeout=300s");
   }
 
-  private async errorOf({ metadata: { name } }: PodObject): Promise<string> {
-    const log = await this.kubectl("logs", name, ...this.inNamespace, "--tail=40").catch(() => "");
-    const lines = log.trim().split("\n");
+  private logOf({ metadata: { name } }: PodObject): Promise<string> {
+    return this.kubectl("logs", name, ...this.inNamespace, "--tail=40").catch(() => "");
+  }
+
+  private async errorOf(pod: PodObject): Promise<string> {
+    const lines = (await this.logOf(pod)).trim().split("\n");
     const errors = lines.filter((line) => /error|fatal|warning/i.test(line));
-    return redacted((errors.length > 0 ? errors : lines).slice(-3).join("; ")) || `pod ${name} has no log`;
+    return redacted((errors.length > 0 ? errors : lines).slice(-3).join("; ")) || `pod ${pod.metadata.name} has no log`;
   }
 }
 

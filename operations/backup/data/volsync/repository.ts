@@ -6,26 +6,84 @@ import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { authorityKey } from "../../authority.ts";
 import { Bucket } from "../../bucket.ts";
-import type { DataContext, RestorePoint } from "../types.ts";
+import { passwordOfFolder } from "../folders.ts";
+import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
+import { incompleteAmong, readVerdicts } from "./completeness.ts";
+import { readResticFiles } from "./restic-files.ts";
+
+export interface Snapshot extends RestorePoint {
+  /** Restic's own time of a snapshot, in ISO 8601. `time` is its end. */
+  startTime: string;
+}
+
+interface SnapshotFile {
+  time: string;
+  /** Since Restic 0.17. */
+  summary?: {
+    backup_start: string;
+    backup_end: string;
+    files_changed: number;
+    files_unmodified: number;
+    total_files_processed: number;
+  };
+}
 
 /** Restic renews a lock every five minutes, and `restic unlock` deletes it at this age. */
 const staleLockMs = 1_800_000;
 
-/** Returns the snapshots by the end of their upload, oldest first. */
-export async function snapshotsIn(folder: string, { access }: DataContext): Promise<RestorePoint[]> {
+/** Returns the snapshots, oldest first. One that cannot be read has the time of its upload. */
+export async function snapshotsIn(item: BackupItem, folder: string, context: DataContext): Promise<Snapshot[]> {
   const prefix = `${folder}/snapshots/`;
-  return (await new Bucket(access).list(prefix))
-    .map(({ key, time }) => ({ folder, id: key.slice(prefix.length, prefix.length + 8), time }))
+  const [files, verdicts] = await Promise.all([
+    filesIn<SnapshotFile>(item, folder, "snapshots", context),
+    readVerdicts(folder, context.access),
+  ]);
+  const facts = files
+    .map(({ key, time, content }) => {
+      const { backup_end, files_changed = 0, files_unmodified = 0, total_files_processed = 0 } = content?.summary ?? {};
+      const startMs = Date.parse(content?.time ?? "") || Date.parse(time);
+      const id = key.slice(prefix.length, prefix.length + 8);
+      // `restic backup --time` only sets the start.
+      const durationMs = Date.parse(backup_end ?? "") - Date.parse(content?.summary?.backup_start ?? "") || 0;
+      return {
+        id,
+        startMs,
+        endMs: startMs + durationMs,
+        files: total_files_processed,
+        continued: files_changed + files_unmodified,
+      };
+    })
     .filter(({ id }) => /^[0-9a-f]{8}$/.test(id))
-    .sort((a, b) => a.time.localeCompare(b.time));
+    .sort((a, b) => a.startMs - b.startMs);
+  const incomplete = incompleteAmong(facts, verdicts);
+  return facts.map(({ id, startMs, endMs }) => ({
+    folder,
+    id,
+    time: new Date(endMs).toISOString(),
+    startTime: new Date(startMs).toISOString(),
+    ...(incomplete.has(id) && { isIncomplete: true }),
+  }));
 }
 
 /** Deletes the locks of killed movers. They make later jobs fail, and VolSync cannot unlock before a restore. */
-export async function removeStaleLocks(folder: string, { access }: DataContext): Promise<void> {
-  const bucket = new Bucket(access);
-  for (const { key, time } of await bucket.list(`${folder}/locks/`)) {
-    if (Date.now() - Date.parse(time) > staleLockMs) await bucket.delete(key);
+export async function removeStaleLocks(item: BackupItem, folder: string, context: DataContext): Promise<void> {
+  for (const { key, time, content } of await filesIn<{ time: string }>(item, folder, "locks", context)) {
+    if (Date.now() - Date.parse(content?.time ?? time) > staleLockMs) await new Bucket(context.access).delete(key);
   }
+}
+
+async function filesIn<Content>(
+  { namespace }: BackupItem,
+  folder: string,
+  type: "snapshots" | "locks",
+  context: DataContext,
+): ReturnType<typeof readResticFiles<Content>> {
+  const password = resticPassword(namespace, await passwordOfFolder(folder, context));
+  return readResticFiles<Content>(folder, type, password, context.access);
+}
+
+function resticPassword(namespace: string | undefined, password: string): string {
+  return sha256(`${namespace} ${password}`);
 }
 
 /** Returns the Secret of a mover. Its password only opens the volumes of its own namespace. */
@@ -41,7 +99,7 @@ export function repositorySecret(
     metadata: { ...metadata, annotations: { "orrery/repository": repository } },
     stringData: {
       RESTIC_REPOSITORY: repository,
-      RESTIC_PASSWORD: sha256(`${metadata.namespace} ${password}`),
+      RESTIC_PASSWORD: resticPassword(metadata.namespace, password),
       AWS_ACCESS_KEY_ID: access.accessKeyId,
       AWS_SECRET_ACCESS_KEY: access.secretAccessKey,
       AWS_DEFAULT_REGION: access.region,

@@ -4,11 +4,13 @@ import { valueAt } from "../../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { readObject } from "../../../clients/kubectl.ts";
 import type { ClaimObject, SecurityContext } from "../../../clients/objects.ts";
+import { chartSecretsIn, chartSecretsOf } from "../chart-secrets.ts";
 import { folderOf, foldersOf, loadObjects, manifestOf, saveObjects } from "../folders.ts";
 import { createMissing, mergeInto, putObject } from "../objects.ts";
 import { itemId } from "../record.ts";
 import type { BackupItem, DataContext } from "../types.ts";
-import { snapshotClassFor, unbound } from "./claims.ts";
+import { resultOf, snapshotClassFor, unbound } from "./claims.ts";
+import { recordVerdicts } from "./completeness.ts";
 import { apiVersion, cacheFor, Mover } from "./mover.ts";
 import { allowRoot, applicationUser, securityContextOf } from "./mover-user.ts";
 import { removeStaleLocks, repositoryFields, repositorySecret } from "./repository.ts";
@@ -18,13 +20,15 @@ export interface Saved {
   namespace: KubernetesObject;
   claim: ClaimObject;
   user?: SecurityContext;
+  /** Of the chart that uses the volume. */
+  secrets: KubernetesObject[];
 }
 
 export async function loadSaved(folder: string, context: DataContext): Promise<Saved> {
-  const [namespace, claim, source] = await loadObjects(folder, context);
+  const [namespace, claim, source, ...others] = await loadObjects(folder, context);
   if (!namespace || !claim) throw new Error(`the saved objects of ${folder} have no PersistentVolumeClaim`);
   const user = valueAt(source, ["spec", "restic", "moverSecurityContext"]) as SecurityContext | undefined;
-  return { namespace, claim: claim as ClaimObject, user };
+  return { namespace, claim: claim as ClaimObject, user, secrets: chartSecretsIn(others, folder) };
 }
 
 /** Returns the namespace of an item, and the security context that its movers need there. */
@@ -68,9 +72,16 @@ export async function schedule(item: BackupItem, claim: ClaimObject, context: Da
   };
   const spec = { sourcePVC: item.name, trigger: { schedule: context.schedule }, restic };
   const source = { apiVersion, kind: "ReplicationSource", metadata, spec };
-  const folder = await saveObjects(item, claim, [manifestOf(namespace), unbound(claim), manifestOf(source)], context);
+  const objects = [
+    manifestOf(namespace),
+    unbound(claim),
+    manifestOf(source),
+    ...(await chartSecretsOf(claim, kubectl)),
+  ];
+  const folder = await saveObjects(item, claim, objects, context, resultOf(claim) === "restored");
   await putObject(kubectl, repositorySecret(metadata, folder, context));
   if (await createMissing(kubectl, source)) return folder;
+  await recordVerdicts(folder, await mover.logs(), context.access);
   const unset = { runAsGroup: null, fsGroup: null, supplementalGroups: null };
   const replaced = { ...unset, ...JSON.parse(JSON.stringify(moverSecurityContext)) };
   await mergeInto(kubectl, mover.place, {
@@ -85,12 +96,15 @@ export async function backUpNow(item: BackupItem, claim: ClaimObject, context: D
   const { kubectl, progress, warn = progress } = context;
   const mover = new Mover(item, "backup", kubectl);
   const goal = `the backup of ${itemId(item)}`;
-  await removeStaleLocks(folderOf(item, claim, context), context);
-  await mover.finish(goal, context);
+  const folder = folderOf(item, claim, context);
+  const finish = (): Promise<string> =>
+    mover.finish(goal, context).finally(async () => recordVerdicts(folder, await mover.logs(), context.access));
+  await removeStaleLocks(item, folder, context);
+  await finish();
   // A manual trigger disables the schedule, which an interrupted command would never enable again.
   const status = { lastSyncStartTime: new Date().toISOString().replace(/\.\d+/, "") };
   await mergeInto(kubectl, [...mover.place, "--subresource=status"], { status });
-  const log = await mover.finish(goal, context);
+  const log = await finish();
   if (log.includes("Directory is empty")) warn(`${itemId(item)} is empty, so it has no new backup`);
   else if (!/snapshot \w+ saved/.test(log)) {
     throw new Error(`${goal} has saved no snapshot; see \`${cli("kubectl")} get ${mover.place.join(" ")} -o yaml\``);

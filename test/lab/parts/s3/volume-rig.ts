@@ -12,6 +12,7 @@ export async function openVolumeRig() {
   api.define({
     "volsync.backube/v1alpha1/ReplicationSource": true,
     "volsync.backube/v1alpha1/ReplicationDestination": true,
+    "helm.toolkit.fluxcd.io/v2/HelmRelease": true,
     "snapshot.storage.k8s.io/v1/VolumeSnapshotClass": false,
   });
   const warnings: string[] = [];

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { onlyForRoot } from "../../../../../lab/kubernetes/restic.ts";
 import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { holdIfDue, requireCurrentStartEmpty } from "../../../../../operations/backup/data/hold-step.ts";
-import type { BackupItem, DataContext } from "../../../../../operations/backup/data/types.ts";
+import type { BackupItem, DataContext, RestorePoint } from "../../../../../operations/backup/data/types.ts";
 import { volumeMethod as method } from "../../../../../operations/backup/data/volume.ts";
 import { openVolumeRig } from "../../../parts/s3/volume-rig.ts";
 
@@ -162,17 +163,59 @@ describe("backups of volumes", () => {
     startPod();
   });
 
-  it("find the newest snapshot in a copy of the bucket, and restore no wrong earlier one", async () => {
-    const [first = ""] = snapshotKeys();
+  it("keep their times and their order in a copy of the bucket", async () => {
     write({ a: "newest" });
     await method.backUp(item, context);
-    const second = await latest();
-    rig.files.write(first, rig.files.read(first) ?? "");
-    await assert.rejects(method.rollBack(item, second, context), new RegExp(`instead of ${second.id}`));
+    const points = await method.list(item, context);
+    const [first = assert.fail(), second = assert.fail()] = points;
+    const upload = ({ folder, id }: RestorePoint, time: Date) => {
+      for (const { key } of rig.files.list(`${folder}/snapshots/${id}`))
+        rig.files.write(key, rig.files.read(key) ?? "", time);
+    };
+    upload(first, new Date("2100-01-02"));
+    upload(second, new Date("2100-01-01"));
+    assert.deepEqual(await method.list(item, context), points);
+    await method.rollBack(item, first, context);
+    assert.deepEqual(files(), { a: "good" });
+  });
+
+  it("do not use a snapshot without all files, whether a command has seen its job fail or not", async () => {
+    putNamespace({ labels: { "pod-security.kubernetes.io/enforce": "restricted" } });
+    startPod();
+    write({ a: "good", key: "readable" });
+    await method.protect(item, context);
+    await method.backUp(item, context);
+    const complete = await latest();
+    const pass = async (seconds: number) => {
+      await rig.world.clock.sleep(seconds * 1000);
+      rig.list("pods");
+    };
+    write({ a: "later", key: onlyForRoot });
+    await pass(86_400);
+    for (let pods = 1; pods < 6; pods++) await pass(360);
+    assert.deepEqual(await latest(), complete);
+
+    write({ a: "repaired", key: "readable" });
+    await pass(360);
+    await method.protect(item, context);
+    const repaired = await latest();
+    assert.notEqual(repaired.id, complete.id);
+    write({ a: "last", key: onlyForRoot });
+    await pass(86_400);
+    await method.protect(item, context);
     await loseNamespace();
     await method.holdIfLost(item, context);
-    await method.recover(item, context);
-    assert.deepEqual(files(), { a: "newest" });
+    assert.deepEqual(await method.recover(item, context), repaired);
+    assert.deepEqual(files(), { a: "repaired", key: "readable" });
+    assert.match(rig.warnings.join(), /after .* lack files; to restore the one from .* --at \w{8}/);
+  });
+
+  it("do not let a volume start empty if all its snapshots lack files", async () => {
+    const { folder, id } = await latest();
+    rig.files.write(`${folder}/verdicts/${id}.incomplete`, "");
+    await loseNamespace();
+    assert.equal(await method.holdIfLost(item, context), true);
+    await assert.rejects(method.recover(item, context), new RegExp(`all backups .* lack files; .* --at ${id}`));
   });
 
   it("go back to an earlier time, wherever the command is interrupted", async () => {
