@@ -69,7 +69,7 @@ export interface KubernetesRange {
 }
 
 /** All add-ons of one cluster. */
-export type PlannedAddons = readonly Pick<AddonPlan, "name" | "chart" | "values" | "objects">[];
+export type PlannedAddons = readonly Pick<AddonPlan, "name" | "chart" | "values" | "objects" | "warnings">[];
 
 /** Versions of a chart that do not work with what Orrery deploys. */
 export interface BreakingVersions {

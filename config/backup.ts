@@ -37,6 +37,8 @@ export const bucketSettings = z.strictObject({
     .default("us-east-1"),
   /** An existing bucket. Clusters can share it: each has its own folders. */
   bucket: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9.-]{1,61}[A-Za-z0-9]$/, "3 to 63 letters, digits, dots and hyphens"),
+  /** The bucket has Object Lock, so all jobs must send checksums, which some other services refuse. @default false */
+  objectLock: z.boolean().optional(),
   /** ID of the access key; its secret is `orrery:backupSecretKey`. */
   accessKeyId: z.string().min(1),
   /**

@@ -9,6 +9,9 @@ const operator = {
   matchLabels: { "app.kubernetes.io/name": "cloudnative-pg" },
 };
 
+/** Beginning of the add-on's warning in a cluster whose backups need the built-in Barman. */
+export const builtInBarman = "backups of databases use the built-in Barman, which CloudNativePG 1.31 removes";
+
 export default defineAddon({
   description: "operator for PostgreSQL clusters",
   tested: "pods",
@@ -29,6 +32,14 @@ export default defineAddon({
     "0.28": { from: "1.33", to: "1.35" },
     "0.29": { from: "1.34", to: "1.36" },
   },
+  breakingVersions: [
+    {
+      versions: ">=0.30",
+      effect: "backups of databases that use the built-in Barman end",
+      hint: "first move them to the add-on cloudnative-pg-barman, with the chart 0.29",
+      when: (addons) => addons.some(({ warnings = [] }) => warnings.some((text) => text.startsWith(builtInBarman))),
+    },
+  ],
   namespace: { name: operator.namespace, podSecurity: "restricted" },
   movable: true,
   settings,

@@ -3,6 +3,7 @@ import type { ClusterAddon } from "../../config/addons.ts";
 import { type Problem, pathOf, problemIf, suggestion, unknownName } from "../../config/index.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { type Addon, type KubernetesObject, noSettings } from "../addon.ts";
+import { withoutLaterKinds } from "./own-addons.compat.ts";
 import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
 import { chartOf, chartProblems, placedObjects, podSecurityInFiles } from "./own-sources.ts";
 
@@ -25,7 +26,7 @@ const clusterWideKinds =
 export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
   const configured = config.addons;
   const own = ownAddons(config, catalogue);
-  const awaited = own.flatMap(({ name }) => dependenciesOf(name, config, catalogue));
+  const awaited = own.flatMap(({ name }) => dependenciesOf(name, config, withoutLaterKinds(config, catalogue)));
   const entries = [...catalogue, ...own].map((addon): Addon => {
     if (!awaited.includes(addon.name)) return addon;
     return { ...addon, provides: (...args) => [...(addon.provides?.(...args) ?? []), `add-on ${addon.name}`] };
@@ -43,7 +44,8 @@ export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
 }
 
 /** Returns the entries for the add-ons that a stack file defines. */
-export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon[] {
+export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
+  const catalogue = withoutLaterKinds(config, known);
   const definitions = Object.entries(config.addons).filter(
     (entry): entry is [string, ClusterAddon] =>
       typeof entry[1] === "object" &&

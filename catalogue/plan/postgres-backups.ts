@@ -1,7 +1,7 @@
 /**
  * Backups of the CloudNativePG databases of all add-ons, in the bucket of talos-backup.
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.27.1: docs/src/appendixes/backup_barmanobjectstore.md,
- * docs/src/recovery.md. CloudNativePG 1.31 replaces `barmanObjectStore` with a plugin.
+ * docs/src/recovery.md. Only the setting `backup` uses the Barman Cloud plugin.
  */
 import { objectStore, storeKeys, withChecksumVariables } from "../../operations/backup/data/postgres/barman.ts";
 import { generationFolder } from "../../operations/backup/data/postgres/generations.ts";
@@ -33,7 +33,7 @@ export function withDatabaseBackups(
       externalClusters: [{ name: "backup", barmanObjectStore: folder(restoreFrom) }],
     };
     const backup = { barmanObjectStore: folder(generation), retentionPolicy: `${store.keepDays}d` };
-    const env = withChecksumVariables(spec?.env);
+    const env = withChecksumVariables(store, spec?.env);
     return [
       { ...object, spec: { ...spec, ...(recovery || {}), env, backup } },
       {

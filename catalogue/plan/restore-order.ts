@@ -9,11 +9,14 @@ export const operatorCapabilities: Readonly<Record<"volume" | "database", string
   database: "crd:postgresql.cnpg.io",
 };
 
+export const pluginCapability = "crd:barmancloud.cnpg.io";
+
 /** Returns the names of the add-ons that must be applied before an item is restored. */
 export function neededFor(item: BackupItem, addons: readonly AddonPlan[]): string[] {
   if (item.kind === "secret") return [];
   const capabilities = [
     ...(item.kind === "openbao" ? [] : [operatorCapabilities[item.kind]]),
+    ...(item.kind === "database" ? [pluginCapability] : []),
     "cni",
     "dns",
     "storage-class",

@@ -138,9 +138,10 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
 function scheduleStep(again: string): Step {
   return {
     purpose: "cannot schedule backups",
-    describe: ({ items }, { present = {} }) =>
+    describe: ({ items, barmanPlugin }, { present = {}, ...last }) =>
       items.map((item) => {
-        const isRestarted = item.kind === "database" && !(itemId(item) in present);
+        const isChanged = !(itemId(item) in present) || barmanPlugin !== last.barmanPlugin;
+        const isRestarted = item.kind === "database" && isChanged;
         return `backs up ${itemId(item)}${isRestarted ? "; its pods restart once" : ""}`;
       }),
     async run({ items }, _, context) {

@@ -91,6 +91,7 @@ export class BackupSteps {
       { hooks: this.hooks.schedule, dependsOn },
       {
         ORRERY_BACKUP_SETTINGS: pulumi.unsecret(digest),
+        ...(backups.barmanPlugin && { ORRERY_BARMAN_PLUGIN: "true" }),
         ORRERY_PRESENT_ITEMS: pulumi.jsonStringify(this.present(dependsOn)),
       },
     );

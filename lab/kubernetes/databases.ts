@@ -4,10 +4,10 @@
  * internal/controller/cluster_create.go; github.com/EnterpriseDB/barman, 3.20: barman/cloud.py.
  */
 import { isDeepStrictEqual } from "node:util";
-import { bucketOf, type LabBucket } from "../s3/buckets.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
+import { archiveOf, lacksPlugin } from "./barman.ts";
 import { takeControl } from "./owners.ts";
 
 interface DatabaseData {
@@ -50,18 +50,30 @@ export function runDatabases(api: ClusterApi): void {
   for (const database of databases) {
     const { name, namespace } = database.metadata;
     if (!api.get("v1", "PersistentVolumeClaim", `${name}-1`, namespace)?.status) continue;
+    if (lacksPlugin(api, database)) {
+      const phase = "Cluster cannot proceed to reconciliation due to an unknown plugin being required";
+      api.setStatus(database, { ...database.status, phase });
+      continue;
+    }
     const data = dataOf(api, database);
     if (data.failure) continue;
-    if (archiveOf(api, database)) runBackups(api, database, data);
-    const backup = data.lastBackup && { lastSuccessfulBackup: data.lastBackup };
-    api.setStatus(database, { readyInstances: database.spec.instances ?? 1, currentPrimary: `${name}-1`, ...backup });
+    const archive = archiveOf(api, database);
+    if (typeof archive === "object") runBackups(api, database, data, archive.method);
+    const failure = { type: "ContinuousArchiving", status: "False", reason: "ContinuousArchivingFailing" };
+    api.setStatus(database, {
+      readyInstances: database.spec.instances ?? 1,
+      currentPrimary: `${name}-1`,
+      // Backups by the plugin do not change it.
+      ...(data.lastBackup && { lastSuccessfulBackup: data.lastBackup }),
+      ...(typeof archive === "string" && { conditions: [{ ...failure, message: archive }] }),
+    });
   }
 }
 
 /** Returns the output of psql for the statements that Orrery runs; undefined if the pod is not a primary. */
 export function runPsql(api: ClusterApi, namespace: string, pod: string, command: string): string | undefined {
   const database = api.get(`${group}/v1`, "Cluster", pod.replace(/-1$/, ""), namespace);
-  if (!database?.status) return undefined;
+  if (!database?.status?.readyInstances) return undefined;
   const data = dataOf(api, database);
   return `${command.includes("pg_switch_wal") ? switchWal(api, database, data) : `app (${data.rows.length} kB)`}\n`;
 }
@@ -86,8 +98,9 @@ function bootstrap(api: ClusterApi, database: KubernetesObject): DatabaseData {
 function recovered(api: ClusterApi, database: KubernetesObject): string[] | string {
   const { source, recoveryTarget: target = {} } = database.spec.bootstrap.recovery;
   const external = database.spec.externalClusters?.find(({ name }: Yaml) => name === source);
-  const [own, archive] = [archiveOf(api, database), archiveOf(api, database, external?.barmanObjectStore ?? {})];
-  if (own?.bucket.list(`${own.folder}/wals/`).length) return "Expected empty archive";
+  const [own, archive] = [archiveOf(api, database), archiveOf(api, database, external ?? {})];
+  if (typeof archive === "string") return archive;
+  if (typeof own === "object" && own.bucket.list(`${own.folder}/wals/`).length) return "Expected empty archive";
   const read = (prefix: string): Yaml[] =>
     (archive?.bucket.list(`${archive.folder}/${prefix}`) ?? [])
       .filter(({ key }) => key.endsWith(".gz"))
@@ -102,25 +115,31 @@ function recovered(api: ClusterApi, database: KubernetesObject): string[] | stri
   return wal[end - 1]?.rows ?? "recovery ended before configured recovery target was reached";
 }
 
-function runBackups(api: ClusterApi, database: KubernetesObject, data: DatabaseData): void {
+function runBackups(api: ClusterApi, database: KubernetesObject, data: DatabaseData, method: string): void {
   const { name, namespace } = database.metadata;
   const { nowMs } = api.world.clock;
   const own = (type: string): KubernetesObject[] =>
     api
       .all(`${type}.${group}`)
       .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.cluster.name === name);
+  const fits = ({ spec }: KubernetesObject): boolean => (spec.method ?? "barmanObjectStore") === method;
+  const take = (): Record<string, unknown> => {
+    const backupId = takeBackup(api, database, data);
+    if (method !== "plugin") data.lastBackup = timestamp(nowMs);
+    return { phase: "completed", backupId, stoppedAt: timestamp(nowMs) };
+  };
   if (!isDeepStrictEqual(data.archived, data.rows)) switchWal(api, database, data);
   for (const schedule of own("scheduledbackups")) {
     if (schedule.status?.lastScheduleTime > timestamp(nowMs - dayMs)) continue;
-    takeBackup(api, database, data);
     api.setStatus(schedule, { lastScheduleTime: timestamp(nowMs) });
+    const metadata = { name: `${schedule.metadata.name}-${Math.floor(nowMs)}`, namespace };
+    const spec = { cluster: { name }, method: schedule.spec.method };
+    const backup = { apiVersion: `${group}/v1`, kind: "Backup", metadata, spec };
+    takeControl(backup, database);
+    api.apply(backup);
   }
   for (const backup of own("backups").filter(({ status }) => !status)) {
-    api.setStatus(backup, {
-      phase: "completed",
-      backupId: takeBackup(api, database, data),
-      stoppedAt: data.lastBackup,
-    });
+    api.setStatus(backup, fits(backup) ? take() : { phase: "failed", error: "the cluster does not have this method" });
   }
 }
 
@@ -135,7 +154,6 @@ function takeBackup(api: ClusterApi, database: KubernetesObject, data: DatabaseD
     `base/${id}/backup.info`,
     `begin_wal=${segment}\nend_time=${end}\nend_wal=${segment}\nstatus=DONE\n`,
   );
-  data.lastBackup = time;
   return id;
 }
 
@@ -151,16 +169,6 @@ function switchWal(api: ClusterApi, database: KubernetesObject, data: DatabaseDa
 
 function write(api: ClusterApi, database: KubernetesObject, path: string, content: string): void {
   const archive = archiveOf(api, database);
-  archive?.bucket.write(`${archive.folder}/${path}`, content, new Date(timestamp(api.world.clock.nowMs)));
-}
-
-/** Returns undefined without a store or its Secret. */
-function archiveOf(
-  api: ClusterApi,
-  { metadata, spec }: KubernetesObject,
-  store: Yaml = spec.backup?.barmanObjectStore,
-): { bucket: LabBucket; folder: string } | undefined {
-  if (!api.get("v1", "Secret", store?.s3Credentials?.accessKeyId?.name ?? "", metadata.namespace)) return undefined;
-  const [, bucket = "", ...path] = String(store.destinationPath).split("/").filter(Boolean);
-  return { bucket: bucketOf(api.world, bucket), folder: [...path, store.serverName ?? metadata.name].join("/") };
+  if (typeof archive === "object")
+    archive.bucket.write(`${archive.folder}/${path}`, content, new Date(timestamp(api.world.clock.nowMs)));
 }

@@ -14,6 +14,8 @@ export interface BucketAccess {
   endpoint: string;
   /** CA certificate in PEM. @default those that this machine trusts */
   authority?: string;
+  /** True if uploads need checksums. @default false */
+  objectLock?: boolean;
   region: string;
   bucket: string;
   accessKeyId: string;

@@ -20,6 +20,7 @@ export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): 
   return pulumi.secret(
     secret.apply((secretAccessKey) => ({
       ...access,
+      ...(data.objectLock && { objectLock: true }),
       ...(authority && { authority }),
       secretAccessKey,
       maxAgeHours: maxAgeHours(data),

@@ -50,6 +50,8 @@ import { interfaceProblems, replacementProblems, versionProblems } from "../chec
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
 import { planBackups } from "./backups/backups.ts";
+import { planWithBarman } from "./backups/barman-plugin.ts";
+import { planItems } from "./backups/items.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
@@ -265,7 +267,11 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   // Another ID or suffix, or an invalid network, also changes addresses.
   if (deployed && [...fixed, ...addresses.problems].length === 0)
     problems.push(...addressChangeProblems(deployed, config, facts));
-  const { addons: chosen, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  const { addons: chosen, problems: addonProblems } = planWithBarman(
+    config,
+    (each) => planAddons(each, facts, undefined, target),
+    (addons) => planItems(config, shared, addons).backups,
+  );
   const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   if (addonProblems.length === 0) problems.push(...backupProblems);
   const planned = withHostSpread(withCephSizes(ordered, config, facts, deployed), config, facts, deployed);

@@ -67,13 +67,14 @@ const backupSources: readonly Source[] = [
       database_backup_time: time("status.lastSuccessfulBackup"),
       database_created: time("metadata.creationTimestamp"),
       database_backup_failure_time: time("status.lastFailedBackup"),
+      database_backup_result: state("status.conditions.[type=LastBackupSucceeded].reason", "LastBackupFailed"),
       database_archiving: state("status.conditions.[type=ContinuousArchiving].status", "False"),
     },
     rules: [
       // A backup that waits for the WAL archive does not count as failed (pkg/management/postgres/backup.go).
       rule(
         "DatabaseBackupFailed",
-        "orrery_database_backup_failure_time > orrery_database_backup_time",
+        "orrery_database_backup_result == 1",
         "15m",
         "warning",
         "The last backup of a database has failed. Check the Backups in its namespace.",
@@ -86,6 +87,13 @@ const backupSources: readonly Source[] = [
         "A database cannot archive its WAL, which fills its volume. Check the bucket.",
       ),
     ],
+  },
+  // Backups by a plugin do not appear in the status of the database. One that has failed has no such time.
+  {
+    groupVersionKind: { group: "postgresql.cnpg.io", version: "v1", kind: "Backup" },
+    name: "spec.cluster.name",
+    metrics: { database_base_backup_time: time("status.stoppedAt") },
+    rules: [],
   },
 ];
 
@@ -201,7 +209,8 @@ function rulesOf(item: BackupItem, cluster: string, { maxAgeHours }: DataBackups
   const [last, created] = isJob
     ? ["kube_cronjob_status_last_successful_time", "kube_cronjob_created"]
     : [`orrery_${kind}_backup_time`, `orrery_${kind}_created`];
-  const recent = [last, created].map((metric) => `time() - ${metric}${selector} < ${maxAgeHours * 3600}`).join(" or ");
+  const times = [last, created, ...(kind === "database" ? ["orrery_database_base_backup_time"] : [])];
+  const recent = times.map((metric) => `time() - ${metric}${selector} < ${maxAgeHours * 3600}`).join(" or ");
   const summary = `The ${itemId(item)} has no backup from the last ${maxAgeHours} hours. Run orrery backup to see why.`;
   const missing = rule("DataBackupMissing", `absent(${recent})`, "1h", "critical", summary, {
     cluster,

@@ -16,6 +16,8 @@ import {
 import { type Hold, hold, readHold, release } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
+import { flushWal } from "./postgres/archive-check.ts";
+import { archiverOf } from "./postgres/archiver.ts";
 import { endOfWal, pointsIn } from "./postgres/barman.ts";
 import { type Database, hasOwnArchive, partsOf, readDatabase } from "./postgres/cluster.ts";
 import { testBackup } from "./postgres/copy.ts";
@@ -29,7 +31,7 @@ import {
   waitForRecovery,
 } from "./postgres/recovery.ts";
 import { generatedSecrets, objectsOf } from "./postgres/saved-objects.ts";
-import { flushWal, schedule, takeBackup, unschedule } from "./postgres/schedule.ts";
+import { schedule, takeBackup, unschedule } from "./postgres/schedule.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
 
@@ -67,25 +69,32 @@ export const databaseMethod: BackupMethod = {
   },
 };
 
-async function protect(item: BackupItem, context: DataContext): Promise<boolean> {
+/** @param mayFail false if a database without backups is better than a failed step */
+async function protect(item: BackupItem, context: DataContext, mayFail = true): Promise<boolean> {
   const live = await readDatabase(item, context.kubectl);
   if (!live) return false;
-  const problem = whyUnprotected(live);
-  if (problem) {
+  const warn = (text: string): void => {
     const hint = `when that has changed, run \`${orrery(`backup ${hintedStack(context.cluster)}`)}\``;
-    (context.warn ?? context.progress)(`${itemId(item)} gets no backups from the setting backup: ${problem}; ${hint}`);
+    (context.warn ?? context.progress)(`${itemId(item)} ${text}; ${hint}`);
+  };
+  const reason = whyUnprotected(live);
+  if (reason) {
+    warn(`gets no backups from the setting backup: ${reason}`);
     return true;
   }
-  // This fails if the bucket does, before PostgreSQL fills its volume with WAL that it cannot archive.
+  // This fails if the bucket does, before the database changes.
   const folder = await saveObjects(item, live, await objectsOf(live, context.kubectl), context);
-  await schedule(item, live, folder, context);
+  const problem = await schedule(item, live, folder, context);
+  if (problem?.isNew && mayFail) throw new Error(`it ${problem.text}`);
+  if (problem) warn(problem.text);
   await warnIfUnrelated(item, folder, await ownPoints(item, context), context);
   return true;
 }
 
 function whyUnprotected(live: Database): string | undefined {
   if (isRecovering(live)) return "its restore has not finished";
-  return hasOwnArchive(live) ? "its manifest sets another archive for its WAL" : undefined;
+  if (hasOwnArchive(live)) return "its manifest sets another archive for its WAL";
+  return live.metadata.annotations?.["cnpg.io/hibernation"] === "on" ? "it hibernates" : undefined;
 }
 
 async function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
@@ -140,7 +149,7 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
     );
   });
   await handOver(item, saved, kubectl);
-  if (!isRehearsal()) await protect(item, context);
+  if (!isRehearsal()) await protect(item, context, false);
   await release(item, context);
   return point;
 }
@@ -191,7 +200,7 @@ async function deleteOriginal(
  * @returns the folder that has the changes; undefined if the database cannot archive them
  */
 async function archiveChanges(item: BackupItem, live: Database, context: DataContext): Promise<string | undefined> {
-  if (!live.status?.readyInstances || !live.spec.backup?.barmanObjectStore) return undefined;
+  if (!live.status?.readyInstances || !archiverOf(live)) return undefined;
   const folder = folderOf(item, live, context);
   try {
     await flushWal(live, folder, context);

@@ -2,7 +2,7 @@
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { BackupItem, DataContext } from "./types.ts";
 
-export interface DataBackups extends Pick<DataContext, "schedule" | "keepDays" | "keepAtLeast"> {
+export interface DataBackups extends Pick<DataContext, "schedule" | "keepDays" | "keepAtLeast" | "barmanPlugin"> {
   items: BackupItem[];
   /** Age of an item's newest backup that causes a warning. */
   maxAgeHours: number;

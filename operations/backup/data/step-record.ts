@@ -14,6 +14,8 @@ export interface StepEnvironment {
   ORRERY_DOWNSTREAM?: string;
   /** Digest of the bucket's settings and of the schedule. */
   ORRERY_BACKUP_SETTINGS?: string;
+  /** Set if databases use the Barman Cloud plugin. */
+  ORRERY_BARMAN_PLUGIN?: string;
   /** Result of `presentItems`, as JSON. */
   ORRERY_PRESENT_ITEMS?: string;
 }
@@ -24,6 +26,7 @@ export interface StepRecord {
   downstream?: string;
   /** Only for the step that schedules. */
   present?: Record<string, string>;
+  barmanPlugin?: string;
 }
 
 /** @param properties inputs or outputs of a resource */
@@ -34,10 +37,18 @@ export function stepIn(properties: unknown): StepRecord {
     ORRERY_CLUSTER_UID: clusterUid,
     ORRERY_DOWNSTREAM: downstream,
     ORRERY_PRESENT_ITEMS: present,
+    ORRERY_BARMAN_PLUGIN: barmanPlugin,
   } = environment;
   // In a preview, an unknown value is a placeholder: a text or an object.
   const isKnown = typeof present === "string" && present.startsWith("{");
-  return { items: JSON.parse(items), clusterUid, downstream, present: isKnown ? JSON.parse(present) : undefined };
+  const plugin = barmanPlugin && { barmanPlugin };
+  return {
+    items: JSON.parse(items),
+    clusterUid,
+    downstream,
+    ...plugin,
+    present: isKnown ? JSON.parse(present) : undefined,
+  };
 }
 
 /** Returns the steps that have run, for the stack's cluster and for its downstream clusters. */

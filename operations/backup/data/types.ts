@@ -33,6 +33,8 @@ export interface DataContext {
   schedule: string;
   keepDays: number;
   keepAtLeast: number;
+  /** True if databases use the Barman Cloud plugin. @default they use the Barman in their images */
+  barmanPlugin?: true;
   /** Time in ISO 8601 whose data a lost item gets. @default its latest backup */
   until?: string;
   progress: (message: string) => void;

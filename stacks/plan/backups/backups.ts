@@ -10,6 +10,7 @@ import { withRestoredClaims } from "../../../catalogue/plan/restored-claims.ts";
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { downstreamJob } from "../../../operations/backup/scheduled-job.ts";
+import { usesPlugin, withBarmanWarning } from "./barman-plugin.ts";
 import { planItems } from "./items.ts";
 import { bucketOf } from "./settings.ts";
 
@@ -18,9 +19,11 @@ export function planBackups(
   cluster: string,
   config: ClusterConfig,
   shared: SharedConfig,
-  addons: AddonPlan[],
+  chosen: AddonPlan[],
 ): { backups?: DataBackups; addons: AddonPlan[]; problems: Problem[] } {
-  const { backups, problems } = planItems(config, shared, addons);
+  const { backups, problems } = planItems(config, shared, chosen);
+  if (backups && usesPlugin(config, chosen, backups)) backups.barmanPlugin = true;
+  const addons = withBarmanWarning(config, chosen, backups, bucketOf(config));
   const bucket = backups && bucketOf(config);
   if (!backups || !bucket) return { addons: withDataAlerts(addons, cluster, undefined, config.provided), problems };
   const ordered = withRestoreOrder(withBucketPolicies(addons, backups.items, bucket.endpoint), backups.items);

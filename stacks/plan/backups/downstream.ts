@@ -25,7 +25,8 @@ export function planDownstreamBackups(
   { config: management, shared, backups }: BackupSite,
 ): ReturnType<typeof planBackups> {
   if (!backups || config.backup === false) return { addons, problems: bucketProblems(config) };
-  if (!config.backup) return { addons, backups: { ...backups, items: [] }, problems: [] };
+  const { barmanPlugin: _, ...common } = backups;
+  if (!config.backup) return { addons, backups: { ...common, items: [] }, problems: [] };
   const withBucket = { ...config, addons: { ...config.addons, [backupAddon]: entryOf(management) } };
   return planBackups(name, withBucket, shared, addons);
 }

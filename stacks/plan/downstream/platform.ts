@@ -29,6 +29,7 @@ import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
+import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { addonPaths } from "./addons.ts";
@@ -76,7 +77,11 @@ export function planPlatform(
     const platformFacts = downstreamFacts(facts, downstream.crossplane);
     const ownConfig = withBackupAddons(configOf(target, site), {});
     addonFacts[target.name] = withOverrides(facts, ownConfig);
-    const { addons: planned, problems: own } = planAddons(ownConfig, platformFacts, entries(), "repository");
+    const { addons: planned, problems: own } = planWithBarman(
+      ownConfig,
+      (each) => planAddons(each, platformFacts, entries(), "repository"),
+      (addons) => planDownstreamBackups(target.name, ownConfig, addons, site).backups,
+    );
     const saved = planDownstreamBackups(target.name, ownConfig, planned, site);
     if (saved.backups) backups[target.name] = saved.backups;
     const addons = withSpegelMirrors(saved.addons, facts, () => [

@@ -31,8 +31,16 @@ export interface ObjectStore {
   [field: string]: unknown;
 }
 
-export function withChecksumVariables(own: readonly Variable[] = []): Variable[] {
-  return [...own, ...checksumVariables.filter((variable) => !own.some(({ name }) => name === variable.name))];
+/** Returns the variables that Barman needs for a bucket. Object Lock requires the checksums. */
+export function variablesFor({ objectLock }: Pick<BucketAccess, "objectLock">): readonly Variable[] {
+  return objectLock ? [] : checksumVariables;
+}
+
+export function withChecksumVariables(
+  access: Pick<BucketAccess, "objectLock">,
+  own: readonly Variable[] = [],
+): Variable[] {
+  return [...own, ...variablesFor(access).filter((variable) => !own.some(({ name }) => name === variable.name))];
 }
 
 /** Returns the keys that the Secret of a store needs in addition to the access key. */

@@ -12,6 +12,14 @@ import { type ObjectStore, storeKeys, type Variable } from "./barman.ts";
 
 export const apiVersion = "postgresql.cnpg.io/v1";
 export const clusterType = "clusters.postgresql.cnpg.io";
+export const pluginName = "barman-cloud.cloudnative-pg.io";
+
+interface Plugin {
+  name: string;
+  enabled?: boolean;
+  isWALArchiver?: boolean;
+  parameters?: Record<string, string>;
+}
 
 export type Place = Pick<BackupItem, "namespace" | "name">;
 
@@ -24,7 +32,7 @@ export interface Database extends KubernetesObject {
       { database?: string; owner?: string; secret?: { name: string }; source?: string; recoveryTarget?: object }
     >;
     backup?: { barmanObjectStore?: ObjectStore; retentionPolicy?: string };
-    plugins?: { isWALArchiver?: boolean; enabled?: boolean }[];
+    plugins?: Plugin[];
     externalClusters?: object[];
     env?: Variable[];
     postgresql?: { parameters?: Record<string, string> };
@@ -88,6 +96,7 @@ export async function query(
   return (await kubectl("exec", ...pod, "--", ...psql)).trim().split("\n");
 }
 
+/** Also the name of its ObjectStore. */
 export function accessSecretName({ name }: Pick<Place, "name">): string {
   return `${name}-orrery-barman`;
 }
@@ -102,9 +111,17 @@ export function accessSecret(place: Place, { access }: DataContext): KubernetesO
   };
 }
 
+/** Returns the plugins of a database that Orrery has not set. */
+export function otherPlugins({ metadata, spec }: Database): Plugin[] {
+  return (spec.plugins ?? []).filter(({ parameters }) => parameters?.barmanObjectName !== accessSecretName(metadata));
+}
+
 /** Returns whether the manifest of a database archives its WAL to another place. PostgreSQL only has one archive. */
-export function hasOwnArchive({ metadata, spec }: Database): boolean {
-  const store = spec.backup?.barmanObjectStore;
-  if (store && store.s3Credentials?.accessKeyId?.name !== accessSecretName(metadata)) return true;
-  return (spec.plugins ?? []).some(({ isWALArchiver, enabled }) => isWALArchiver && enabled !== false);
+export function hasOwnArchive(live: Database): boolean {
+  const store = live.spec.backup?.barmanObjectStore;
+  if (store && store.s3Credentials?.accessKeyId?.name !== accessSecretName(live.metadata)) return true;
+  // The Barman Cloud plugin also archives without `isWALArchiver`.
+  return otherPlugins(live).some(
+    ({ enabled, isWALArchiver, parameters }) => enabled !== false && (isWALArchiver || parameters?.barmanObjectName),
+  );
 }

@@ -2,7 +2,8 @@
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import type { Kubectl } from "../../../clients/kubectl.ts";
 import type { DataContext, RestorePoint } from "../types.ts";
-import { accessSecretName, type Database, databaseId, type Place, query, readDatabase } from "./cluster.ts";
+import { stopArchiving } from "./archiver.ts";
+import { type Database, databaseId, type Place, query, readDatabase } from "./cluster.ts";
 import { deleteDatabase, isRecovering, startRecovery, waitForRecovery } from "./recovery.ts";
 
 /** Other fields would give the copy the original's labels, Services, certificates or backups. */
@@ -52,5 +53,5 @@ async function deleteCopy(copy: Place, kubectl: Kubectl): Promise<void> {
   if (live && !isRecovering(live))
     throw new Error(`cannot test a backup: ${databaseId(copy)} exists, and is not Orrery's copy`);
   if (live) await deleteDatabase(copy, kubectl);
-  await kubectl("delete", "secrets", accessSecretName(copy), "--namespace", copy.namespace, "--ignore-not-found");
+  await stopArchiving(copy, undefined, kubectl);
 }

@@ -9,20 +9,11 @@ import type { Kubectl } from "../../../clients/kubectl.ts";
 import type { PodObject } from "../../../clients/objects.ts";
 import { restoredAnnotation } from "../folders.ts";
 import { passLabels } from "../hold.ts";
-import { createMissing, putObject } from "../objects.ts";
+import { createMissing } from "../objects.ts";
 import type { DataContext, RestorePoint } from "../types.ts";
-import { checksumVariables, objectStore, targetOf } from "./barman.ts";
-import {
-  accessSecret,
-  accessSecretName,
-  clusterType,
-  type Database,
-  databaseId,
-  type Place,
-  partsOf,
-  patchDatabase,
-  readDatabase,
-} from "./cluster.ts";
+import { availableArchiver, recoverySource } from "./archiver.ts";
+import { targetOf, variablesFor } from "./barman.ts";
+import { clusterType, type Database, databaseId, type Place, partsOf, patchDatabase, readDatabase } from "./cluster.ts";
 import { type Transfer, waitForTransfer } from "./transfer.ts";
 
 const source = "orrery-backup";
@@ -51,12 +42,14 @@ export async function startRecovery(
   const { managedFields: _, ...metadata } = saved.metadata;
   const [{ database, owner, secret } = {}] = Object.values(saved.spec.bootstrap ?? {});
   const recovery = { source, database, owner, secret, recoveryTarget: await targetOf(point, access) };
-  const store = objectStore(access, point.folder, accessSecretName(place));
-  const externalClusters = [...(saved.spec.externalClusters ?? []), { name: source, barmanObjectStore: store }];
   await requireWithin(600, async () => {
     const claims = await partsOf(place, kubectl, "persistentvolumeclaims");
     return claims.map(({ metadata }) => `cannot restore ${databaseId(place)}: its PVC ${metadata.name} still exists`);
   });
+  const archiver = await availableArchiver(context);
+  const origin = { name: source, ...(await recoverySource(saved, archiver, point.folder, context)) };
+  const externalClusters = [...(saved.spec.externalClusters ?? []), origin];
+  const env = archiver === "plugin" || access.objectLock ? undefined : variablesFor(access);
   const object = {
     ...saved,
     metadata: {
@@ -64,9 +57,8 @@ export async function startRecovery(
       labels: { ...metadata.labels, ...passLabels },
       annotations: { ...metadata.annotations, [restoredAnnotation]: point.folder },
     },
-    spec: { env: checksumVariables, ...saved.spec, bootstrap: { recovery }, externalClusters },
+    spec: { env, ...saved.spec, bootstrap: { recovery }, externalClusters },
   };
-  await putObject(kubectl, accessSecret(place, context));
   // The webhook of a new operator answers later than its pod is ready.
   await requireWithin(120, async () => void (await createMissing(kubectl, object)));
 }
@@ -91,7 +83,9 @@ export async function recoveryOf(place: Place, kubectl: Kubectl): Promise<Transf
   if (inPhase("Running").length > 0) return { state: "running", text };
   const failed = inPhase("Failed")[attempts - 1];
   if (!failed || inPhase("Succeeded").length > 0) return { state: "waiting", text };
-  const log = await kubectl("logs", failed.metadata.name, "--namespace", place.namespace, "--tail=200").catch(() => "");
+  // The plugin runs Barman in a sidecar.
+  const pod = [failed.metadata.name, "--namespace", place.namespace];
+  const log = await kubectl("logs", ...pod, "--all-containers", "--tail=200").catch(() => "");
   return { state: "failed", text: reasonIn(log) ?? `pod ${failed.metadata.name} has failed` };
 }
 

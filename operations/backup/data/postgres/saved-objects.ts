@@ -7,7 +7,7 @@ import { valueAt } from "../../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
 import { manifestOf } from "../folders.ts";
-import type { Database } from "./cluster.ts";
+import { type Database, otherPlugins } from "./cluster.ts";
 
 /** Fields with the names of objects without which the pods do not start, or users cannot log in. */
 const references: Record<string, string> = {
@@ -47,6 +47,8 @@ export async function objectsOf(live: Database, kubectl: Kubectl): Promise<Kuber
   delete database.metadata.annotations?.["cnpg.io/hibernation"];
   delete database.metadata.annotations?.["cnpg.io/fencedInstances"];
   delete database.spec.backup?.barmanObjectStore;
+  const plugins = otherPlugins(live);
+  database.spec.plugins = plugins.length > 0 ? plugins : undefined;
   return [...others.flat().map(manifestOf), database];
 }
 

@@ -1,82 +1,98 @@
 /**
  * WAL archiving and base backups of a running database.
- * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: pkg/management/postgres/backup.go, pkg/specs/roles.go.
+ * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: pkg/management/postgres/backup.go,
+ * internal/controller/scheduledbackup_controller.go.
  */
 import { randomBytes } from "node:crypto";
-import { requireWithin, waitUntil } from "../../../../machines/wait.ts";
+import { requireWithin } from "../../../../machines/wait.ts";
 import type { BackupObject } from "../../../clients/custom-objects.ts";
 import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
-import type { PodObject } from "../../../clients/objects.ts";
-import { Bucket } from "../../bucket.ts";
+import type { NamespacedObject } from "../../../clients/objects.ts";
 import { putObject } from "../objects.ts";
 import type { DataContext } from "../types.ts";
-import { checksumVariables, objectStore, pointsIn, type Variable, walKey } from "./barman.ts";
-import {
-  accessSecret,
-  accessSecretName,
-  apiVersion,
-  type Database,
-  databaseId,
-  hasOwnArchive,
-  type Place,
-  partsOf,
-  patchDatabase,
-  query,
-  readDatabase,
-} from "./cluster.ts";
+import { archiveFailure, failureIn, lastWal } from "./archive-check.ts";
+import { type Archiver, archiverFor, archiverOf, methodFields, startArchiving, stopArchiving } from "./archiver.ts";
+import { pointsIn } from "./barman.ts";
+import { apiVersion, type Database, databaseId, type Place, readDatabase } from "./cluster.ts";
 import { waitForTransfer } from "./transfer.ts";
+
+/** It is only written after archiving has succeeded, so it also records with which archiver and bucket. */
+type Schedule = NamespacedObject & { spec: { method?: Archiver } };
+
+export interface ScheduleProblem {
+  text: string;
+  /** True if the settings of this run do not work, and false if the database has not lost anything by them. */
+  isNew: boolean;
+}
 
 const backupType = "backups.postgresql.cnpg.io";
 const scheduleType = "scheduledbackups.postgresql.cnpg.io";
+const bucketAnnotation = "orrery/bucket";
 
 /** A base backup of a replica can need WAL from before archiving has begun. */
 const target = "primary";
 
-export async function schedule(place: Place, live: Database, folder: string, context: DataContext): Promise<void> {
-  const { kubectl, access, keepDays } = context;
-  const { name, namespace } = place;
-  await putObject(kubectl, accessSecret(place, context));
-  const store = objectStore(access, folder, accessSecretName(place));
-  // Otherwise, PostgreSQL spreads the checkpoint at the start of a backup over several minutes.
-  const barmanObjectStore = {
-    endpointCA: null,
-    ...store,
-    data: { ...(store.data as object), immediateCheckpoint: true },
-  };
-  // A list has one manager, so the owner of the database keeps its own.
-  const env = live.spec.env ? {} : { env: checksumVariables };
-  const spec = { backup: { barmanObjectStore, retentionPolicy: `${keepDays}d` }, ...env };
-  await patchDatabase(place, kubectl, { metadata: { uid: live.metadata.uid }, spec });
-  if (!(await readObject(kubectl, scheduleType, scheduleName(live), "--namespace", namespace))) {
-    if (!live.spec.env && live.status?.readyInstances)
-      context.progress(`${databaseId(place)} restarts once for its backups`);
-    // After the timeout, the first backup can still succeed.
-    await waitUntil(() => outdatedParts(place, live.spec.env ?? checksumVariables, kubectl), 600);
+/**
+ * Starts the backups once the pods have archived a WAL file. Otherwise, it turns archiving off, unless that would break a
+ * chain of WAL files which the bucket already has.
+ */
+export async function schedule(
+  place: Place,
+  live: Database,
+  folder: string,
+  context: DataContext,
+): Promise<ScheduleProblem | undefined> {
+  const { kubectl, access } = context;
+  const own = [scheduleType, scheduleName(live), "--namespace", place.namespace];
+  const [earlier, before] = await Promise.all([readObject<Schedule>(kubectl, ...own), lastWal(folder, context)]);
+  const bucket = `${access.endpoint} s3://${access.bucket}`;
+  const isMoved = earlier !== undefined && (bucketOf(earlier, live) ?? bucket) !== bucket;
+  const archiver = await archiverFor(live, context);
+  if (archiver !== archiverOf(live)) context.progress(`waiting until ${databaseId(place)} archives its WAL`);
+  await startArchiving(live, archiver, folder, context);
+  const failure = await archiveFailure(place, archiver, { folder, before }, context);
+  if (!failure) {
+    // A new schedule takes a base backup immediately.
+    if (isMoved) await kubectl("delete", ...own, "--ignore-not-found");
+    await putObject(kubectl, {
+      apiVersion,
+      kind: "ScheduledBackup",
+      metadata: { ...ownedBy(live, scheduleName(live)), annotations: { [bucketAnnotation]: bucket } },
+      spec: {
+        cluster: { name: place.name },
+        // The first field is the second.
+        schedule: `0 ${context.schedule}`,
+        target,
+        ...methodFields(archiver),
+        immediate: true,
+        backupOwnerReference: "self",
+      },
+    });
+    return undefined;
   }
-  await putObject(kubectl, {
-    apiVersion,
-    kind: "ScheduledBackup",
-    metadata: ownedBy(live, scheduleName(live)),
-    // The first field is the second.
-    spec: {
-      cluster: { name },
-      schedule: `0 ${context.schedule}`,
-      target,
-      immediate: true,
-      backupOwnerReference: "self",
-    },
-  });
+  const program = archiver === "plugin" ? "the Barman Cloud plugin" : "the built-in Barman";
+  const causes = failure.isRunning ? `; ${causesFor(archiver, context)}` : "";
+  const text = `cannot archive its WAL with ${program}: ${failure.reason}${causes}`;
+  const proven = earlier && !isMoved ? (earlier.spec.method ?? "barmanObjectStore") : undefined;
+  // The plugin can be about to be removed.
+  const isKept = proven === archiver || proven === "barmanObjectStore";
+  if (!isKept || !before) {
+    await unschedule(place, kubectl);
+    return {
+      text: `${text}; archiving is off, so that it cannot fill the volume`,
+      isNew: failure.isRunning && !isKept,
+    };
+  }
+  if (proven === archiver) return { text: `${text}; its volume fills until this is fixed`, isNew: false };
+  await startArchiving((await readDatabase(place, kubectl)) ?? live, "barmanObjectStore", folder, context);
+  return { text: `${text}; it keeps the built-in Barman`, isNew: false };
 }
 
-/** Keeps the variables, whose removal would restart the database. */
 export async function unschedule(place: Place, kubectl: Kubectl): Promise<void> {
   const live = await readDatabase(place, kubectl);
-  const where = ["--namespace", place.namespace, "--ignore-not-found"];
-  if (live) await kubectl("delete", scheduleType, scheduleName(live), ...where);
-  if (live?.spec.backup?.barmanObjectStore && !hasOwnArchive(live)) {
-    await patchDatabase(place, kubectl, { spec: { backup: { barmanObjectStore: null, retentionPolicy: null } } });
-  }
-  await kubectl("delete", "secrets", accessSecretName(place), ...where);
+  if (live)
+    await kubectl("delete", scheduleType, scheduleName(live), "--namespace", place.namespace, "--ignore-not-found");
+  await stopArchiving(place, live, kubectl);
 }
 
 export async function takeBackup(
@@ -85,8 +101,11 @@ export async function takeBackup(
   folder: string,
   { kubectl, access }: DataContext,
 ): Promise<void> {
+  const archiver = archiverOf(live);
+  if (!archiver) throw new Error(`${databaseId(place)} does not archive its WAL`);
   const metadata = ownedBy(live, `${place.name}-${randomBytes(4).toString("hex")}`);
-  await putObject(kubectl, { apiVersion, kind: "Backup", metadata, spec: { cluster: { name: place.name }, target } });
+  const spec = { cluster: { name: place.name }, target, ...methodFields(archiver) };
+  await putObject(kubectl, { apiVersion, kind: "Backup", metadata, spec });
   let status: BackupObject["status"];
   await waitForTransfer(`cannot back up ${databaseId(place)}`, async () => {
     status = (await readObject<BackupObject>(kubectl, backupType, metadata.name, "--namespace", place.namespace))
@@ -95,9 +114,8 @@ export async function takeBackup(
     const text = `the Backup ${metadata.name} is in the phase ${phase}${error ? `: ${error.trim()}` : ""}`;
     if (phase === "completed") return undefined;
     if (/fail|invalid/i.test(phase)) return { state: "failed", text };
-    const { conditions = [] } = (await readDatabase(place, kubectl))?.status ?? {};
-    const failure = conditions.find(({ reason }) => reason === "ContinuousArchivingFailing");
-    if (failure) return { state: "waiting", text: `it cannot archive its WAL: ${failure.message}` };
+    const failure = failureIn(await readDatabase(place, kubectl));
+    if (failure) return { state: "waiting", text: `it cannot archive its WAL: ${failure}` };
     return { state: phase === "pending" ? "waiting" : "running", text };
   });
   await requireWithin(300, async () => {
@@ -106,37 +124,18 @@ export async function takeBackup(
   });
 }
 
-/** Archives the current WAL file after a commit. PostgreSQL only replays to a time if it finds a later commit. */
-export async function flushWal(live: Database, folder: string, { kubectl, access }: DataContext): Promise<void> {
-  const statements = [
-    "SET synchronous_commit = local",
-    "SELECT txid_current()",
-    "SELECT pg_walfile_name(pg_switch_wal() - 1)",
-  ];
-  const segment = (await query(live, kubectl, ...statements)).at(-1) ?? "";
-  await requireWithin(90, async () => {
-    const files = await new Bucket(access).list(walKey(folder, segment));
-    return files.length > 0 ? [] : [`the WAL file ${segment} is not in the bucket`];
-  });
+/** Barman's own error is only in the log. */
+function causesFor(archiver: Archiver, { access }: DataContext): string {
+  const image =
+    archiver === "plugin" ? "" : "that its image has Barman (the add-on cloudnative-pg-barman needs none), ";
+  return `read the log of its primary, and check ${image}that it reaches ${access.endpoint}, backup.authority and backup.objectLock`;
 }
 
-/** A backup fails if its pod restarts or may not read the Secret yet, and CloudNativePG does not repeat it. */
-async function outdatedParts(place: Place, env: readonly Variable[], kubectl: Kubectl): Promise<string[]> {
-  const [role, pods] = await Promise.all([
-    readObject<{ rules: { resourceNames?: string[] }[] }>(
-      kubectl,
-      "roles.rbac.authorization.k8s.io",
-      place.name,
-      "--namespace",
-      place.namespace,
-    ),
-    partsOf<PodObject>(place, kubectl, "pods", "cnpg.io/podRole=instance"),
-  ]);
-  if (role && !role.rules.some(({ resourceNames }) => resourceNames?.includes(accessSecretName(place))))
-    return ["role"];
-  const isCurrent = ({ spec }: PodObject): boolean =>
-    env.every(({ name }) => spec.containers[0]?.env?.some((own) => own.name === name));
-  return pods.filter((pod) => !isCurrent(pod)).map(({ metadata }) => metadata.name);
+/** Schedules of version 1.2 have no annotation. */
+function bucketOf({ metadata }: Schedule, { spec }: Database): string | undefined {
+  const store = spec.backup?.barmanObjectStore;
+  const ofStore = store && `${store.endpointURL} ${store.destinationPath.split("/", 3).join("/")}`;
+  return metadata.annotations?.[bucketAnnotation] ?? ofStore;
 }
 
 /** Each incarnation has its own, which takes its first backup immediately. */

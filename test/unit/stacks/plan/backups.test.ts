@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import cloudnativePg from "../../../../catalogue/addons/cloudnative-pg.ts";
 import { ownedByGit } from "../../../../catalogue/delivery/from-git.ts";
 import { exampleKey, siteBackup } from "../../../../config/backup.ts";
 import { clusterSchema, describe as line, readStackFiles } from "../../../../config/index.ts";
@@ -40,6 +41,63 @@ describe("the setting backup", () => {
     assert.deepEqual(added({ backup: { volumes } }), ["snapshot-controller", "talos-backup", "volsync"]);
     assert.deepEqual(added({ backup: { volumes }, provided: ["crd:volsync.backube"] }), ["talos-backup"]);
     assert.deepEqual(added({ backup: false }), []);
+  });
+
+  describe("with databases", () => {
+    const plugin = "cloudnative-pg-barman";
+    const operators = { ...storage, "cert-manager": true, "cloudnative-pg": true };
+    const planWith = (addons: object, more = {}) =>
+      planOf({ addons: { ...operators, ...addons }, backup: { databases: ["shop/orders"] }, ...more });
+    /** Returns whether the plan installs the plugin, uses it, and warns about the built-in Barman. */
+    const outcome = (plan: ClusterPlan): boolean[] => [
+      namesOf(plan).includes(plugin),
+      plan.backups?.barmanPlugin ?? false,
+      plan.addons.some(({ warnings }) => /built-in Barman/.test(String(warnings))),
+    ];
+
+    it("brings the Barman Cloud plugin into the operator's namespace, before the databases", () => {
+      const { addons } = planWith({ "cloudnative-pg": { namespace: "databases" }, zitadel: true }, { backup: {} });
+      assert.equal(addons.find(({ name }) => name === plugin)?.namespace.name, "databases");
+      assert.ok(addons.find(({ name }) => name === "zitadel")?.after.includes(plugin));
+      assert.deepEqual(outcome(planWith({})), [true, true, false]);
+      assert.deepEqual(outcome(planWith({}, { backup: {} })), [false, false, false]);
+      const apart = { ...operators, [plugin]: { namespace: "other" } };
+      assert.match(problemsOf({ addons: apart }).join(), /namespace: must be that of cloudnative-pg/);
+    });
+
+    it("only brings cert-manager for an image without Barman", () => {
+      const addedFor = (tag: string): string[] => {
+        const spec = { imageName: `ghcr.io/cloudnative-pg/postgresql:${tag}`, storage: { size: "1Gi" } };
+        const manifests = [
+          { apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", metadata: { name: "orders" }, spec },
+        ];
+        const names = namesOf(planOf({ addons: { ...storage, "cloudnative-pg": true, shop: { manifests } } }));
+        return names.filter((name) => name === plugin || name === "cert-manager");
+      };
+      assert.deepEqual([addedFor("18-standard-trixie"), addedFor("18-system-trixie")], [["cert-manager", plugin], []]);
+    });
+
+    it("keeps the built-in Barman where the plugin cannot be added", () => {
+      const provided = ["crd:postgresql.cnpg.io"];
+      assert.deepEqual(outcome(planWith({ "cert-manager": false })), [false, false, true]);
+      assert.deepEqual(outcome(planWith({ "cloudnative-pg": false }, { provided })), [false, false, true]);
+      assert.deepEqual(outcome(planWith({ "cloudnative-pg": { chart: { version: "0.28.3" } } })), [
+        false,
+        false,
+        false,
+      ]);
+      assert.deepEqual(outcome(planWith({ [plugin]: false })), [false, false, true]);
+      const breaks = (more: object) => cloudnativePg.breakingVersions?.[0]?.when?.(planWith(more).addons);
+      assert.deepEqual([breaks({}), breaks({ "cert-manager": false })], [false, true]);
+    });
+
+    it("leaves the user's own installation of the plugin alone, and uses it on request", () => {
+      const chart = { repository: "https://cloudnative-pg.github.io/charts", version: "0.6.0" };
+      const manifests = [{ apiVersion: "barmancloud.cnpg.io/v1", kind: "ObjectStore", metadata: { name: "own" } }];
+      const own = { "plugin-barman-cloud": { chart, namespace: "cnpg-system", manifests } };
+      assert.deepEqual(outcome(planWith(own)), [false, false, true]);
+      assert.deepEqual(outcome(planWith(own, { provided: ["crd:barmancloud.cnpg.io"] })), [false, true, false]);
+    });
   });
 
   it("covers the data of add-ons, and starts Zitadel's tokens empty with its database", () => {
@@ -188,7 +246,7 @@ describe("the setting backup", () => {
     const access = valueAt(values, ["kube-state-metrics", "rbac", "extraRules"]) as (typeof own)[];
     assert.deepEqual(
       access.flatMap(({ resources }) => resources),
-      ["shops", "replicationsources", "clusters"],
+      ["shops", "replicationsources", "clusters", "backups"],
     );
   });
 });

@@ -9,6 +9,7 @@ import { timestamp } from "../../../../../lab/world/clock.ts";
 import { databaseMethod as method } from "../../../../../operations/backup/data/database.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { readHold } from "../../../../../operations/backup/data/hold.ts";
+import { pluginName } from "../../../../../operations/backup/data/postgres/cluster.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../../../../../operations/backup/data/types.ts";
 import { ClusterTools } from "../../../../../operations/clients/cluster-tools.ts";
 import { observe } from "../../../../../operations/picture/observation.ts";
@@ -25,12 +26,21 @@ describe("backups of a database", () => {
   let context: DataContext;
   let warnings: string[];
   let count = 0;
+  const plugin = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "barman-cloud", namespace: "default", labels: { "cnpg.io/pluginName": pluginName } },
+  };
 
   const api = () => rig.kubernetes();
   const live = () => api().live(manifest) ?? assert.fail("the database does not exist");
   const rows = () => dataOf(api(), live()).rows;
   const latest = async () => latestOf(await method.list(item, context)) ?? assert.fail("there is no backup");
   const files = (folder: string) => s3.files.list(`${folder}/`).map(({ key }) => key);
+  const builtIn = (): DataContext => ({ ...context, barmanPlugin: undefined });
+  const archivers = () =>
+    [live().spec.plugins?.[0].name, live().spec.backup?.barmanObjectStore && "built-in"].filter(Boolean);
+  const withAccess = (more: object): DataContext => ({ ...context, access: { ...context.access, ...more } });
   const appSecret = () => api().get("v1", "Secret", "orders-app", item.namespace);
 
   async function settle(): Promise<void> {
@@ -93,9 +103,12 @@ describe("backups of a database", () => {
           schedule: "37 1 * * *",
           keepDays: 14,
           keepAtLeast: 7,
+          barmanPlugin: true,
           progress() {},
           warn: (text) => warnings.push(text),
         };
+        api().apply(plugin);
+        rig.lab.world.state.parts.s3Server = {};
         await work();
         await lose();
       }),
@@ -108,6 +121,7 @@ describe("backups of a database", () => {
     api().define(
       Object.fromEntries(["Cluster", "Backup", "ScheduledBackup"].map((kind) => [`${apiVersion}/${kind}`, true])),
     );
+    api().define({ "barmancloud.cnpg.io/v1/ObjectStore": true });
     api().create({
       apiVersion: "storage.k8s.io/v1",
       kind: "StorageClass",
@@ -225,14 +239,84 @@ describe("backups of a database", () => {
     await assert.rejects(method.holdIfLost(item, context), /\{ generation: 10, restoreFrom: 9 \}/);
   });
 
+  test("move from the built-in Barman to the plugin and back, in one folder that both restore", async () => {
+    await apply();
+    await method.protect(item, builtIn());
+    const point = await insert("built-in");
+    await method.protect(item, context);
+    await apply();
+    await method.backUp(item, context);
+    assert.deepEqual([archivers(), (await insert("plugin")).folder], [[pluginName], point.folder]);
+    assert.deepEqual(
+      api()
+        .all("scheduledbackups.postgresql.cnpg.io")
+        .map(({ spec }) => spec.method),
+      ["plugin"],
+    );
+    assert.equal(await method.drill(item, point, context), "databases app (1 kB)");
+    await method.protect(item, builtIn());
+    assert.equal(await method.drill(item, await latest(), builtIn()), "databases app (2 kB)");
+    assert.deepEqual([archivers(), warnings], [["built-in"], []]);
+  });
+
+  test("keep the built-in Barman if the plugin does not work", async () => {
+    await apply();
+    await method.protect(item, builtIn());
+    api().deleteObject(plugin);
+    await method.protect(item, context);
+    assert.match(String(warnings), /unknown plugin.*it keeps the built-in Barman/);
+    await insert("row");
+    assert.equal(await method.drill(item, await latest(), builtIn()), "databases app (1 kB)");
+  });
+
+  test("need the plugin for an image without Barman, and are turned off without it", async () => {
+    manifest.spec.imageName = "ghcr.io/cloudnative-pg/postgresql:18-standard-trixie";
+    await deploy();
+    await insert("row");
+    assert.equal(await method.drill(item, await latest(), context), "databases app (1 kB)");
+    await assert.rejects(
+      method.protect(item, builtIn()),
+      /executable file not found.*image has Barman.*archiving is off/,
+    );
+    assert.deepEqual([archivers(), api().all("scheduledbackups.postgresql.cnpg.io")], [[], []]);
+    await assert.rejects(method.backUp(item, context), /does not archive its WAL/);
+  });
+
+  test("only stay on if the pods trust the server and send its checksums, or have done so before", async () => {
+    const authority = "certificate";
+    rig.lab.world.state.parts.s3Server = { privateAuthority: true };
+    await apply();
+    await assert.rejects(method.protect(item, context), /exit status 4.*backup.authority.*archiving is off/);
+    assert.deepEqual(archivers(), []);
+    await method.protect(item, { ...withAccess({ authority }), barmanPlugin: undefined });
+    rig.lab.world.state.parts.s3Server.objectLock = true;
+    await method.protect(item, withAccess({ authority, objectLock: true }));
+    assert.deepEqual([archivers(), warnings], [[pluginName], []]);
+    await method.protect(item, context);
+    assert.match(String(warnings), /its volume fills/);
+    assert.deepEqual(archivers(), [pluginName]);
+    await assert.rejects(method.protect(item, withAccess({ bucket: "other" })), /archiving is off/);
+  });
+
+  test("leave the plugins of a manifest alone", async () => {
+    const own = { name: pluginName, parameters: { barmanObjectName: "own" } };
+    for (const plugins of [[own], [{ name: "other.example.net" }]]) {
+      manifest.spec.plugins = plugins;
+      await deploy();
+      await method.unprotect(item, context);
+      assert.deepEqual(live().spec.plugins, plugins);
+    }
+    assert.match(String(warnings), /sets another archive.*uses the built-in Barman.* has spec.plugins$/);
+  });
+
   test("end without a change in the bucket", async () => {
     await deploy();
     const before = await method.list(item, context);
     await method.unprotect(item, context);
     await insert("row");
     assert.deepEqual(
-      [await method.list(item, context), api().all("scheduledbackups.postgresql.cnpg.io")],
-      [before, []],
+      [await method.list(item, context), api().all("scheduledbackups.postgresql.cnpg.io"), api().all("objectstores")],
+      [before, [], []],
     );
   });
 });

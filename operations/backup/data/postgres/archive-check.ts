@@ -1,0 +1,122 @@
+/**
+ * Observes that the pods of a database can write to the bucket. PostgreSQL keeps each WAL file until they can.
+ * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: internal/cmd/manager/walarchive/cmd.go (the condition is
+ * also true without an archive), pkg/specs/roles.go.
+ */
+import { redacted } from "../../../../config/secret-text.ts";
+import { requireWithin, tryUntil } from "../../../../machines/wait.ts";
+import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
+import type { PodObject } from "../../../clients/objects.ts";
+import { Bucket } from "../../bucket.ts";
+import type { DataContext } from "../types.ts";
+import type { Archiver } from "./archiver.ts";
+import { checksumVariables, variablesFor, walKey } from "./barman.ts";
+import { accessSecretName, type Database, databaseId, type Place, partsOf, query, readDatabase } from "./cluster.ts";
+
+export interface ArchiveFailure {
+  reason: string;
+  /** False if the database has no pod that could have tried. */
+  isRunning: boolean;
+}
+
+/** Time for the pods to start or to restart, one at a time, in seconds. */
+const restartSeconds = 900;
+
+/** After a failure, PostgreSQL waits for a minute. */
+const archiveSeconds = 180;
+
+/** Returns the key of the last WAL file in a folder; undefined if it has none. */
+export async function lastWal(folder: string, { access }: DataContext): Promise<string | undefined> {
+  return (await new Bucket(access).list(`${folder}/wals/`)).findLast(({ key }) => !key.includes(".history"))?.key;
+}
+
+/**
+ * Returns undefined once a new WAL file is in the bucket.
+ * @param before result of {@link lastWal} before the archiver was set
+ * @throws Error if Kubernetes or the bucket does not answer
+ */
+export async function archiveFailure(
+  place: Place,
+  archiver: Archiver,
+  { folder, before }: { folder: string; before: string | undefined },
+  context: DataContext,
+): Promise<ArchiveFailure | undefined> {
+  const read = async (): Promise<Database> => {
+    const live = await readDatabase(place, context.kubectl);
+    if (!live) throw new Error(`${databaseId(place)} no longer exists`);
+    return live;
+  };
+  const [outdated] = await tryUntil(async () => outdatedParts(place, await read(), archiver, context), restartSeconds);
+  if (outdated && !(await read()).status?.readyInstances) return { reason: outdated, isRunning: false };
+  let segment: string | undefined;
+  const [missing] = await tryUntil(async () => {
+    segment ??= await switchWal(await read(), context.kubectl);
+    return missingWal(folder, segment, context);
+  }, archiveSeconds);
+  if (!missing) return undefined;
+  const [failure, last] = [failureIn(await read()), await lastWal(folder, context)];
+  // Older files can be first in the queue, and a replica of another database cannot end a file.
+  if (!outdated && !failure && last !== before) return undefined;
+  return { reason: redacted(outdated ?? failure ?? missing), isRunning: true };
+}
+
+/** Returns the error of the last attempt to archive; undefined if that has succeeded. */
+export function failureIn(live: Database | undefined): string | undefined {
+  return live?.status?.conditions?.find(({ reason }) => reason === "ContinuousArchivingFailing")?.message;
+}
+
+/** Archives the current WAL file. */
+export async function flushWal(live: Database, folder: string, context: DataContext): Promise<void> {
+  const segment = await switchWal(live, context.kubectl);
+  await requireWithin(90, () => missingWal(folder, segment, context));
+}
+
+/** Ends the current WAL file after a commit. PostgreSQL only replays to a time if it finds a later commit. */
+async function switchWal(live: Database, kubectl: Kubectl): Promise<string> {
+  const statements = [
+    "SET synchronous_commit = local",
+    "SELECT txid_current()",
+    "SELECT pg_walfile_name(pg_switch_wal() - 1)",
+  ];
+  return (await query(live, kubectl, ...statements)).at(-1) ?? "";
+}
+
+async function missingWal(folder: string, segment: string, { access }: DataContext): Promise<string[]> {
+  const files = await new Bucket(access).list(walKey(folder, segment));
+  return files.length > 0 ? [] : [`the WAL file ${segment} is not in the bucket`];
+}
+
+/** A backup fails if its pod restarts or may not read the Secret yet, and CloudNativePG does not repeat it. */
+async function outdatedParts(
+  place: Place,
+  { spec, status = {} }: Database,
+  archiver: Archiver,
+  { kubectl, access }: DataContext,
+): Promise<string[]> {
+  const phase = [status.phase ?? "CloudNativePG has not started it", status.phaseReason].filter(Boolean).join(": ");
+  if (!status.readyInstances || status.phase?.includes("cannot proceed")) return [phase];
+  const isPlugin = archiver === "plugin";
+  const roles = ["roles.rbac.authorization.k8s.io", place.name, "--namespace", place.namespace];
+  const [role, pods] = await Promise.all([
+    isPlugin ? undefined : readObject<{ rules: { resourceNames?: string[] }[] }>(kubectl, ...roles),
+    partsOf<PodObject>(place, kubectl, "pods", "cnpg.io/podRole=instance"),
+  ]);
+  if (role && !role.rules.some(({ resourceNames }) => resourceNames?.includes(accessSecretName(place))))
+    return [`the Role ${place.name} does not allow the Secret yet`];
+  const isCurrent = ({ spec: { initContainers = [], containers, volumes = [] } }: PodObject): boolean => {
+    const sidecar = initContainers.find(({ name }) => name === "plugin-barman-cloud");
+    const variables = (isPlugin ? sidecar : containers[0])?.env?.map(({ name }) => name) ?? [];
+    const wanted = [...(spec.env ?? []), ...(isPlugin ? variablesFor(access) : [])].map(({ name }) => name);
+    const hasAuthority = volumes.some(({ name }) => name === "barman-certificates");
+    return (
+      Boolean(sidecar) === isPlugin &&
+      (hasAuthority || !isPlugin || !access.authority) &&
+      wanted.every((name) => variables.includes(name)) &&
+      checksumVariables.every(({ name }) => wanted.includes(name) || !variables.includes(name) || !access.objectLock)
+    );
+  };
+  const [old] = pods.filter((pod) => !isCurrent(pod));
+  if (old) return [`pod ${old.metadata.name} has not restarted: ${phase}`];
+  // The last pod is absent for a moment while it restarts.
+  return /upgrad|restart|switchover/i.test(status.phase ?? "") ? [phase] : [];
+}

@@ -1,0 +1,20 @@
+sol:
+  chart:
+    repository: https://cloudnative-pg.github.io/charts
+    name: plugin-barman-cloud
+    version: 0.7.0
+  namespace:
+    name: cnpg-system
+    podSecurity: restricted
+  values:
+    fullnameOverride: cloudnative-pg-barman
+    priorityClassName: system-cluster-critical
+    resources:
+      requests:
+        cpu: 10m
+        memory: 64Mi
+      limits:
+        memory: 256Mi
+luna: {}
+terra: {}
+home: {}
