@@ -54,7 +54,12 @@ describe("backups of a downstream cluster that Git manages", function () {
         apps: "push",
         proxmox: { url: "https://pve01.example.net:8006" },
         domain: "example.net",
-        addons: { openebs: { settings: { defaultClass: true } }, "cloudnative-pg": true, powerdns: true },
+        addons: {
+          openebs: { settings: { defaultClass: true } },
+          "cert-manager": true,
+          "cloudnative-pg": true,
+          powerdns: true,
+        },
         clusters: { media: { id: 1, workers: 1, backup: { volumes: ["default/files"] } } },
       };
     });
