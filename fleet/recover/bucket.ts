@@ -34,7 +34,7 @@ export async function storeFor(
   const deployed = outputs.backupStore as StoreAccess | undefined;
   const wanted = plan && bucketOf(plan.config);
   if (!plan || !wanted || isSamePlace(deployed, wanted)) {
-    const access = deployed && { ...deployed, ...(wanted && { authority: wanted.authority }) };
+    const access = deployed && { ...deployed, ...(wanted && { authority: wanted.authority, objectLock: wanted.objectLock }) };
     return withGivenKey(openStore(access, isLab), plan?.shared.backup, plan?.config);
   }
   const site =
@@ -45,8 +45,8 @@ export async function storeFor(
   const given = process.env[secretVariable] ?? "";
   const secretAccessKey =
     (site && given) || (await secretOf(engine, destination).catch((error: unknown) => given || Promise.reject(error)));
-  const { endpoint, authority, region, bucket, accessKeyId } = destination;
-  const login = { endpoint, authority, region, bucket, accessKeyId, secretAccessKey };
+  const { endpoint, authority, objectLock, region, bucket, accessKeyId } = destination;
+  const login = { endpoint, authority, objectLock, region, bucket, accessKeyId, secretAccessKey };
   const own = {
     publicKey: wanted.publicKey,
     prefix: snapshotPrefix(plan.facts.name),
