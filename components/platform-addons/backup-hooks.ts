@@ -28,6 +28,7 @@ export interface BackupHooksArgs {
   password: pulumi.Output<string>;
   /** Time whose data a lost item gets. @default its latest backup */
   until?: string;
+  line?: DataContext["line"];
   /** Of the backups from before the cluster got new keys; secret. @default none */
   earlierPasswords?: readonly string[];
 }
@@ -44,7 +45,7 @@ interface Step {
 
 export function backupHooks(
   cluster: string,
-  { backups, addons, kubeconfig, downstream, until, access, password, earlierPasswords }: BackupHooksArgs,
+  { backups, addons, kubeconfig, downstream, until, line, access, password, earlierPasswords }: BackupHooksArgs,
   resourceOf: (name: string) => pulumi.Resource | undefined,
 ): BackupHooks {
   const [report, reportChange, warn] = [progressLog(), changeLog(), warningLog(downstream)];
@@ -62,7 +63,7 @@ export function backupHooks(
         return;
       }
       const secrets = { access: await whenKnown(access), password: await whenKnown(password) };
-      const rest = { ...backups, ...secrets, earlierPasswords, until, progress, warn };
+      const rest = { ...backups, ...secrets, earlierPasswords, until, line, progress, warn };
       const own = await whenKnown(kubeconfig);
       const runWith = (config: string, owner: string): Promise<void> =>
         withClusterAccess(config, { ...rest, cluster: owner }, (context) => run(next, last, context));

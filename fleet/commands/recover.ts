@@ -24,6 +24,11 @@ export default defineCommand({
       description: "snapshot for a lost etcd (default: latest, or none if all nodes are lost)",
     },
     at: { type: "string", value: "time", description: "restore lost data and etcd as of a time (default: latest)" },
+    line: {
+      type: "string",
+      value: "earlier|later",
+      description: "whose data to use if two clusters have backed it up",
+    },
     "state-only": { type: "boolean", description: "restore the states and credentials, and contact no node" },
     rehearsal: { type: "boolean", description: "recover on spare hosts, with own states, and only read the bucket" },
     "dry-run": { type: "boolean", description: "only show the plan" },
@@ -36,6 +41,8 @@ export default defineCommand({
       throw new UsageError("recover needs the private key; add --key <file>, or set ORRERY_BACKUP_KEY");
     }
     if (options.etcd !== undefined && names.length !== 1) throw new UsageError("--etcd requires exactly one cluster");
+    if (options.line !== undefined && !lineOf(options.line))
+      throw new UsageError(`--line must be earlier or later, got "${options.line}"`);
     if (options["state-only"] && options.at !== undefined) throw new UsageError("--state-only accepts no --at");
     if (options["state-only"] && names.length > 0)
       throw new UsageError("--state-only restores all stacks, and accepts no names");
@@ -47,7 +54,8 @@ export default defineCommand({
       import("../recover/recover.ts"),
       import("../recover/outcome.ts"),
     ]);
-    const request = { ...options, clusters: names, stateOnly: options["state-only"], dryRun: options["dry-run"] };
+    const renamed = { stateOnly: options["state-only"], dryRun: options["dry-run"], line: lineOf(options.line) };
+    const request = { ...options, ...renamed, clusters: names };
     const ask = async () => options.yes || options.lab || confirm("This carries out the plan above.", "recover");
     const work = recover(request, openStoppable(options), ask);
     const code = await report(options.json, work, (result) =>
@@ -56,3 +64,7 @@ export default defineCommand({
     return code === exitCodes.ok && (await work).ok ? code : exitCodes.failed;
   },
 });
+
+function lineOf(text: string | undefined): "earlier" | "later" | undefined {
+  return text === "earlier" || text === "later" ? text : undefined;
+}

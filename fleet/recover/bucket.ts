@@ -4,7 +4,7 @@ import type { BucketAccess } from "../../operations/backup/bucket.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { pointFor } from "../../operations/backup/data/point-for.ts";
 import { dataOwner, dataPasswords } from "../../operations/backup/data/record.ts";
-import type { RestorePoint } from "../../operations/backup/data/types.ts";
+import type { DataContext, RestorePoint } from "../../operations/backup/data/types.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { passwordOf } from "../../operations/backup/identity.ts";
 import { openStore, type Store, type StoreAccess } from "../../operations/backup/store.ts";
@@ -60,12 +60,12 @@ export async function backupOf(
   { item, downstream }: ListedItem,
   { state, stored }: ClusterPicture,
   { access }: Store,
-  until: string | undefined,
+  { until, line }: Pick<DataContext, "until" | "line">,
 ): Promise<RestorePoint | undefined> {
   const resources = resourcesOf(state);
   const context = {
     ...dataPasswords(passwordOf(machineSecretsIn(resources)), earlierPasswordsIn(resources), downstream),
-    ...{ schedule: "", keepDays: 0, keepAtLeast: 0, access, until, progress() {} },
+    ...{ schedule: "", keepDays: 0, keepAtLeast: 0, access, until, line, progress() {} },
     cluster: dataOwner(stored?.name ?? "", downstream),
     kubectl: () => Promise.reject(new Error("the cluster is lost")),
   };

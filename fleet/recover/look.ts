@@ -55,6 +55,8 @@ export interface Wishes {
   etcd?: string;
   /** Value of `--at` in ISO 8601. @default none */
   until?: string;
+  /** Value of `--line`. @default none */
+  line?: Journal["line"];
 }
 
 /**

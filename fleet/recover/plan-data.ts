@@ -15,7 +15,7 @@ import { type Before, fateIn, listItems, scheduledIn } from "./losses.ts";
 interface Situation {
   /** @default no recovery was interrupted */
   earlier?: Journal;
-  wishes: { until?: string };
+  wishes: Pick<Journal, "until" | "line">;
   loss: Loss;
   remains: Remains;
   stored: StoredCluster;
@@ -32,7 +32,7 @@ export function journalFor(
   const { lostNodes } = step;
   const etcd = step.action === "rebuild" ? step.etcd : undefined;
   if (earlier && !etcd && lostNodes.length === earlier.lostNodes.length) {
-    if ((wishes.until ?? earlier.until) === earlier.until) return earlier;
+    if ((wishes.until ?? earlier.until) === earlier.until) return { line: wishes.line, ...earlier };
     throw new Error(
       `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`,
     );
@@ -50,6 +50,7 @@ export function journalFor(
     lostNodes,
     wipedNodes: [...new Set([...stillWiped, ...wiped.map(({ name }) => name)])],
     until: wishes.until ?? earlier?.until,
+    line: wishes.line ?? earlier?.line,
     backups: {},
     ...(earlier?.scheduled && { scheduled: earlier.scheduled }),
   };
@@ -65,10 +66,10 @@ export async function withBackups(before: Before, picture: ClusterPicture, store
   const open = listItems(before).filter(({ id }) => !(id in journal.points || id in journal.backups));
   await Promise.all(
     open.map(async (listed) => {
-      const found = await observe(async () => store && backupOf(listed, picture, store, journal.until));
+      const found = await observe(async () => store && backupOf(listed, picture, store, journal));
       if (found.isKnown) journal.points[listed.id] = found.value ?? null;
       else if (fateIn(before, listed) !== "kept" && !listed.item.startEmpty)
-        throw new Error(`cannot read the backups of ${listed.id}: ${found.reason}`);
+        throw new Error(`cannot choose a backup of ${listed.id}: ${found.reason}`);
       if (found.isKnown && found.value) journal.backups[listed.id] = found.value.time;
     }),
   );

@@ -61,7 +61,7 @@ export async function rebuild(session: Session, work: Work): Promise<string[]> {
   if (journal.etcd && journal.etcd !== noSnapshot) await requireResumed(session, cluster);
   if (journal.etcd !== noSnapshot) await clearLost(session, running);
   const continues = erasedItems(running).length > 0;
-  const warnings = await deploy(session, cluster, { until: journal.until, continues });
+  const warnings = await deploy(session, cluster, { until: journal.until, line: journal.line, continues });
   if (continues) await restoreErased(session, running);
   if (!continues && journal.etcd !== noSnapshot) return warnings;
 

@@ -100,8 +100,8 @@ function isFine({ action, error, isComplete }: ClusterRecovery): boolean {
   return action !== "blocked" && error === undefined && isComplete !== false;
 }
 
-function wishesIn({ etcd, at = "latest" }: RecoverRequest): Wishes {
-  return { etcd, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
+function wishesIn({ etcd, line, at = "latest" }: RecoverRequest): Wishes {
+  return { etcd, line, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
 }
 
 function recoveryOf(cluster: string, { step, warnings, findings }: Look): ClusterRecovery {
@@ -161,7 +161,7 @@ async function plan({ request, files }: Session, engine: Engine, file: OpenedFil
       warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
     }
   }
-  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, written));
+  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, written, wishes));
   const about = { file: file.location, time: file.time, backend };
   return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
 }

@@ -14,7 +14,7 @@ import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { OpenedFile } from "../recovery-file/open.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { lookAt } from "./look.ts";
+import { lookAt, type Wishes } from "./look.ts";
 import type { RecoverRequest } from "./session.ts";
 
 /** @throws UsageError in a clone that is used for production */
@@ -37,6 +37,7 @@ export async function checkRehearsal(
   file: OpenedFile,
   files: StackFiles,
   written: readonly string[],
+  wishes: Wishes,
 ): Promise<string> {
   for (const [name, saved] of Object.entries(file.stacks)) {
     if (!written.includes(name) || deployedOf(saved.state).clusterNames.length === 0) continue;
@@ -44,12 +45,14 @@ export async function checkRehearsal(
       new EngineStack(engine, name, saved.state),
       await revealedState(saved.state, file),
     );
-    const { step, findings } = await aboutStack({ name }, () => lookAt(picture, files, {}, saved));
+    const { step, findings } = await aboutStack({ name }, () =>
+      lookAt(picture, files, { ...wishes, etcd: undefined }, saved),
+    );
     if (picture.deployed.isBootstrapped && (step.action !== "rebuild" || step.etcd !== noSnapshot)) {
       const reason = step.action === "blocked" ? step.reason : "some of its machines exist";
       throw new Error(
-        `cannot rehearse, because cluster ${name} can be within reach (${reason}); ` +
-          "name spare hosts in the stack files of this clone, and use a network without a route to production",
+        `cannot rehearse cluster ${name}: ${reason}; a rehearsal needs spare hosts in the stack files of its clone, ` +
+          "and a network without a route to production",
       );
     }
     const problem = findings?.plan && rehearsalProblem(findings.plan);

@@ -15,6 +15,8 @@ export interface RecoverRequest extends ProjectRequest {
   etcd?: string;
   /** Time with its zone, for the data and for etcd. @default the latest backups */
   at?: string;
+  /** @default data with two lines of backups stops the recovery */
+  line?: "earlier" | "later";
   stateOnly?: boolean;
   dryRun?: boolean;
   rehearsal?: boolean;

@@ -41,6 +41,8 @@ export const journalSchema = z.object({
   wipedNodes: z.array(z.string()).optional(),
   /** Value of `--at` in ISO 8601. */
   until: z.string().optional(),
+  /** Value of `--line`. */
+  line: z.enum(["earlier", "later"]).optional(),
   /** Time of the backup that each item gets if it is lost, by its ID. */
   backups: z.record(z.string(), z.string()),
   /** Those backups; null for an item without one. */

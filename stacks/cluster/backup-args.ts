@@ -35,5 +35,6 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     lastUid: steps[0]?.clusterUid ?? "",
     isRefreshed,
     until: plan.recovery?.until,
+    line: plan.recovery?.line,
   };
 }

@@ -11,12 +11,12 @@ import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { Bucket } from "../bucket.ts";
 import { itemId } from "./record.ts";
-import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
+import type { BackupItem, DataContext, Line, RestorePoint } from "./types.ts";
 
 type Context = Pick<DataContext, "access">;
 
 /** The newest backups of two clusters. `earlier` is from the one that had the item first. */
-export type Lines = Record<"earlier" | "later", RestorePoint>;
+export type Lines = Record<Line, RestorePoint>;
 
 /** Returns the backups that an incarnation has seen; undefined if it has no note. @param key of its saved objects */
 export async function readSeen(key: string, { access }: Context): Promise<Set<string> | undefined> {
@@ -38,6 +38,18 @@ export function linesOf(points: readonly RestorePoint[]): Lines | undefined {
   const later = points.findLast(({ isUnrelated }) => !isUnrelated);
   const earlier = points.findLast(({ folder }) => folder === contested?.folder);
   return earlier && later && { earlier, later };
+}
+
+/** Returns the backups without those of the other line. @throws Error if there are two, and none is chosen */
+export function onOneLine(item: BackupItem, points: readonly RestorePoint[], line?: Line): readonly RestorePoint[] {
+  const lines = linesOf(points);
+  if (!lines) return points;
+  if (line === "later") return points.filter(({ isContested }) => !isContested);
+  if (line === "earlier") return points.slice(0, points.indexOf(lines.earlier) + 1);
+  throw new Error(
+    `${linesText(item, lines)}; after a rehearsal or another copy of the cluster, add --line earlier to \`recover\` for the ` +
+      "original's data, or --line later for that of the copy; in a cluster that runs, choose a backup with `restore --at`",
+  );
 }
 
 export function linesText(item: BackupItem, { earlier, later }: Lines): string {

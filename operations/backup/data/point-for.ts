@@ -1,15 +1,18 @@
 import { latestOf } from "./folders.ts";
+import { onOneLine } from "./lines.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
 
 /**
  * Returns the backup that a lost item gets: the latest one, or the last one before `until`. A database is replayed to that
  * time. A Secret only has its current value, which an earlier backup of a volume also needs.
+ * @throws Error if two clusters have written the backups, and `line` does not choose one
  */
 export function pointFor(
-  item: Pick<BackupItem, "kind">,
-  points: readonly RestorePoint[],
-  { until }: Pick<DataContext, "until">,
+  item: BackupItem,
+  all: readonly RestorePoint[],
+  { until, line }: Pick<DataContext, "until" | "line">,
 ): RestorePoint | undefined {
+  const points = onOneLine(item, all, line);
   if (until === undefined) return latestOf(points);
   const isLater = ({ time }: RestorePoint): boolean => Date.parse(time) > Date.parse(until);
   const before = latestOf(points.filter((point) => !isLater(point)));

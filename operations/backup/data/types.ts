@@ -14,6 +14,8 @@ export interface BackupItem {
   startEmpty?: true;
 }
 
+export type Line = "earlier" | "later";
+
 export interface DataContext {
   cluster: string;
   kubectl: Kubectl;
@@ -37,6 +39,8 @@ export interface DataContext {
   barmanPlugin?: true;
   /** Time in ISO 8601 whose data a lost item gets. @default its latest backup */
   until?: string;
+  /** Whose backups lost items get if two clusters have written them. @default such items are not restored */
+  line?: Line;
   progress: (message: string) => void;
   /** Receives what the user must know after the run. @default `progress` */
   warn?: (message: string) => void;

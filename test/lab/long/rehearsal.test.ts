@@ -4,6 +4,7 @@ import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { LabBucket } from "../../../lab/s3/buckets.ts";
 import { runCommand, runUntil } from "../support/command-line.ts";
+import { loseEverything } from "../support/recovery-site.ts";
 import { deployShop, readShop, spareSite, writeShop } from "../support/shop-site.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -39,7 +40,7 @@ describe("a recovery on spare hosts", function () {
     assert.match(await errorOf(site, 1, ...rehearse), /external-dns-pihole changes DNS records; disable/);
     const near = spare();
     copyHosts(production, near);
-    assert.match(await errorOf(near, 1, ...rehearse), /cluster luna can be within reach/);
+    assert.match(await errorOf(near, 1, ...rehearse), /cannot rehearse cluster luna: some of its machines exist/);
     for (const { folder } of sites) assert.ok(!existsSync(join(folder, ".orrery/lab/rehearsal")));
   });
 
@@ -56,7 +57,7 @@ describe("a recovery on spare hosts", function () {
     assert.deepEqual(bucket(), before);
   });
 
-  it("without it is noticed by production", async () => {
+  it("without it is noticed by production, and a later recovery asks which data it gets", async () => {
     const copy = spare();
     await runCommand(copy, 0, "recover", "--key", key);
     await runCommand(copy, 0, "backup", "luna");
@@ -67,6 +68,11 @@ describe("a recovery on spare hosts", function () {
       const { stacks } = await site.run("status luna");
       assert.match(stacks.flatMap(({ warnings }) => warnings).join(), /shop\/files has two lines.*--accept-data/);
     }
+    await loseEverything(production);
+    assert.match(await errorOf(production, 1, "recover", "--key", key), /shop\/files has two lines.*--line earlier/);
+    assert.deepEqual(production.world().parts.proxmox?.vms ?? {}, {});
+    await runCommand(production, 0, "recover", "--key", key, "--line", "earlier");
+    assert.deepEqual(await readShop(production), both("new"));
   });
 });
 

@@ -24,4 +24,14 @@ describe("the backup of a lost item", () => {
       assert.deepEqual(pointFor({ kind }, points, { until: until ? day(until) : undefined }), expected);
     });
   }
+
+  it("needs a choice if the replaced item has continued its backups", () => {
+    const item: BackupItem = { kind: "volume", namespace: "shop", name: "files" };
+    const contested: RestorePoint = { folder: "a", id: "production", time: day(16), isContested: true };
+    const both = [points[0], contested, { folder: "b", id: "copy", time: day(15) }];
+    assert.throws(() => pointFor(item, both, {}), /shop\/files has two lines.*--line earlier/);
+    const chosen = (["earlier", "later"] as const).map((line) => pointFor(item, both, { line })?.id);
+    assert.deepEqual(chosen, ["production", "copy"]);
+    assert.equal(pointFor(item, points, { line: "earlier" }), points[1]);
+  });
 });
