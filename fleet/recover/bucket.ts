@@ -34,7 +34,10 @@ export async function storeFor(
   const deployed = outputs.backupStore as StoreAccess | undefined;
   const wanted = plan && bucketOf(plan.config);
   if (!plan || !wanted || isSamePlace(deployed, wanted)) {
-    const access = deployed && { ...deployed, ...(wanted && { authority: wanted.authority, objectLock: wanted.objectLock }) };
+    const access = deployed && {
+      ...deployed,
+      ...(wanted && { authority: wanted.authority, objectLock: wanted.objectLock }),
+    };
     return withGivenKey(openStore(access, isLab), plan?.shared.backup, plan?.config);
   }
   const site =

@@ -84,10 +84,14 @@ export class Bucket {
     return [...new Set(entries.flatMap((entry) => element(entry, "Prefix")?.replace(/\/$/, "") ?? []))].sort();
   }
 
-  /** Returns a small object; undefined only if the bucket exists and does not have it. */
-  async read(key: string): Promise<Buffer | undefined> {
+  /**
+   * Returns a small object; undefined only if the bucket exists and does not have it.
+   * @param bytes of its beginning that are needed. @default all
+   */
+  async read(key: string, bytes?: number): Promise<Buffer | undefined> {
+    const call = { timeoutMs: 6 * requestMs, headers: bytes ? { range: `bytes=0-${bytes - 1}` } : undefined };
     try {
-      return Buffer.from(await this.request("download", key, { timeoutMs: 6 * requestMs }, (got) => got.arrayBuffer()));
+      return Buffer.from(await this.request("download", key, call, (got) => got.arrayBuffer()));
     } catch (error) {
       if (error instanceof BucketError && error.code === "NoSuchKey") return undefined;
       throw error;

@@ -5,6 +5,7 @@ import { podTrust } from "../../../operations/backup/authority.ts";
 import { rcloneImage, rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
 import type { KubernetesObject, Values } from "../../addon.ts";
 import { type BackupSettings, backupAddon, maxAgeHours, storeSecretName } from "./backup-store.ts";
+import { outboxEndpoint, withOutbox } from "./outbox.ts";
 
 interface Job {
   name: string;
@@ -30,7 +31,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
     command: ["/talos-backup"],
     workingDir: "/tmp",
     ...container({
-      CUSTOM_S3_ENDPOINT: endpoint.replace(/\/$/, ""),
+      CUSTOM_S3_ENDPOINT: settings.objectLock ? outboxEndpoint : endpoint.replace(/\/$/, ""),
       AWS_REGION: region,
       BUCKET: bucket,
       S3_PREFIX: prefix,
@@ -78,6 +79,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       { name: "talos", mountPath: "/talos" },
     ],
   };
+  const steps = settings.objectLock ? withOutbox(snapshot, prefix, settings, container) : [snapshot];
   const pod = {
     restartPolicy: "Never",
     ...(fetch ? { serviceAccountName: name } : { automountServiceAccountToken: false }),
@@ -88,7 +90,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       seccompProfile: { type: "RuntimeDefault" },
     },
     tolerations: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists", effect: "NoSchedule" }],
-    initContainers: talosconfig ? [talosconfig, snapshot] : [snapshot],
+    initContainers: talosconfig ? [talosconfig, ...steps] : steps,
     containers: [retention],
     volumes: [
       { name: "tmp", emptyDir: {} },

@@ -23,7 +23,7 @@ export function planBackups(
 ): { backups?: DataBackups; addons: AddonPlan[]; problems: Problem[] } {
   const { backups, problems } = planItems(config, shared, chosen);
   if (backups && usesPlugin(config, chosen, backups)) backups.barmanPlugin = true;
-  const addons = withBarmanWarning(config, chosen, backups, bucketOf(config));
+  const addons = withBarmanWarning(chosen, backups, bucketOf(config));
   const bucket = backups && bucketOf(config);
   if (!backups || !bucket) return { addons: withDataAlerts(addons, cluster, undefined, config.provided), problems };
   const ordered = withRestoreOrder(withBucketPolicies(addons, backups.items, bucket.endpoint), backups.items);

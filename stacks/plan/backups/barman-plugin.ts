@@ -69,7 +69,6 @@ export function usesPlugin(config: ClusterConfig, addons: readonly AddonPlan[], 
 
 /** Warns about databases that depend on the built-in Barman, once the operator allows them to move. */
 export function withBarmanWarning(
-  config: ClusterConfig,
   addons: AddonPlan[],
   backups: DataBackups | undefined,
   bucket: BackupSettings | undefined,

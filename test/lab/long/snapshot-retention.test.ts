@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { findSnapshot } from "../../../fleet/backup/snapshot-source.ts";
+import { serveHttp } from "../../../lab/loopback.ts";
 import type { Yaml } from "../../../lab/talos/interface.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { Backup } from "../../../operations/backup/backup.ts";
@@ -15,6 +19,7 @@ import { Store } from "../../../operations/backup/store.ts";
 import { testTool } from "../../../tools/test-tools.js";
 import { measureSnapshot } from "../../bench/snapshot-memory.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { freePort } from "../../support/ports.ts";
 import { startS3 } from "../../support/s3.ts";
 import { planned } from "../../unit/catalogue/addons/planned.ts";
 import { openRig } from "../parts/talos/operations-rig.ts";
@@ -99,6 +104,46 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
   const save = () => new Backup({ ...rig.options, folder }).run();
   const find = (from = "latest") =>
     withPrivateFolder(async (to) => (await findSnapshot(from, folder, { ...rig.options, folder, store }, to)).name);
+
+  it("reach a bucket with Object Lock, although talos-backup sends no checksum", async () => {
+    const locked = await serveHttp((incoming, response) => {
+      const { method, headers, url } = incoming;
+      if (method === "PUT" && !headers["content-md5"]) return void response.writeHead(400).end();
+      const relayed = request(`${s3.endpoint}${url}`, { method, headers }, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
+      );
+      incoming.pipe(relayed);
+    });
+    const settings = { ...ownBackupSettings, endpoint: locked.url, objectLock: true };
+    const [, job]: Yaml = planned("luna", "talos-backup", { settings }).objects;
+    const address = `127.0.0.1:${await freePort()}`;
+    const steps = JSON.stringify(job.spec.jobTemplate.spec.template.spec.initContainers);
+    const cwd = mkdtempSync(join(folder, "pod-"));
+    const [outbox, snapshot, uploader] = JSON.parse(steps.replaceAll("127.0.0.1:9000", address)).map(
+      ({ command, env }: Yaml) => {
+        const own = Object.fromEntries(env.map(({ name, value }: Yaml) => [name, value]));
+        const PATH = `${dirname(testTool("rclone"))}:${process.env.PATH}`;
+        return [
+          command[0],
+          command.slice(1),
+          { cwd, env: { ...own, PATH, HOME: cwd, AWS_ACCESS_KEY_ID: "test", AWS_SECRET_ACCESS_KEY: "test" } },
+        ];
+      },
+    );
+    const server = spawn(outbox[0], outbox[1], { ...outbox[2], stdio: "ignore" });
+    const [ended, name] = [once(server, "exit"), "luna-2026-01-01T00:07:00Z.snap.age"];
+    try {
+      const { CUSTOM_S3_ENDPOINT, BUCKET, S3_PREFIX } = snapshot[2].env;
+      const url = `${CUSTOM_S3_ENDPOINT}/${BUCKET}/${S3_PREFIX}/${name}`;
+      const put = () => fetch(url, { method: "PUT", body: "data" }).catch(() => undefined);
+      while (!(await put()) && server.exitCode === null) await sleep(200);
+      await promisify(execFile)(uploader[0], uploader[1], uploader[2]);
+    } finally {
+      server.kill();
+      locked.close();
+    }
+    assert.deepEqual([String(await store.bucket.read(store.keyOf(name))), await ended], ["data", [0, null]]);
+  });
 
   it("expire, except a minimum number, recent ones, and other files", async () => {
     const others = ["etcd/luna/notes.txt", "etcd/luna2/a.snap.age"];

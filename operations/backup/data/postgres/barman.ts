@@ -3,7 +3,7 @@
  * Source: github.com/EnterpriseDB/barman, 3.20: barman/cloud.py (`backup.info` also exists for running and failed backups).
  */
 import { authorityKey } from "../../authority.ts";
-import { Bucket, type BucketAccess } from "../../bucket.ts";
+import { Bucket, type BucketAccess, type BucketObject } from "../../bucket.ts";
 import type { RestorePoint } from "../types.ts";
 
 /** ID of the point after the last archived WAL file. */
@@ -75,9 +75,9 @@ export async function pointsIn(folder: string, access: BucketAccess): Promise<Re
   const bucket = new Bucket(access);
   const files = await bucket.list(`${folder}/`);
   const segments = new Map(
-    files.flatMap(({ key, time }): [string, string][] => {
-      const [, name] = /\/wals\/[\dA-F]{16}\/([\dA-F]{24})(\.gz)?$/.exec(key) ?? [];
-      return name ? [[name, time]] : [];
+    files.flatMap((file): [string, BucketObject][] => {
+      const [, name] = /\/wals\/[\dA-F]{16}\/([\dA-F]{24})(\.gz)?$/.exec(file.key) ?? [];
+      return name ? [[name, file]] : [];
     }),
   );
   const pointOf = async (id: string): Promise<RestorePoint[]> => {
@@ -92,8 +92,19 @@ export async function pointsIn(folder: string, access: BucketAccess): Promise<Re
   while (ids.length > 0) points.push(...(await Promise.all(ids.splice(0, 16).map(pointOf))).flat());
   const last = points.at(-1);
   if (!last) return [];
-  const time = [...segments.values()].reduce((a, b) => (a > b ? a : b), last.time);
-  return [...points, { folder, id: endOfWal, time }];
+  const time = await archivedAt(
+    [...segments.values()].reduce((a, b) => (a.key > b.key ? a : b)),
+    bucket,
+  );
+  return [...points, { folder, id: endOfWal, time: time > last.time ? time : last.time }];
+}
+
+/** A copy of the bucket has later upload times. The header of gzip has the second in which Barman has compressed a file. */
+async function archivedAt({ key, time }: BucketObject, bucket: Bucket): Promise<string> {
+  const header = await bucket.read(key, 8);
+  const seconds = header && header.length >= 8 && header.readUInt16BE(0) === 0x1f8b ? header.readUInt32LE(4) : 0;
+  const isCopy = seconds > 0 && Date.parse(time) > (seconds + 600) * 1000;
+  return isCopy ? new Date((seconds + 1) * 1000).toISOString() : time;
 }
 
 /** Returns the key of a WAL file, without the suffix of its compression. */

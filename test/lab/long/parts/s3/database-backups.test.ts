@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
+import { gzipSync } from "node:zlib";
 import { withDatabaseBackups } from "../../../../../catalogue/plan/postgres-backups.ts";
 import type { ClusterFacts } from "../../../../../facts/facts.ts";
 import { dataOf } from "../../../../../lab/kubernetes/databases.ts";
@@ -217,6 +218,16 @@ describe("backups of a database", () => {
     assert.equal((await method.list(item, context)).length, 2);
     s3.files.delete(files(folder).at(-1) ?? "");
     assert.deepEqual(await method.list(item, context), []);
+  });
+
+  test("keep the time of their last WAL file in a copy of the bucket", async () => {
+    await deploy();
+    await insert("row");
+    const { folder, time } = await latest();
+    const content = gzipSync("WAL");
+    content.writeUInt32LE(Date.parse(time) / 1000 - 1, 4);
+    for (const key of files(`${folder}/wals`)) s3.files.write(key, content, new Date(Date.parse(time) + 86_400_000));
+    assert.equal((await latest()).time, time);
   });
 
   test("of a generation stay usable after the move to the setting backup", async () => {
