@@ -1,5 +1,5 @@
 #!/bin/sh
-# Serves the folder `outbox` as S3 on loopback, until the pod ends. That end is no failure.
+# Serves the folder `outbox` as S3 on loopback, until the pod ends. It then exits with 0.
 set -eu
 
 mkdir -p "outbox/$BUCKET"

@@ -77,7 +77,7 @@ function obstacleIn(live: Database): string | undefined {
   return live.spec.primaryUpdateStrategy === "supervised" ? "its primaryUpdateStrategy is supervised" : undefined;
 }
 
-/** Makes a database archive its WAL to a folder. One request replaces the other archiver, so that no WAL file is skipped. */
+/** Sets the folder to which a database archives its WAL. One request replaces the other archiver, so that no WAL file is skipped. */
 export async function startArchiving(
   live: Database,
   archiver: Archiver,

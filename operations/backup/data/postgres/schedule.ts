@@ -47,9 +47,13 @@ export async function schedule(
   const [earlier, before] = await Promise.all([readObject<Schedule>(kubectl, ...own), lastWal(folder, context)]);
   const bucket = `${access.endpoint} s3://${access.bucket}`;
   const isMoved = earlier !== undefined && (bucketOf(earlier, live) ?? bucket) !== bucket;
+  const proven = earlier && !isMoved ? (earlier.spec.method ?? "barmanObjectStore") : undefined;
   const archiver = await archiverFor(live, context);
   if (archiver !== archiverOf(live)) context.progress(`waiting until ${databaseId(place)} archives its WAL`);
   await startArchiving(live, archiver, folder, context);
+  // Its nodes can be lost, and a recovery must not wait for it.
+  if (proven === archiver && !live.status?.readyInstances)
+    return { text: "is not ready, so its archiving was not tested", isNew: false };
   const failure = await archiveFailure(place, archiver, { folder, before }, context);
   if (!failure) {
     // A new schedule takes a base backup immediately.
@@ -73,7 +77,6 @@ export async function schedule(
   const program = archiver === "plugin" ? "the Barman Cloud plugin" : "the built-in Barman";
   const causes = failure.isRunning ? `; ${causesFor(archiver, context)}` : "";
   const text = `cannot archive its WAL with ${program}: ${failure.reason}${causes}`;
-  const proven = earlier && !isMoved ? (earlier.spec.method ?? "barmanObjectStore") : undefined;
   // The plugin can be about to be removed.
   const isKept = proven === archiver || proven === "barmanObjectStore";
   if (!isKept || !before) {
