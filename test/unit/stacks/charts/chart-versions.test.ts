@@ -240,6 +240,25 @@ describe("limits of charts", () => {
     assert.deepEqual(warningsOf({}, { kubernetes: "1.37.4", cilium: "1.99.0" }), []);
   });
 
+  it("apply to downstream clusters, with the Kubernetes of their own release", async () => {
+    const media = {
+      id: 1,
+      release: "next",
+      addons: { "cert-manager": true, capsule: true, "rook-ceph": at("1.20.6") },
+    };
+    const releases = { stable, next: { ...stable, kubernetes: "1.36.8" } };
+    const site = { ...siteOf(platformConfig({ clusters: { media } })), shared: testShared({ releases }) };
+    const plan = planCluster("sol", site, { target: "repository" });
+    assert.deepEqual(
+      limitWarnings(plannedCharts(plan)).filter((text) => text.includes("supports")),
+      ["add-on media/capsule: version 0.14.0 supports Kubernetes 1.33 to 1.35, not 1.36.8"],
+    );
+    assert.match(
+      (await chartStepRefusal("sol", plan, deployedIn({}))) ?? "",
+      /downstream.clusters.media.addons.rook-ceph.chart.version: does not work in cluster media/,
+    );
+  });
+
   it("warn about the upgrade of Envoy Gateway that interrupts TLS", () => {
     const plan = planOf({ addons: { "envoy-gateway": at("v1.9.1") } });
     const comingFrom = (from: string) =>
