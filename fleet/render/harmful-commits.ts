@@ -5,8 +5,8 @@ import { onlyControlPlaneProblems } from "../../components/downstream-clusters/o
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
-import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
-import { type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
+import { chartStepProblems, hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
+import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -44,9 +44,16 @@ export function rejectHarmfulCommit(
     }),
   ];
   const [rendered, running] = [renderedCharts(before), deployedDownstream(clusters)];
-  const steps = chartStepProblems(stack, { facts, config, addons, downstream }, (chart) =>
-    chart.cluster === undefined || running.has(chart.cluster) ? [rendered(chart)] : [],
-  );
+  const plan = { facts, config, addons, downstream };
+  const steps = chartStepProblems(stack, plan, (each) => {
+    const { addon, cluster, chart } = each;
+    const isRendered = cluster
+      ? hasRenderedAddons(plan)
+      : addons.some(({ name, delivery }) => name === addon && delivery !== "direct");
+    // Only `up` knows whether a version is new if Pulumi applies it.
+    const kept = !isRendered || isSameVersion(rendered(each), chart.version) ? chart.version : undefined;
+    return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
+  });
   const all = [...locate(problems, stackFileName(stack), clusterKey), ...steps];
   if (all.length > 0) throw new ConfigError(all);
 }

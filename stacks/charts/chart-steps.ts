@@ -74,6 +74,11 @@ function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: Planne
   });
 }
 
+/** Returns whether the add-ons of downstream clusters come from Git. Only `render` then knows whether a version is new. */
+export function hasRenderedAddons({ config: { downstream } }: ChartsPlan): boolean {
+  return downstream?.delivery === "git" || downstream?.platform === "argocd";
+}
+
 /** Returns the versions that this `up` begins to install. A killed run does not store them in their resources. */
 export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<string, string> | undefined {
   const own = changedCharts(guardedCharts(plan), storedCharts(deployed)).filter(({ cluster }) => !cluster);
@@ -109,7 +114,10 @@ export async function chartStepRefusal(
     const found = (each: PlannedChart) =>
       isChanged(each) ? running?.(each.addon, planOf(each).namespace.name) : undefined;
     const problems = chartStepProblems(stack, plan, (each) => {
-      if (each.cluster) return deployed.downstream?.has(each.cluster) ? [stored(each)] : [];
+      if (each.cluster) {
+        const inGit = hasRenderedAddons(plan) ? each.chart.version : undefined;
+        return [deployed.downstream?.has(each.cluster) ? stored(each) : undefined, inGit];
+      }
       const { version, isDeployed } = found(each) ?? {};
       if (!version) return inState(each);
       return isDeployed ? [version] : [version, finished(each)];

@@ -257,6 +257,12 @@ describe("limits of charts", () => {
       (await chartStepRefusal("sol", plan, deployedIn({}))) ?? "",
       /downstream.clusters.media.addons.rook-ceph.chart.version: does not work in cluster media/,
     );
+    rejectHarmfulCommit("sol", plan, {}, {});
+
+    const inGit = planOf(platformConfig({ delivery: "git", clusters: { media: { ...media, release: "stable" } } }));
+    assert.equal(await chartStepRefusal("sol", inGit, deployedIn({})), undefined);
+    assert.throws(() => rejectHarmfulCommit("sol", inGit, {}, {}), /does not work in cluster media/);
+    rejectHarmfulCommit("sol", inGit, filesOf(inGit), {});
   });
 
   it("warn about the upgrade of Envoy Gateway that interrupts TLS", () => {
@@ -292,6 +298,9 @@ describe("limits of charts", () => {
     assert.throws(() => rejectHarmfulCommit("sol", planOf({ ...broken, delivery: "flux" }), {}, {}), refusal);
 
     assert.equal(await refusalOf(broken, stateOf(planOf(broken))), undefined);
+    const byFlux = planOf({ ...broken, delivery: "flux" });
+    rejectHarmfulCommit("sol", byFlux, filesOf(byFlux), {});
+    rejectHarmfulCommit("sol", planOf(broken), {}, {});
     assert.match(warningsOf(broken).join(), /^add-on rook-ceph: with version v1.20.6, pods cannot mount volumes/);
     const drivers = at("1.0.0", { repository: "https://charts.example.net", name: "ceph-csi-drivers" });
     for (const addons of [{ ...broken.addons, drivers }, { "rook-ceph": at("1.20.6", { allowBreaking: true }) }]) {
