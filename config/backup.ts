@@ -82,7 +82,12 @@ export const clusterBackup = z.strictObject({
   /** Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. @default none */
   databases: z.array(itemName).optional(),
   /**
-   * Volumes, databases or `openbao/openbao` that start empty instead of being restored. Their next backups become the
+   * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them. Those of a volume's Helm
+   * release, and `cert-manager/cluster-ca`, need no entry. @default none
+   */
+  secrets: z.array(itemName).optional(),
+  /**
+   * Volumes, databases, Secrets or `openbao/openbao` that start empty instead of being restored. Their next backups become the
    * latest ones. Remove the entries afterwards. @default none
    */
   startEmpty: z.array(itemName).optional(),

@@ -70,7 +70,10 @@ export class BackupSteps {
     if (this.network.has(addon)) return [];
     return [
       this.hold,
-      ...[...this.waiting].flatMap(([item, names]) => (names.includes(addon) ? this.restore(item) : [])),
+      // No hold keeps a chart from Git from generating a Secret, so Argo CD and Flux wait too.
+      ...[...this.waiting].flatMap(([item, names]) =>
+        item.kind === "secret" || names.includes(addon) ? this.restore(item) : [],
+      ),
     ];
   }
 

@@ -1,4 +1,4 @@
-/** The command `restore` for a volume, a database or OpenBAO. */
+/** The command `restore` for a volume, a database, a Secret or OpenBAO. */
 import { orrery, settingsPlace } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -14,9 +14,10 @@ import { withDataContext } from "./data-context.ts";
 import { choosePoint, shownTime } from "./restore-point.ts";
 
 export interface DataRequest extends ProjectRequest {
-  /** `namespace/name`. Without it and `database`, the item is OpenBAO. */
+  /** `namespace/name`. Without it, `database` and `secret`, the item is OpenBAO. */
   volume?: string;
   database?: string;
+  secret?: string;
   /** @default only lists the backups */
   at?: string;
   yes: boolean;
@@ -37,7 +38,10 @@ export async function restoreData(cluster: string, request: DataRequest, termina
       const backups = await methodOf(item).list(item, context);
       if (at === undefined) return { cluster, item, backups };
       const restored = choosePoint(item, backups, at);
-      const consequence = `This stops ${itemId(item)}, and replaces its data with that of ${shownTime(restored)}.`;
+      const consequence =
+        item.kind === "secret"
+          ? `This replaces the values of ${itemId(item)} with those of ${shownTime(restored)}.`
+          : `This stops ${itemId(item)}, and replaces its data with that of ${shownTime(restored)}.`;
       const { confirmRestore } = terminal.options;
       if (!request.yes && confirmRestore && !(await confirmRestore(consequence, item.name)))
         throw new Error("nothing was restored");
@@ -87,12 +91,13 @@ async function rollBack(cluster: string, item: BackupItem, point: RestorePoint, 
   }
 }
 
-function kindIn({ volume, database }: DataRequest): BackupItem["kind"] {
+function kindIn({ volume, database, secret }: DataRequest): BackupItem["kind"] {
+  if (secret !== undefined) return "secret";
   return volume !== undefined ? "volume" : database !== undefined ? "database" : "openbao";
 }
 
 function chooseItem(cluster: string, request: DataRequest, items: readonly BackupItem[]): BackupItem {
-  const wanted = request.volume ?? request.database;
+  const wanted = request.volume ?? request.database ?? request.secret;
   const ofKind = items.filter(({ kind }) => kind === kindIn(request));
   const names = ofKind.map(({ namespace, name }) => `${namespace}/${name}`);
   const item = ofKind[wanted === undefined ? 0 : names.indexOf(wanted)];
@@ -109,5 +114,7 @@ function unknownItem(cluster: string, request: DataRequest, names: readonly stri
     names.length > 0
       ? `available: ${names.join(", ")}`
       : `add it to ${setting}.${kind}s in ${settingsPlace()}, and run \`${orrery(`up ${hintedStack(cluster)}`)}\``;
-  return new UsageError(`cluster ${cluster} does not back up ${kind} "${request.volume ?? request.database}"; ${hint}`);
+  return new UsageError(
+    `cluster ${cluster} does not back up ${kind} "${request.volume ?? request.database ?? request.secret}"; ${hint}`,
+  );
 }

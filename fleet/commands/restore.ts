@@ -31,6 +31,7 @@ export default defineCommand({
     },
     volume: { type: "string", value: "namespace/name", description: "restore this PVC of backup.volumes" },
     database: { type: "string", value: "namespace/name", description: "restore this database of CloudNativePG" },
+    secret: { type: "string", value: "namespace/name", description: "restore this Secret of backup.secrets" },
     openbao: { type: "boolean", description: "restore OpenBAO" },
     at: {
       type: "string",
@@ -41,13 +42,14 @@ export default defineCommand({
     verbose,
     ...commonOptions,
   },
-  check({ options: { from, volume, database, openbao, at, key, wipe, "discard-corrupt": discards } }) {
-    if ([from, volume, database, openbao || undefined].filter((each) => each !== undefined).length !== 1) {
+  check({ options: { from, volume, database, secret, openbao, at, key, wipe, "discard-corrupt": discards } }) {
+    if ([from, volume, database, secret, openbao || undefined].filter((each) => each !== undefined).length !== 1) {
       throw new UsageError(
-        "restore requires --from <snapshot> for etcd, or else one of --volume, --database and --openbao",
+        "restore requires --from <snapshot> for etcd, or else one of --volume, --database, --secret and --openbao",
       );
     }
-    if (from !== undefined && at !== undefined) throw new UsageError("--at requires --volume, --database or --openbao");
+    if (from !== undefined && at !== undefined)
+      throw new UsageError("--at requires --volume, --database, --secret or --openbao");
     if (from === undefined && discards) throw new UsageError("--discard-corrupt requires --from");
     if (from === undefined && (key !== undefined || wipe.length > 0))
       throw new UsageError("--key and --wipe require --from");

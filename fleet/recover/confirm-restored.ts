@@ -48,8 +48,7 @@ export function compare(
     else if (!("time" in entry) || sight.state === "kept") kept.push({ item });
     else if (sight.state === "restored") restored.push({ item, time: String(entry.time) });
     else {
-      const canReplace = listed && listed.item.kind !== "secret";
-      const hint = canReplace ? `; to replace its data, run ${restoreCommand(stack, listed, String(entry.time))}` : "";
+      const hint = listed ? `; to replace its data, run ${restoreCommand(stack, listed, String(entry.time))}` : "";
       fail(item, `it was not restored, because it existed already${hint}`);
     }
   }

@@ -4,6 +4,7 @@ import type { ClusterMachines, FieldChange, KubernetesObject, RunningNode } from
 import type { World } from "../world/world.ts";
 import { ClusterApi } from "./api.ts";
 import { attachVolumes, type DiskHost } from "./attachments.ts";
+import { issueClusterCa } from "./cert-manager.ts";
 import { reconcileClusters } from "./cluster-api/controllers.ts";
 import { assignAddresses, forwardEvents } from "./cluster-api/events.ts";
 import type { Hypervisor } from "./cluster-api/hypervisor.ts";
@@ -89,6 +90,7 @@ export class Clusters {
     runStatefulSets(api, this.machines.runningNodes(clusterId));
     publishRootCa(api, this.machines.runningNodes(clusterId));
     const running = this.machines.runningNodes(clusterId);
+    issueClusterCa(api);
     installApplications(api);
     provisionVolumes(api, running);
     runDatabases(api);

@@ -23,7 +23,7 @@ export function rcloneVariables(
   };
 }
 
-/** Returns a command that runs a script, and then deletes old snapshots. It writes to its working directory. */
-export function thenExpire(script: URL): string[] {
-  return ["sh", "-c", shellScript(script) + shellScript(new URL("./expire.sh", import.meta.url))];
+/** Returns a command that runs scripts, and then deletes old snapshots. It writes to its working directory. */
+export function thenExpire(...scripts: URL[]): string[] {
+  return ["sh", "-c", [...scripts, new URL("./expire.sh", import.meta.url)].map(shellScript).join("")];
 }

@@ -52,10 +52,11 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
   const retention = {
     name: "retention",
     image: rcloneImage,
-    command: thenExpire(new URL("./keep-earlier.sh", import.meta.url)),
+    command: thenExpire(new URL("./unlock.sh", import.meta.url), new URL("./keep-earlier.sh", import.meta.url)),
     workingDir: "/tmp",
     ...container({
       ...rcloneVariables(settings, prefix),
+      VOLUMES: `:s3:${bucket}/${prefix.replace(/^etcd/, "data")}/volume`,
       PATTERN: "/*.snap.age",
       KEEP_DAYS: String(keepDays),
       KEEP_AT_LEAST: String(keepAtLeast),

@@ -4,6 +4,7 @@ import type { KubernetesObject, RunningNode } from "../../talos/interface.ts";
 import { sign } from "../../vault/openbao.ts";
 import type { ClusterApi } from "../api.ts";
 import { defaultClass } from "../chart-storage.ts";
+import { issueClusterCa } from "../cert-manager.ts";
 import { runDatabases } from "../databases.ts";
 import { makeSecrets } from "../external-secrets.ts";
 import { condition } from "../fields.ts";
@@ -28,6 +29,7 @@ export function runInside(
   const plugin = "Deployment.apps/csi-proxmox/proxmox-csi-plugin-controller";
   const canProvision = !api.state.workloads[plugin] || (api.runs(plugin) && hasMachineLoop(home, cluster, "REGION"));
   runStatefulSets(api, nodes);
+  issueClusterCa(api);
   // Its classes wait for the first pod of a claim, which cannot run on a control plane that only has system pods.
   if (canProvision && storageNodes(nodes).length > 0) provisionVolumes(api, nodes);
   runDatabases(api);

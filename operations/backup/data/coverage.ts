@@ -38,7 +38,10 @@ const databaseFailures: Record<string, string> = {
 };
 
 const moverFailures: [RegExp, string][] = [
-  [/already locked|failure locking/, "its repository has a lock, which is stale after 30 minutes"],
+  [
+    /already locked|failure locking/,
+    "its repository is locked; `backup` and the job for etcd delete a lock after 30 minutes",
+  ],
   [/source file could not be read/, "it cannot read all files"],
 ];
 

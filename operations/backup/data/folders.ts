@@ -91,6 +91,17 @@ export async function passwordOfFolder(folder: string, context: Context): Promis
   return (key && passwordOf(key, context)) || context.password;
 }
 
+/** Returns whether a password of this cluster opens a recorded folder. */
+export async function isOwnFolder(folder: string, context: Context): Promise<boolean> {
+  return passwordOf((await keyOf(folder, context)) ?? "", context) !== undefined;
+}
+
+/** Returns when the incarnation of a folder was created, in ISO 8601. */
+export function creationOf(folder: string): string | undefined {
+  const [, ...parts] = /\/(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d)Z-\w+$/.exec(folder) ?? [];
+  return parts.length > 0 ? `${parts.slice(0, 3).join("-")}:${parts.slice(3).join(":")}.000Z` : undefined;
+}
+
 /** Returns the recorded folders of an item, oldest first. */
 export async function foldersOf(item: BackupItem, context: Context): Promise<string[]> {
   return (await entriesIn(rootOf(item, context), context)).map(({ folder }) => folder);

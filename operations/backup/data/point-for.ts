@@ -1,4 +1,4 @@
-import { latestOf } from "./folders.ts";
+import { creationOf, latestOf } from "./folders.ts";
 import { onOneLine } from "./lines.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
 
@@ -14,7 +14,8 @@ export function pointFor(
 ): RestorePoint | undefined {
   const points = onOneLine(item, all, line);
   if (until === undefined) return latestOf(points);
-  const isLater = ({ time }: RestorePoint): boolean => Date.parse(time) > Date.parse(until);
+  const isLater = ({ folder, time }: RestorePoint): boolean =>
+    Date.parse((item.kind === "secret" && creationOf(folder)) || time) > Date.parse(until);
   const before = latestOf(points.filter((point) => !isLater(point)));
   if (!before) return item.kind === "secret" ? latestOf(points) : undefined;
   const canReplay = item.kind === "database" && points.some((each) => each.folder === before.folder && isLater(each));

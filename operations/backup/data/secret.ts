@@ -1,14 +1,19 @@
 /**
- * A Secret that its chart only creates for an empty database. Its backup is the saved object, so it has no schedule. It
- * needs no hold, because pods wait for their Secrets.
+ * A Secret that is generated in the cluster, such as one that a chart only creates for an empty database. Its backup is the
+ * saved object, so it has no schedule. It needs no hold, because it returns before the add-ons.
  * Source: github.com/zitadel/zitadel-charts, zitadel-9.34.0: charts/zitadel/templates/job_setup.yaml.
  */
-import { basename, dirname } from "node:path/posix";
+import { basename } from "node:path/posix";
+import { isDeepStrictEqual } from "node:util";
 import { annotated } from "../../../facts/annotated.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { readObject } from "../../clients/kubectl.ts";
 import { Bucket } from "../bucket.ts";
 import {
+  creationOf,
+  folderOf,
+  foldersOf,
+  isOwnFolder,
   latestOf,
   listPoints,
   loadObjects,
@@ -18,6 +23,7 @@ import {
   warnIfUnrelated,
 } from "./folders.ts";
 import { createMissing, putObject } from "./objects.ts";
+import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
 
@@ -56,7 +62,25 @@ function read({ name, namespace }: BackupItem, { kubectl }: DataContext): Promis
 async function save(item: BackupItem, context: DataContext): Promise<string | undefined> {
   const secret = await read(item, context);
   const namespace = secret && (await readObject<KubernetesObject>(context.kubectl, "namespace", item.namespace));
-  return secret && namespace && saveObjects(item, secret, [namespace, secret].map(manifestOf), context);
+  if (!secret || !namespace) return undefined;
+  const objects = [namespace, secret].map(manifestOf);
+  const folder = await saveObjects(item, secret, objects, context, await continuesLatest(item, secret, context));
+  await new Bucket(context.access).write(timeKey(folder), new Date().toISOString());
+  return folder;
+}
+
+/** Another tool can have created the Secret again with the same values. */
+async function continuesLatest(item: BackupItem, secret: KubernetesObject, context: DataContext): Promise<boolean> {
+  if (secret.metadata.annotations?.[restoredAnnotation] !== undefined) return true;
+  if ((await foldersOf(item, context)).includes(folderOf(item, secret, context))) return false;
+  const latest = latestOf(await list(item, context));
+  if (!latest || !(await isOwnFolder(latest.folder, context))) return false;
+  return isDeepStrictEqual((await load(latest, context))[1].data, secret.data);
+}
+
+/** A copy of the bucket has other upload times. */
+function timeKey(folder: string): string {
+  return `${folder}/saved-at.txt`;
 }
 
 async function load({ folder }: RestorePoint, context: DataContext): Promise<[KubernetesObject, KubernetesObject]> {
@@ -67,14 +91,17 @@ async function load({ folder }: RestorePoint, context: DataContext): Promise<[Ku
 
 function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
   return listPoints(item, context, async (folder) => {
-    const [id, files] = [basename(folder), await new Bucket(context.access).list(`${dirname(folder)}/objects/`)];
-    return files
-      .filter(({ key }) => key.includes(id))
-      .slice(-1)
-      .map(({ time }) => ({ folder, id, time }));
+    // An add-on creates its Secret again in a cluster that replaces a destroyed one.
+    if (item.addon && !(await isOwnFolder(folder, context))) return [];
+    const savedAt = String(await new Bucket(context.access).read(timeKey(folder)));
+    // Earlier releases did not record the time.
+    const time = Number.isNaN(Date.parse(savedAt)) ? creationOf(folder) : savedAt;
+    return time ? [{ folder, id: basename(folder), time }] : [];
   });
 }
 
 async function lostPoint(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined> {
-  return item.startEmpty || (await read(item, context)) ? undefined : latestOf(await list(item, context));
+  return item.startEmpty || (await read(item, context))
+    ? undefined
+    : pointFor(item, await list(item, context), context);
 }

@@ -18,15 +18,20 @@ export function planItems(
   const bucket = entryOf(config).existingSecrets ? undefined : bucketOf(config);
   if (!bucket) return { problems: config.backup ? [bucketProblem(config)] : [] };
 
-  const { volumes = [], databases = [], startEmpty = [], dataEveryHours } = config.backup ?? {};
-  const all = [...listed("volume", volumes), ...listed("database", databases), ...addons.flatMap(itemsOf)];
+  const { volumes = [], databases = [], secrets = [], startEmpty = [], dataEveryHours } = config.backup ?? {};
+  const all = [
+    ...listed("volume", volumes),
+    ...listed("database", databases),
+    ...listed("secret", secrets),
+    ...addons.flatMap(itemsOf),
+  ];
   const unique = [...new Map(all.map((item) => [itemId(item), item])).values()];
   // The order of the add-ons changes with their delivery.
   unique.sort((a, b) => (itemId(a) < itemId(b) ? -1 : 1));
   const named = unique.filter((item) => startEmpty.includes(placeOf(item)));
   // A token is only valid for the database that has issued it.
   const isEmptied = (item: BackupItem): boolean =>
-    named.some((other) => other === item || (item.kind === "secret" && other.addon === item.addon));
+    named.some((other) => other === item || (item.kind === "secret" && item.addon && other.addon === item.addon));
   const items = unique.map((item): BackupItem => (isEmptied(item) ? { ...item, startEmpty: true } : item));
 
   const provided = [...config.provided, ...addons.flatMap(({ provides }) => provides)];
@@ -69,7 +74,13 @@ function listed(kind: BackupItem["kind"], places: readonly string[]): BackupItem
   });
 }
 
-function itemsOf({ name: addon, namespace: { name: namespace }, objectsBefore, objects }: AddonPlan): BackupItem[] {
+function itemsOf({
+  name: addon,
+  namespace: { name: namespace },
+  objectsBefore,
+  objects,
+  provides,
+}: AddonPlan): BackupItem[] {
   const items = [...objectsBefore, ...objects].filter(isDatabaseWithoutBackup).map(
     ({ metadata }): BackupItem => ({
       kind: "database",
@@ -81,6 +92,8 @@ function itemsOf({ name: addon, namespace: { name: namespace }, objectsBefore, o
   if (addon === "openbao") items.push({ kind: "openbao", namespace, name: addon, addon });
   // Zitadel only creates these credentials when its database is empty.
   const secrets = addon === "zitadel" ? ["login-client", "iam-admin", "iam-admin-pat"] : [];
+  // Clients outside the cluster trust this authority.
+  if (addon === "cert-manager" && provides.includes("cluster-issuer:cluster-ca")) secrets.push("cluster-ca");
   return [...items, ...secrets.map((name): BackupItem => ({ kind: "secret", namespace, name, addon }))];
 }
 

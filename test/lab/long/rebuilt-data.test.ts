@@ -91,7 +91,7 @@ class DataSite extends TestSite {
         api.world.part("volumeFiles", () => ({}))[volumeIn(api, name)] = { file: name };
       return contentsOf(api);
     });
-    assert.deepEqual([data.rows.length, typeof data.openbao], [2, "string"]);
+    assert.deepEqual([data.rows.length, typeof data.openbao, typeof data.authority], [2, "string", "string"]);
     await this.pass(86_400);
     await this.look(() => {});
     return data;
@@ -129,6 +129,7 @@ interface Contents {
   files: unknown[];
   rows: string[];
   openbao?: string;
+  authority?: string;
 }
 
 function volumeIn(api: ClusterApi, namespace: string): string {
@@ -143,6 +144,7 @@ function contentsOf(api: ClusterApi): Contents {
       .flatMap((each) => dataOf(api, each).rows)
       .sort(),
     openbao: openbaoData(api),
+    authority: api.get("v1", "Secret", "cluster-ca", "cert-manager")?.data["tls.key"],
   };
 }
 

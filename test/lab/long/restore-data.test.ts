@@ -104,6 +104,6 @@ describe("the commands restore and drill for the data of applications", () => {
     assert.equal(await drill("--item", "notes/files"), "volume ok");
     const bucket = new LabBucket(join(site.folder, ".orrery/lab"), ownBackupSettings.bucket);
     for (const { key } of bucket.list("data/luna/volume")) if (key.includes("/snapshots/")) bucket.write(key, "");
-    assert.match(await drill(), /^database ok,openbao ok,volume .* has restored nothing/);
+    assert.match(await drill(), /^database ok,openbao ok,secret ok,volume .* has restored nothing/);
   });
 });

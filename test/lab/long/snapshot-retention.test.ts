@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { findSnapshot } from "../../../fleet/backup/snapshot-source.ts";
@@ -156,6 +156,21 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     await expire();
     assert.deepEqual(await names(), recent);
     for (const key of others) assert.ok(await store.bucket.read(key));
+  });
+
+  it("have a job that also deletes the stale locks of volumes, and nothing else there", async () => {
+    const repository = "data/luna/volume/locks/locks/20260131T040000Z-a";
+    const ages = { [`${repository}/locks/stale`]: 31, [`${repository}/locks/held`]: 6, [`${repository}/config`]: 99 };
+    for (const [key, minutes] of Object.entries({ ...ages, "data/sol/volume/a/b/c/locks/other": 99 })) {
+      const headers = { "x-amz-meta-mtime": String(Date.now() / 1000 - minutes * 60) };
+      await s3.call(`/${key}`, { method: "PUT", body: "a", headers });
+    }
+    await expire();
+    assert.deepEqual((await store.bucket.list("data/")).map(({ key }) => basename(key)).sort(), [
+      "config",
+      "held",
+      "other",
+    ]);
   });
 
   it("remain if they are from an earlier release, or from an earlier cluster of the same name", async () => {

@@ -96,6 +96,7 @@ describe("sol after the loss of its hosts and of the laptop", function () {
     assert.deepEqual(items(clusters[0]?.restored), [
       "database powerdns/powerdns-database",
       "openbao openbao/openbao",
+      "secret cert-manager/cluster-ca",
       "volume shop/files",
     ]);
     assert.deepEqual(items(clusters[0]?.missing), [

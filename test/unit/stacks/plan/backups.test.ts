@@ -109,12 +109,22 @@ describe("the setting backup", () => {
         "database shop/orders",
         "database zitadel/zitadel-database empty",
         "openbao openbao/openbao",
+        "secret cert-manager/cluster-ca",
         "secret zitadel/iam-admin empty",
         "secret zitadel/iam-admin-pat empty",
         "secret zitadel/login-client empty",
         "volume photos/library",
       ],
     );
+  });
+
+  it("only starts a listed Secret empty by its own name, and has no item for an authority that is disabled", () => {
+    const addons = { "cert-manager": { settings: { clusterCa: false } } };
+    const { backups } = planOf({ addons, backup: { volumes, secrets: ["photos/token"], startEmpty: volumes } });
+    assert.deepEqual(backups?.items, [
+      { kind: "secret", namespace: "photos", name: "token" },
+      { kind: "volume", namespace: "photos", name: "library", startEmpty: true },
+    ]);
   });
 
   it("leaves a cluster its own bucket, secret and generations", () => {

@@ -91,6 +91,8 @@ sol:
                       - -c
                       - |
                         set -eu
+                        rclone delete "$VOLUMES" --include '/*/*/*/locks/*' --min-age 30m --verbose || echo "cannot delete stale locks" >&2
+                        set -eu
                         claims=$(cut -d . -f 2 "$TOKEN_FILE" | tr _- /+ | awk '{ while (length($0) % 4) $0 = $0 "="; print }' | base64 -d)
                         account=$(printf '%s\n' "$claims" | sed -n 's/.*"serviceaccount":{[^}]*"uid":"\([0-9a-f-]*\)".*/\1/p')
                         if [ -z "$account" ]; then
@@ -135,6 +137,8 @@ sol:
                         value: "true"
                       - name: RCLONE_USE_SERVER_MODTIME
                         value: "true"
+                      - name: VOLUMES
+                        value: :s3:backups/data/sol/volume
                       - name: PATTERN
                         value: /*.snap.age
                       - name: KEEP_DAYS
@@ -200,11 +204,14 @@ luna:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/luna
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: luna
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/luna
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/8/value: :s3:backups/data/luna/volume
 terra:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/terra
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: terra
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/terra
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/8/value: :s3:backups/data/terra/volume
 home:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/home
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: home
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/home
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/8/value: :s3:backups/data/home/volume

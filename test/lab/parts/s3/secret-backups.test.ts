@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { latestOf } from "../../../../operations/backup/data/folders.ts";
+import { secretMethod as method } from "../../../../operations/backup/data/secret.ts";
+import type { BackupItem } from "../../../../operations/backup/data/types.ts";
+import { openVolumeRig } from "./volume-rig.ts";
+
+describe("backups of Secrets", () => {
+  const metadata = { name: "token", namespace: "default" };
+  const item: BackupItem = { kind: "secret", ...metadata };
+  let rig: Awaited<ReturnType<typeof openVolumeRig>>;
+
+  const live = () => rig.api.get("v1", "Secret", metadata.name, metadata.namespace);
+  const lose = () => rig.api.delete("v1", "Secret", metadata.name, metadata.namespace);
+  const generate = async (token: string) => {
+    lose();
+    const { data } = rig.api.create({ apiVersion: "v1", kind: "Secret", metadata, stringData: { token } });
+    await method.protect(item, rig.context);
+    return data;
+  };
+
+  beforeEach(async () => {
+    rig = await openVolumeRig();
+  });
+  afterEach(() => rig.close());
+
+  it("keep their times in a copy of the bucket, also without the record that earlier releases lack", async () => {
+    await generate("first");
+    const points = await method.list(item, rig.context);
+    for (const { key } of rig.files.list()) rig.files.write(key, rig.files.read(key) ?? "", new Date("2100-01-01"));
+    assert.deepEqual(await method.list(item, rig.context), points);
+    rig.files.delete(`${points[0]?.folder}/saved-at.txt`);
+    const [old] = await method.list(item, rig.context);
+    assert.equal(Date.parse(old?.time ?? ""), Date.parse(String(live()?.metadata.creationTimestamp)));
+  });
+
+  it("continue after a new Secret with the same values, and are not hidden by one with others", async () => {
+    const data = await generate("first");
+    await generate("first");
+    assert.deepEqual(rig.warnings, []);
+    await generate("second");
+    assert.match(rig.warnings.join(), /secret default\/token was created again without its data/);
+    await method.rollBack(item, latestOf(await method.list(item, rig.context)) ?? assert.fail(), rig.context);
+    assert.deepEqual(live()?.data, data);
+  });
+
+  it("of a destroyed cluster stop a listed Secret, but not one that its add-on generates", async () => {
+    await generate("first");
+    lose();
+    const context = { ...rig.context, password: "other" };
+    await assert.rejects(method.recover(item, context), /from a cluster with other secrets/);
+    assert.equal(await method.holdIfLost({ ...item, addon: "cert-manager" }, context), false);
+  });
+});
