@@ -32,6 +32,11 @@ export function releaseOf({ metadata }: Pick<KubernetesObject, "metadata">): str
   return metadata.annotations?.["meta.helm.sh/release-name"];
 }
 
+/** Returns whether an object is from the chart of a HelmRelease. */
+export function isFromFlux({ metadata }: Pick<KubernetesObject, "metadata">): boolean {
+  return metadata.labels?.["helm.toolkit.fluxcd.io/name"] !== undefined;
+}
+
 export function releaseNameOf({ metadata: { name }, spec: { releaseName, targetNamespace } }: HelmRelease): string {
   return releaseName ?? (targetNamespace ? `${targetNamespace}-${name}` : name);
 }

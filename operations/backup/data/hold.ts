@@ -80,9 +80,21 @@ export async function release(item: BackupItem, { kubectl }: Context): Promise<v
   await kubectl("delete", bindings, nameOf(item), "--ignore-not-found");
   await pause(reloadSeconds);
   if (item.kind !== "database") await wakeWorkloads(item.namespace, kubectl);
-  // A chart can use several items, so its next attempt waits for the last one.
-  if (!(await hasHolds(item.namespace, kubectl))) await resumeReleases(item.namespace, kubectl);
+  await resumeUnlessHeld(item, { kubectl });
   await kubectl("delete", ...policy, "--ignore-not-found");
+}
+
+/** Returns whether another item in the namespace is held. */
+export async function hasHeldNeighbor(item: BackupItem, { kubectl }: Context): Promise<boolean> {
+  const names = (await listObjects<KubernetesObject>(kubectl, bindings)).map(({ metadata }) => metadata.name);
+  return names.some(
+    (name) => name !== nameOf(item) && /^orrery-restore-(.+)-[0-9a-f]{10}$/.exec(name)?.[1] === item.namespace,
+  );
+}
+
+/** A chart can use several items, so its next attempt waits for the last one in the namespace. */
+export async function resumeUnlessHeld(item: BackupItem, context: Context): Promise<void> {
+  if (!(await hasHeldNeighbor(item, context))) await resumeReleases(item.namespace, context.kubectl);
 }
 
 /** Returns the pods that mount one of the PVCs, including those that have ended. */
@@ -116,11 +128,6 @@ function nameOf(item: BackupItem): string {
 
 function successorPolicy(item: BackupItem): string {
   return `${nameOf(item)}-successor`;
-}
-
-async function hasHolds(namespace: string, kubectl: Kubectl): Promise<boolean> {
-  const all = await listObjects<KubernetesObject>(kubectl, bindings);
-  return all.some(({ metadata }) => /^orrery-restore-(.+)-[0-9a-f]{10}$/.exec(metadata.name)?.[1] === namespace);
 }
 
 async function enforce(policy: KubernetesObject, note: object, kubectl: Kubectl): Promise<void> {

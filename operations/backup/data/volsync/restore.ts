@@ -10,9 +10,19 @@ import { readObject } from "../../../clients/kubectl.ts";
 import type { ApiObject, ClaimObject } from "../../../clients/objects.ts";
 import { reporting } from "../../../health/progress.ts";
 import { releasesOf, returnSecrets } from "../chart-secrets.ts";
-import { canUninstall, type HelmRelease, isAttempting, releasesIn, reportOf, suspend } from "../flux.ts";
+import { canUninstall, type HelmRelease, isAttempting, isFromFlux, releasesIn, reportOf, suspend } from "../flux.ts";
 import { restoredAnnotation } from "../folders.ts";
-import { admitSuccessor, type Hold, hold, refuseSuccessor, release, stopPods, updateHold } from "../hold.ts";
+import {
+  admitSuccessor,
+  type Hold,
+  hasHeldNeighbor,
+  hold,
+  refuseSuccessor,
+  release,
+  resumeUnlessHeld,
+  stopPods,
+  updateHold,
+} from "../hold.ts";
 import { createMissing } from "../objects.ts";
 import { itemId } from "../record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
@@ -155,18 +165,39 @@ export class VolumeRestore {
     const exists = async (): Promise<boolean> => !target || this.exists(target);
     const releases = await this.releases();
     await returnSecrets(this.saved.secrets, kubectl, releases);
-    const isAtRisk = target !== undefined && releases.some(canUninstall);
+    const isAtRisk = target && (releases.some(canUninstall) || (await this.awaitsRelease(target, releases)));
     if (isAtRisk) await refuseSuccessor(item, context);
     if (target && !(await this.mark(target, result))) return false;
     this.note = { point: this.note.point };
     await release(item, context);
-    const attempts = async (): Promise<string[]> =>
-      (await exists()) ? (await this.releases()).filter(canUninstall).filter(isAttempting).map(reportOf) : [];
-    if (isAtRisk)
-      await waitUntil(reporting(`the start of ${itemId(item)}`, context.progress, attempts), attemptSeconds);
+    if (isAtRisk) {
+      const poll = reporting(`the start of ${itemId(item)}`, context.progress, () => this.risksFor(target));
+      await waitUntil(poll, attemptSeconds);
+    }
     if (!(await exists())) return false;
     if (isAtRisk) await admitSuccessor(item, context);
     return true;
+  }
+
+  /** Returns why Flux can still delete a released PVC. */
+  private async risksFor(target: ClaimObject): Promise<string[]> {
+    const { item, context } = this;
+    if (!(await this.exists(target))) return [];
+    const releases = await this.releases();
+    if (await this.awaitsRelease(target, releases)) return ["Git has not created its HelmRelease yet"];
+    const active = releases.filter(canUninstall).filter(({ spec }) => !spec.suspend);
+    if (active.length > 0 && (await hasHeldNeighbor(item, context))) {
+      await this.pauseReleases();
+      // The other restore can have ended in the meantime.
+      await resumeUnlessHeld(item, context);
+      return active.map(reportOf);
+    }
+    return releases.filter(canUninstall).filter(isAttempting).map(reportOf);
+  }
+
+  /** A release that comes later would fail at another hold. */
+  private async awaitsRelease(target: ClaimObject, releases: readonly HelmRelease[]): Promise<boolean> {
+    return releases.length === 0 && isFromFlux(target) && (await hasHeldNeighbor(this.item, this.context));
   }
 
   private async mark(target: ClaimObject, result: Result): Promise<boolean> {

@@ -133,6 +133,21 @@ describe("the restore of a lost volume", () => {
       await assertBack();
     });
 
+    it("is not lost to a release that comes later, and fails at another hold", async () => {
+      const other: BackupItem = { kind: "database", namespace, name: "albums" };
+      await hold(other, context);
+      const isRelease = (request: string) => request.startsWith("delete validatingadmissionpolicies");
+      await method.recover(
+        item,
+        interfering(isRelease, () => putRelease(3, { startSeconds: 86_400 })),
+      );
+      await rig.world.clock.sleep(600_000);
+      assert.deepEqual([files(), find("helmreleases")?.spec.suspend], [backup, true]);
+      (find("helmreleases") ?? assert.fail()).spec.values = {};
+      await release(other, context);
+      await assertBack();
+    });
+
     it("stays held if the application never starts", async () => {
       putRelease(-1, { startSeconds: 86_400 });
       await assert.rejects(method.recover(item, context), /deleted 4 times .*HelmRelease photos\/library: /);
