@@ -2,6 +2,7 @@ import { z } from "zod";
 import { minorNumber } from "../config/compatibility.ts";
 import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
+import type { StorageLayout } from "../operations/guards/storage-fit.ts";
 import type { Chart } from "./charts/archive.ts";
 import { type DeprecatedFields, withCurrentFields } from "./plan/addon-fields.compat.ts";
 import type { PodRequests } from "./requests.ts";
@@ -199,6 +200,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   definitionsFrom?: string;
   /** Names of its CSI drivers. Volumes of these drivers are unusable without the add-on. @default none */
   volumeDrivers?: readonly string[];
+  /** For a storage with copies on nodes: what these values ask of the nodes. @default it has none */
+  layout?: (values: Values) => StorageLayout;
   /** True if each storage class has its own pool, which is deleted with the class. @default false */
   poolPerClass?: true;
   /**

@@ -14,7 +14,7 @@ import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
 import { machineParts } from "../machines/nodes/machine-parts.ts";
-import { protectVms } from "../machines/proxmox/proxmox.ts";
+import { parkVms, protectVms } from "../machines/proxmox/proxmox.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
 import type { StoreAccess } from "../operations/backup/store.ts";
@@ -128,6 +128,9 @@ export class TalosCluster extends pulumi.ComponentResource {
       isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
     });
     withShortTraces(() => this.createMachines(args, secrets, hooks.machine, guard));
+    // Such a VM can boot with its host and join again, so it must leave the cluster once more.
+    const beforeDelete = [guard.hook, ...(hooks.configuration.beforeDelete ?? [])];
+    parkVms(args, { parent: this, dependsOn: [...args.network, secrets], hooks: { beforeDelete } });
     const haRules = protectVms(
       { ...args, facts: { ...args.facts, nodes: nodesWith(types.haResource, args) } },
       this.machines,

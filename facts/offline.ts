@@ -1,5 +1,6 @@
 /** The rule for a machine that waits for repair: its node stays in the plan and the state, and nothing acts on it. */
 import type { Deployed, NodePlan } from "./facts.ts";
+import type { MaybeObserved } from "./observed.ts";
 import { types } from "./resource-types.ts";
 import { chainOf, fullTypeOf, nameOf } from "./urn.ts";
 
@@ -39,4 +40,19 @@ export function hasResource({ name, isOffline }: NodePlan, type: string, deploye
  */
 export function frozenIfOffline({ isOffline }: NodePlan, inputs: string[] = []): { ignoreChanges?: string[] } {
   return isOffline ? { ignoreChanges: ["*", ...new Set(inputs)] } : {};
+}
+
+export interface UndeletableVm {
+  name: string;
+  vmId: number;
+  host: string;
+}
+
+/** Returns the VMs of removed nodes whose hosts are down. */
+export function undeletableVms(planned: readonly NodePlan[], deployed: MaybeObserved | undefined): UndeletableVm[] {
+  return [...(deployed?.nodes ?? [])].flatMap(([name, { vmId, live }]) =>
+    vmId !== undefined && live?.isOffline && !planned.some((node) => node.name === name)
+      ? { name, vmId, host: live.host }
+      : [],
+  );
 }

@@ -1,5 +1,8 @@
 import type { ClusterFacts, NodePlan } from "./facts.ts";
 
+/** Key of the taint of control planes that only run system pods. */
+export const controlPlaneTaint = "node-role.kubernetes.io/control-plane";
+
 /**
  * Returns whether ordinary pods run on control planes: if the stack file enables it, or if there are no other nodes.
  * @param configured `machine.scheduleOnControlPlanes`
@@ -21,5 +24,9 @@ export function acceptsPods(facts: Pick<ClusterFacts, "nodes" | "podsOnControlPl
 }
 
 function rejectsPods({ settings }: NodePlan): boolean {
-  return (settings.taints ?? []).some(({ effect }) => effect !== "PreferNoSchedule");
+  return (settings.taints ?? []).some(keepsPodsAway);
+}
+
+export function keepsPodsAway({ effect }: { effect?: string }): boolean {
+  return effect !== "PreferNoSchedule";
 }

@@ -32,6 +32,9 @@ export type Unmet =
       summary?: string;
     };
 
+/** A condition that no wait can meet. It ends the wait. */
+export class LastingError extends Error {}
+
 export function describeUnmet(unmet: Unmet): string {
   return typeof unmet === "string" ? unmet : unmet.text;
 }
@@ -74,6 +77,7 @@ export function tryUntil(work: () => Promise<Unmet[]> | Promise<void>, timeoutSe
     try {
       return (await work()) ?? [];
     } catch (error) {
+      if (error instanceof LastingError) throw error;
       return [messageOf(error)];
     }
   }, timeoutSeconds);

@@ -48,8 +48,8 @@ function withLimits(file: string): Addon {
   if (problem) throw new Error(`${file}: ${problem}`);
   const replaced = builtIn?.find(({ name }) => name === addon.name);
   if (!replaced) return addon;
-  const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning } = replaced;
-  const ofChart = chart?.name === addon.chart?.name ? { kubernetes, breakingVersions, stepWarning } : {};
+  const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning, layout } = replaced;
+  const ofChart = chart?.name === addon.chart?.name ? { kubernetes, breakingVersions, stepWarning, layout } : {};
   return { upgradePath, sameVersionAs, ...ofChart, ...addon };
 }
 

@@ -1,6 +1,8 @@
 import { z } from "zod";
+import { valueAt } from "../../config/schema-tree.ts";
 import { nodesForPods } from "../../facts/scheduling.ts";
-import { defineAddon } from "../addon.ts";
+import { listAt } from "../../machines/config/stack-patches.ts";
+import { defineAddon, type Values } from "../addon.ts";
 import { fixedFolder, nodeFolder, nodeFolderPath, storageClass } from "../common-needs.ts";
 import { missingExtensions } from "../extensions.ts";
 import { dataCopiesOf, replicasOf, tolerationsOf } from "../placement.ts";
@@ -12,7 +14,7 @@ const settings = z.strictObject({
    */
   dataPath: nodeFolderPath.default("/var/lib/longhorn"),
   /**
-   * Replicas of each volume, on different nodes. @default 3, or the number of nodes that accept pods if there are fewer
+   * Replicas of each new volume, on different nodes. @default 3, or the number of nodes that accept pods if there are fewer
    */
   copies: z.number().int().min(1).max(20).optional(),
   /** Makes `longhorn` the default storage class. @default true */
@@ -73,6 +75,14 @@ export default defineAddon({
   provides: (_, { defaultClass }) => [...storageClass("longhorn", defaultClass), "crd:longhorn.io"],
   providesWith: { "default-storage-class": "defaultClass" },
   volumeDrivers: ["driver.longhorn.io"],
+  layout: (values) => ({
+    driver: "driver.longhorn.io",
+    tolerations: [
+      ...listAt<Values>(values, "global.tolerations"),
+      ...listAt<Values>(values, "longhornManager.tolerations"),
+    ],
+    copies: { "new volumes": Number(valueAt(values, ["persistence", "defaultClassReplicaCount"]) ?? 3) },
+  }),
   fixedSettings: { dataPath: { value: ["defaultSettings", "defaultDataPath"], reason: fixedFolder } },
   definitions: {
     "longhorn.io/v1beta2": {

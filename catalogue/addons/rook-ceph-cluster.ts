@@ -1,12 +1,19 @@
 import { z } from "zod";
 import { unknownName } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { objectName } from "../../config/values.ts";
-import { nodesForPods } from "../../facts/scheduling.ts";
+import { acceptsPods, nodesForPods } from "../../facts/scheduling.ts";
+import { listAt } from "../../machines/config/stack-patches.ts";
+import type { CephCluster } from "../../operations/clients/custom-objects.ts";
+import type { StorageLayout } from "../../operations/guards/storage-fit.ts";
+import { cephDriver, cephSubjects, cephTolerations } from "../../operations/picture/volume-ceph.ts";
 import { type ClusterFacts, defineAddon, type NodePlan, type Problem, type Values } from "../addon.ts";
 import { daemonRequests } from "../ceph-requests.ts";
+import { inRange } from "../charts/version-range.ts";
 import { classProblems, storageClass } from "../common-needs.ts";
-import { tolerationsOf } from "../placement.ts";
+import { controlPlaneToleration, tolerationsOf } from "../placement.ts";
 import { expressionProblems } from "../regular-expressions.ts";
+import { namedVersion } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
   /** Disks for Ceph. All data on them is lost. */
@@ -52,6 +59,7 @@ const settings = z.strictObject({
 type Settings = z.output<typeof settings>;
 
 const namespace = "rook-ceph";
+const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.19.10" };
 
 export default defineAddon({
   description: "Ceph cluster on chosen disks, with pools, storage classes and a file system",
@@ -62,7 +70,7 @@ export default defineAddon({
     "https://github.com/rook/rook, v1.19.10: Documentation/Storage-Configuration/Advanced/cephx-key-rotation.md: warnings about key types",
     "https://github.com/siderolabs/talos, v1.11.5: internal/integration/k8s/testdata/rook-ceph-cluster-values.yaml",
   ],
-  chart: { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.19.10" },
+  chart,
   sameVersionAs: "rook-ceph",
   namespace: { name: namespace, podSecurity: "privileged" },
   settings,
@@ -100,6 +108,7 @@ export default defineAddon({
   providesWith: { "default-storage-class": "blockPools[0].default" },
   volumeDrivers: ["rook-ceph.rbd.csi.ceph.com", "rook-ceph.cephfs.csi.ceph.com"],
   poolPerClass: true,
+  layout,
   // The operator starts the daemons after the Helm release is ready.
   workloads: () => [],
   requests: daemonRequests,
@@ -130,6 +139,18 @@ function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: S
   ];
 }
 
+function layout(values: Values): StorageLayout {
+  const spec: CephCluster["spec"] = Object(values.cephClusterSpec);
+  const pools = listAt<Values>(values, "cephBlockPools").flatMap((pool): [string, number][] => {
+    const size = valueAt(pool, ["spec", "replicated", "size"]);
+    const isSpread = typeof size === "number" && valueAt(pool, ["spec", "failureDomain"]) !== "osd";
+    return isSpread ? [[cephSubjects.pool(String(pool.name)), size]] : [];
+  });
+  const monitors = spec?.mon?.allowMultiplePerNode ? 1 : (spec?.mon?.count ?? 3);
+  const copies = spec?.external?.enable ? {} : { [cephSubjects.monitors]: monitors, ...Object.fromEntries(pools) };
+  return { driver: cephDriver, tolerations: cephTolerations(spec), copies };
+}
+
 function nodesWithDisks(facts: ClusterFacts, disks: Settings["disks"]): number {
   return disks.by === "node" ? Object.keys(disks.devices).length : nodesForPods(facts);
 }
@@ -146,8 +167,10 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
     ...((places === 1 || blockPools.some(({ copies }) => copies === 1)) && { mon_warn_on_pool_no_redundancy: "false" }),
   };
   const muted = keyTypeWarnings.map((code) => [`AUTH_INSECURE_${code}`, { policy: "mute" }]);
+  const version = namedVersion("rook-ceph-cluster", facts)?.version ?? chart.version;
+  const canMute = [">=1.19.10 <1.20", ">=1.20.2"].some((range) => inRange(version, range));
   return {
-    healthCheck: { muteHealthWarning: Object.fromEntries(muted) },
+    ...(canMute && { healthCheck: { muteHealthWarning: Object.fromEntries(muted) } }),
     ...(Object.keys(global).length > 0 && { cephConfig: { global } }),
   };
 }
@@ -158,9 +181,10 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
 function clusterSpec(facts: ClusterFacts, { disks, encrypted }: Settings): Values {
   // Daemons run on the named nodes regardless of their taints.
   const hasDisks = ({ name }: NodePlan) => disks.by === "node" && name in disks.devices;
-  const tolerations = tolerationsOf(facts.nodes.filter(hasDisks));
-  const nodes = facts.nodes.map((node) => (hasDisks(node) ? { ...node, settings: {} } : node));
-  const places = nodesForPods({ ...facts, nodes });
+  const named = facts.nodes.filter(hasDisks);
+  const isReserved = named.some((node) => !acceptsPods(facts, { ...node, settings: {} }));
+  const tolerations = [...tolerationsOf(named), ...(isReserved ? [controlPlaneToleration] : [])];
+  const places = facts.nodes.filter((node) => hasDisks(node) || acceptsPods(facts, node)).length;
   const { podSubnets } = facts.addresses;
   return {
     // Three monitors keep a majority if one fails, which needs three nodes.

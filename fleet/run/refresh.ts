@@ -74,7 +74,13 @@ export async function refreshResources(
 
 /** Returns the resources that a refresh leaves out: unreadable images, and what is on offline machines. */
 export function unrefreshedUrns({ unreadable, plan, fleet }: StackRun, stack: EngineStack): string[] | undefined {
-  const offline = plan?.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : [])) ?? [];
+  const { hosts } = fleet.selection.files.shared.proxmox;
+  const planned = plan?.facts.nodes ?? [];
+  const removed = [...stack.deployed.nodes].filter(([name]) => plan && !planned.some((node) => node.name === name));
+  const offline = [
+    ...planned.flatMap(({ name, isOffline }) => (isOffline ? name : [])),
+    ...removed.flatMap(([name, { host = "" }]) => (hosts[host]?.offline ? name : [])),
+  ];
   // The Talos provider reads no node, and the engine fails if the dependencies of an excluded resource change.
   const vms = urnsOfNodes(stack.deployed, offline).filter((urn) => isOfFamily(fullTypeOf(urn), "proxmox"));
   const urns = [

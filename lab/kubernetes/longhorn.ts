@@ -104,7 +104,7 @@ function reconcile(api: ClusterApi, { metadata, spec }: KubernetesObject, disks:
   const robustness = healthy >= wanted ? "healthy" : healthy > 0 ? "degraded" : "faulted";
   api.setStatus(volume, {
     robustness: isAttached ? robustness : "unknown",
-    kubernetesStatus: { pvName: metadata.name },
+    kubernetesStatus: { pvName: metadata.name, namespace: spec.claimRef?.namespace, pvcName: spec.claimRef?.name },
   });
 }
 

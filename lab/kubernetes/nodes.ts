@@ -1,4 +1,5 @@
 import { nthSubnet, parseRange } from "../../facts/ranges.ts";
+import { controlPlaneTaint } from "../../facts/scheduling.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
@@ -72,6 +73,7 @@ function freePodRanges(api: ClusterApi, running: RunningNode[]): string[] {
 }
 
 function registered(node: RunningNode): KubernetesObject {
+  const taints = { ...(node.rejectsPods && { [controlPlaneTaint]: "NoSchedule" }), ...node.taints };
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -85,7 +87,7 @@ function registered(node: RunningNode): KubernetesObject {
         ...node.labels,
       },
     },
-    spec: { taints: Object.entries(node.taints).map(([key, text]) => taintOf(key, text)) },
+    spec: { taints: Object.entries(taints).map(([key, text]) => taintOf(key, text)) },
     status: {
       addresses: [
         ...node.addresses.map((address) => ({ type: "InternalIP", address })),

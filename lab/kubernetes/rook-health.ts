@@ -35,7 +35,10 @@ export function reportHealth(api: ClusterApi, cluster: KubernetesObject, monitor
   const { health: before, details: earlier = {}, lastChecked: last } = cluster.status?.ceph ?? {};
   if (last === lastChecked) return;
   const ofTest = Object.entries<Yaml>(earlier).filter(([code, { message }]) => !message || message !== messages[code]);
-  const own = warningsOf(api, cluster, monitors, osds).map((code) => [code, { message: messages[code] }]);
+  const own = warningsOf(api, cluster, monitors, osds).map((code) => [
+    code,
+    { message: messages[code], severity: "HEALTH_WARN" },
+  ]);
   const details = Object.fromEntries([...own, ...ofTest]);
   const muted = cluster.spec.healthCheck?.muteHealthWarning ?? {};
   const warns = Object.keys(details).some((code) => muted[code]?.policy !== "mute");

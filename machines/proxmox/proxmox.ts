@@ -1,5 +1,6 @@
 /** VMs on Proxmox VE. */
 import { createRequire } from "node:module";
+import { undeletableVms } from "../../facts/offline.ts";
 import type { ClusterApiMachines, OwnMachines } from "../infrastructure.ts";
 import { hasKernelLinkNames } from "../nodes/link-names.ts";
 import { controlPlaneHostname, proxmoxCredentials, proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
@@ -66,6 +67,16 @@ type Protection = typeof import("./vm-ha.ts").createHighAvailability;
 export function protectVms(...args: Parameters<Protection>): ReturnType<Protection> {
   if (!args[0].facts.nodes.some(({ vm, settings }) => vm && settings.ha)) return [];
   return (require("./vm-ha.ts") as typeof import("./vm-ha.ts")).createHighAvailability(...args);
+}
+
+type Parking = typeof import("./vm-parked.ts").keepVm;
+
+/** Keeps the VMs of removed nodes on hosts that wait for repair. */
+export function parkVms(context: Parameters<Parking>[1], opts: Parameters<Parking>[2]): void {
+  for (const vm of undeletableVms(context.facts.nodes, context.deployed)) {
+    if (!context.shared.proxmox.hosts[vm.host]?.offline) continue;
+    (require("./vm-parked.ts") as typeof import("./vm-parked.ts")).keepVm(vm, context, opts);
+  }
 }
 
 /** A Proxmox cluster is a region, and its hosts are zones, so that replicas are spread over the hosts. */

@@ -20,12 +20,14 @@ export type CephCluster = NamespacedObject & {
     external?: { enable?: boolean };
     cleanupPolicy?: { confirmation?: string };
     dataDirHostPath?: string;
+    mon?: { count?: number; allowMultiplePerNode?: boolean };
+    placement?: Record<string, { tolerations?: { key?: string }[] } | null>;
     healthCheck?: { daemonHealth?: { status?: { disabled?: boolean; interval?: string } } };
   };
   status?: {
     message?: string;
     conditions?: ObjectCondition[];
-    ceph?: { health?: string; lastChecked?: string; details?: Record<string, { message?: string }> };
+    ceph?: { health?: string; lastChecked?: string; details?: Record<string, { message?: string; severity?: string }> };
   };
 };
 

@@ -46,7 +46,7 @@ export interface NodeInfo {
 }
 
 export type NodeObject = ApiObject & {
-  spec?: { unschedulable?: boolean; podCIDRs?: string[]; taints?: { key: string }[] };
+  spec?: { unschedulable?: boolean; podCIDRs?: string[]; taints?: { key: string; effect?: string }[] };
   status?: { addresses?: { type: string; address: string }[]; conditions?: ObjectCondition[]; nodeInfo?: NodeInfo };
 };
 

@@ -48,6 +48,8 @@ export interface Disk extends Partial<Record<"model" | "serial" | "wwid" | "bus_
   /** In bytes. */
   size: number;
   rotational?: boolean;
+  readonly?: boolean;
+  cdrom?: boolean;
   symlinks?: string[];
 }
 
@@ -261,6 +263,10 @@ export class Talosctl {
       format: spec.name,
       label: spec.partition_label ?? "",
     }));
+  }
+
+  async disks(node: NodeAddress): Promise<Disk[]> {
+    return objectsIn(await this.getFromAny(node, "disks")).map(({ spec }) => spec);
   }
 
   /** Returns the disk on which Talos is installed; undefined if the machine only runs a boot image. */

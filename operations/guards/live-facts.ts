@@ -11,7 +11,7 @@ import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { resourceTypes } from "../downstream/machines.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { clusterInState } from "../nodes/deployed-nodes.ts";
-import { claimsBoundTo } from "../picture/volume-copies.ts";
+import { claimsBoundTo, readVolumeCopies } from "../picture/volume-copies.ts";
 
 /** Each function returns an error if the cluster does not answer. */
 export interface LiveFacts {
@@ -23,6 +23,8 @@ export interface LiveFacts {
   workloads: () => Promise<KubernetesObject[] | Error>;
   /** Claims whose volumes only exist on a control plane. */
   claimsOnControlPlanes: () => Promise<string[] | Error>;
+  /** @param offline names of nodes */
+  volumeCopies: (offline: readonly string[]) => Promise<Awaited<ReturnType<typeof readVolumeCopies>> | Error>;
   /** Why the Ceph cluster in a namespace accepts no writes. */
   cephShortage: (namespace: string) => Promise<string[] | Error>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
@@ -59,6 +61,7 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
         nodes.map((node) => node.name),
       );
     }),
+    volumeCopies: (offline) => reader(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl, offline))(),
     cephShortage: (namespace) => reader(async ({ kubectl }) => cephShortage((await kubectl()).kubectl, namespace))(),
     misnamedMachines: reader(async ({ kubectl }) => {
       const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);

@@ -1,10 +1,12 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
+import { LastingError } from "../../machines/wait.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateNode } from "./health.ts";
 import type { GateOptions, Passage } from "./passages.ts";
+import { isStorageReason } from "./recovery-storage.ts";
 
 /** Returns the error for a node that the gate has not admitted. */
 export function refusal(
@@ -13,11 +15,14 @@ export function refusal(
   error: unknown,
   result = "was not changed",
 ): Error {
-  if (error instanceof LockedError || error instanceof AlarmError)
+  if (error instanceof LockedError || error instanceof AlarmError || error instanceof LastingError)
     return new Error(`${name} ${result}: ${error.message}`);
+  const skip = isStorageReason(messageOf(error))
+    ? "to continue with fewer copies, set `rollout.storageChecks: false`"
+    : `if this change fixes the other nodes, set \`rollout.requireReady: false\`; ${offlineHint}`;
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-      `fix the cause, then run \`${retry}\` again; if this change fixes the other nodes, set \`rollout.requireReady: false\`; ${offlineHint}`,
+      `fix the cause, then run \`${retry}\` again; ${skip}`,
   );
 }
 

@@ -6,6 +6,7 @@ import { shortName } from "../../facts/node-names.ts";
 import { alarmReason, type EtcdAlarm, isHealthyMember } from "../clients/etcd-status.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { InstallDisk } from "../nodes/install-disk.ts";
 
 export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
@@ -15,8 +16,8 @@ export interface GateNode extends NodeAddress {
   maintenanceAddress?: string;
   /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
   macAddresses?: string[];
-  /** Path of a bare-metal machine's system disk. @default it is a VM, or has a selector */
-  installDisk?: string;
+  /** System disk of a bare-metal machine. @default it is a VM */
+  installDisk?: InstallDisk;
   /** Names or MAC addresses of the ports of its bond. @default it has none */
   bondLinks?: string[];
   /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */

@@ -3,7 +3,7 @@ import { messageOf } from "../../facts/message.ts";
 import { RequestError } from "../../facts/request-error.ts";
 import { stopSignal, ToolError, ToolTimeout } from "../../machines/tools/run-tool.ts";
 import { isConnectionError, reasonOf } from "../../machines/tools/tool-errors.ts";
-import { describeUnmet, type Unmet } from "../../machines/wait.ts";
+import { describeUnmet, LastingError, type Unmet } from "../../machines/wait.ts";
 import { failedWith } from "../clients/errors.ts";
 
 export interface Progress {
@@ -65,7 +65,10 @@ export function reporting(
     return Date.now() - sinceMs < normalMs ? { words: phase, node } : { words: summarize(unmet) };
   };
   return async () => {
-    const unmet = await poll().catch((error: unknown) => [unmetBy(error)]);
+    const unmet = await poll().catch((error: unknown) => {
+      if (error instanceof LastingError) throw error;
+      return [unmetBy(error)];
+    });
     const reasons = [...new Set(unmet.map(describeUnmet))];
     // If the engine has ended, Pulumi cannot deliver the message, and prints an error instead.
     if (stopSignal()?.aborted) return reasons;

@@ -4,10 +4,14 @@
  */
 import type { HealthCheck } from "../../config/health-check.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { offlineNames } from "../../facts/offline.ts";
+import type { Unmet } from "../../machines/wait.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
+import type { LonghornVolume } from "../picture/volume-longhorn.ts";
+import { StorageRecovery } from "./recovery-storage.ts";
 
 export interface RecoveryOptions {
   /** Checks of the user. @default none */
@@ -21,61 +25,41 @@ interface Checked {
   status?: { conditions?: ObjectCondition[] };
 }
 
-/** Warnings of Ceph about missing copies or daemons. Others, such as `RECENT_CRASH`, can last for weeks. */
-const lostRedundancy = /^(OSD_(\w+_)?DOWN|MON_DOWN|PG_(AVAILABILITY|DEGRADED)|OBJECT_UNFOUND|FS_DEGRADED)$/;
-
 /** Number of objects that a message names. */
 const named = 5;
 
 export class Recovery {
   private readonly options: RecoveryOptions;
   private readonly missingTypes = new Set<string>();
-  /** First time of Rook's check that was seen since a node returned, by Ceph cluster. Only later ones count. */
-  private readonly firstChecked = new Map<string, string | undefined>();
+  private readonly storage: StorageRecovery;
 
-  constructor(options: RecoveryOptions) {
+  constructor(options: RecoveryOptions & { cluster: { offline?: { name: string }[] } }) {
     this.options = options;
+    this.storage = new StorageRecovery(offlineNames(options.cluster));
   }
 
   /** Must be called when an interrupted node has returned. */
   restart(): void {
-    this.firstChecked.clear();
+    this.storage.restart();
   }
 
-  /** Returns what has not recovered. @throws Error if Kubernetes does not answer */
-  async reasons(kubectl: Kubectl): Promise<string[]> {
+  /**
+   * Returns what has not recovered.
+   * @throws Error if Kubernetes does not answer; LastingError if the storage cannot recover
+   */
+  async reasons(kubectl: Kubectl): Promise<Unmet[]> {
     const { healthChecks = [], storageChecks = false } = this.options;
-    const builtIn = storageChecks ? [this.cephReasons(kubectl), this.longhornReasons(kubectl)] : [];
     const own = healthChecks.map((check, index) => ownReasons(check, `rollout.healthChecks[${index}]`, kubectl));
-    const reasons = (await Promise.all([...builtIn, ...own])).flat();
+    const reasons = (await Promise.all([storageChecks ? this.storageReasons(kubectl) : [], ...own])).flat();
     return reasons.length > named ? [...reasons.slice(0, named), `${reasons.length - named} more`] : reasons;
   }
 
-  /** Rook copies the health of Ceph once a minute, so it can be from before the last node was interrupted. */
-  private async cephReasons(kubectl: Kubectl): Promise<string[]> {
-    const clusters = await this.listInstalled<CephCluster>(kubectl, "cephclusters.ceph.rook.io");
-    return clusters.flatMap(({ metadata, spec, status }) => {
-      if (!status?.ceph || spec?.external?.enable || spec?.healthCheck?.daemonHealth?.status?.disabled) return [];
-      const { health, lastChecked, details = {} } = status.ceph;
-      const name = `Ceph cluster ${placeOf(metadata)}`;
-      if (!this.firstChecked.has(name)) this.firstChecked.set(name, lastChecked);
-      const isError = health !== "HEALTH_OK" && health !== "HEALTH_WARN";
-      const problems = Object.entries(details).filter(([code]) => isError || lostRedundancy.test(code));
-      if (isError || problems.length > 0) {
-        return [`${name} has ${health} (${problems.map(([code, { message = code }]) => message).join(", ")})`];
-      }
-      return this.firstChecked.get(name) === lastChecked ? [`Rook has not checked ${name} since ${lastChecked}`] : [];
-    });
-  }
-
-  /** Source: github.com/longhorn/longhorn-manager, k8s/pkg/apis/longhorn/v1beta2/volume.go: detached volumes are `unknown`. */
-  private async longhornReasons(kubectl: Kubectl): Promise<string[]> {
-    const volumes = await this.listInstalled<Checked>(kubectl, "volumes.longhorn.io");
-    return volumes.flatMap((volume) => {
-      const robustness = valueAt(volume, ["status", "robustness"]);
-      const isHurt = robustness === "degraded" || robustness === "faulted";
-      return isHurt ? [`Longhorn volume ${volume.metadata.name} is ${robustness}`] : [];
-    });
+  private async storageReasons(kubectl: Kubectl): Promise<Unmet[]> {
+    const [clusters, volumes] = await Promise.all([
+      this.listInstalled<CephCluster>(kubectl, "cephclusters.ceph.rook.io"),
+      this.listInstalled<LonghornVolume>(kubectl, "volumes.longhorn.io"),
+    ]);
+    return this.storage.reasons(clusters, volumes, kubectl);
   }
 
   private async listInstalled<T>(kubectl: Kubectl, type: string): Promise<T[]> {

@@ -2,7 +2,9 @@ import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
+import { listType } from "../clients/kubectl.ts";
 import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import type { ClaimObject } from "../clients/objects.ts";
 
 /**
  * Cordons a node while `work` runs. If it fails, the node is restored to its previous state.
@@ -46,9 +48,12 @@ export async function waitUntilDetached(
   timeoutSeconds: number,
   driver?: string,
 ): Promise<void> {
-  const left = await waitUntil(async () => {
-    const volumes = await kubectl.attachedVolumes({ node, driver });
-    return volumes.map((volume) => `${volume} is still attached to ${node}`);
-  }, timeoutSeconds);
-  if (left.length > 0) throw new Error(left.join(", "));
+  const left = await waitUntil(() => kubectl.attachedVolumes({ node, driver }), timeoutSeconds);
+  if (left.length === 0) return;
+  const claims = await listType<ClaimObject>(kubectl.kubectl, "persistentvolumeclaims").catch(() => []);
+  const nameOf = (volume: string): string => {
+    const { metadata } = claims.find(({ spec }) => spec?.volumeName === volume) ?? {};
+    return metadata ? `the volume of ${metadata.namespace}/${metadata.name}` : volume;
+  };
+  throw new Error(left.map((volume) => `${nameOf(volume)} is still attached to ${node}`).join(", "));
 }

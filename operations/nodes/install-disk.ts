@@ -18,6 +18,18 @@ export async function otherSystemDisk(
   return wanted && disk && !selects(wanted, disk) ? disk.dev_path : undefined;
 }
 
+/** Returns the path of the disk that Talos would install itself on: of several, the first by name. */
+export async function targetDisk(
+  at: NodeAddress,
+  wanted: InstallDisk,
+  talosctl: Pick<Talosctl, "disks">,
+): Promise<string | undefined> {
+  if (typeof wanted === "string" && !wanted.startsWith("/dev/disk/")) return wanted;
+  const isWritable = ({ transport, readonly, cdrom }: Disk): boolean => Boolean(transport) && !readonly && !cdrom;
+  const disks = (await talosctl.disks(at)).filter((disk) => typeof wanted === "string" || isWritable(disk));
+  return disks.flatMap((disk) => (selects(wanted, disk) ? disk.dev_path : [])).sort()[0];
+}
+
 export function selects(wanted: InstallDisk, disk: Disk): boolean {
   if (typeof wanted === "string") return [disk.dev_path, ...(disk.symlinks ?? [])].includes(wanted);
   const { transport, rotational = false } = disk;

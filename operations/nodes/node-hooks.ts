@@ -326,12 +326,13 @@ export class NodeHooks {
   }
 
   private async leave({ name: node, oldInputs }: pulumi.ResourceHookArgs): Promise<void> {
-    const { node: address, endpoint } = oldInputs as { node: string; endpoint?: string };
+    const { vmId, live, bootAddresses: [first = ""] = [] } = (await this.args.state).nodes.get(node) ?? {};
+    // The inputs are those of a VM if it has waited for its host.
+    const { node: address = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
     const { removal, options } = await this.operations();
     if (!this.args.deployedStack.isDestroyed) {
-      const { vmId, live } = (await this.args.state).nodes.get(node) ?? {};
       if (vmId !== undefined && live && !live.isOffline) {
         await requireDeletable(this.proxmox, { vmId, host: live.host }, `${node} was not removed`, options.progress);
       }

@@ -264,9 +264,8 @@ export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
         ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }),
       };
       if (!metal) return node;
-      const { maintenanceAddress } = metal;
+      const { maintenanceAddress, installDisk } = metal;
       const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
-      const installDisk = typeof metal.installDisk === "string" ? metal.installDisk : undefined;
       const machine = { ...node, macAddresses, installDisk, isKept, bondLinks: metal.bond?.links };
       if (maintenanceAddress === second) return { ...machine, leasedAddress: second };
       return { ...machine, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };

@@ -217,8 +217,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       const waiting = { ...node, maintenanceAddress: found.at.address };
       problem = await linkProblem(waiting, "", await machineConfiguration(node.name), tools.talosctl);
       const disk = node.isKept ? undefined : await otherSystemDisk(found.at, node.installDisk, tools.talosctl);
-      if (disk)
-        this.options.log(`Talos stays on ${disk} of ${node.name}, although \`installDisk\` is ${node.installDisk}`);
+      const wanted = typeof node.installDisk === "string" ? node.installDisk : JSON.stringify(node.installDisk);
+      if (disk) this.options.log(`Talos stays on ${disk} of ${node.name}, although \`installDisk\` is ${wanted}`);
     }
     if (problem) throw new RunError(describeAbsence({ node, remedy: "configure", problem }, cluster.name));
   }

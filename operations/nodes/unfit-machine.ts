@@ -9,6 +9,7 @@ import { basename } from "node:path";
 import { cli } from "../../config/command-name.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
+import { targetDisk } from "./install-disk.ts";
 
 /** Returns why an installation would erase data, or leave the machine without a network. @param at where it waits */
 export async function unfitProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
@@ -33,12 +34,13 @@ async function diskProblem({ name, installDisk, isKept }: GateNode, at: NodeAddr
   // After a reset, Talos is still installed and erases nothing.
   if (all.some(({ label }) => label === "META")) return undefined;
   if (isKept || !installDisk) return keptProblem(name);
-  const used = all.filter(({ disk, format, label }) => disk === installDisk && format !== "gpt" && (format || label));
+  const target = await targetDisk(at, installDisk, talosctl);
+  const used = all.filter(({ disk, format, label }) => disk === target && format !== "gpt" && (format || label));
   // The disk of another operating system has an EFI partition.
-  if (used.length === 0 || used.some(({ format }) => format === "vfat")) return undefined;
+  if (!target || used.length === 0 || used.some(({ format }) => format === "vfat")) return undefined;
   const command = (words: string) => `\`${cli("talosctl")} -n ${at.leasedAddress ?? at.address} ${words} --insecure\``;
   return (
-    `the installation would erase ${installDisk}, which has data (${used.map(({ format, label }) => label || format).join(", ")}); ` +
-    `set \`installDisk\` to the empty disk in ${command("get discoveredvolumes")}, or erase this one with ${command(`wipe disk ${basename(installDisk)}`)}`
+    `the installation would erase ${target}, which has data (${used.map(({ format, label }) => label || format).join(", ")}); ` +
+    `set \`installDisk\` to the empty disk in ${command("get discoveredvolumes")}, or erase this one with ${command(`wipe disk ${basename(target)}`)}`
   );
 }

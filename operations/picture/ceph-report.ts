@@ -26,6 +26,17 @@ export function isReportOld(cluster: CephCluster, nowMs: number): boolean {
   );
 }
 
+/**
+ * Returns the codes of the errors that can concern the data, or the health if Ceph names none. A crashed module of the
+ * manager is an error that harms no data, and that does not end by itself.
+ */
+export function errorCodes({ status }: CephCluster): string[] {
+  const { health = "no status", details = {} } = status?.ceph ?? {};
+  if (/^HEALTH_(OK|WARN)$/.test(health)) return [];
+  const codes = Object.keys(details).filter((code) => details[code]?.severity !== "HEALTH_WARN");
+  return codes.length > 0 ? codes.filter((code) => code !== "MGR_MODULE_ERROR") : [health];
+}
+
 export function uncheckedReason({ metadata, status }: CephCluster): string {
   const since = status?.ceph?.lastChecked;
   return `Rook has not checked Ceph cluster ${metadata.namespace}/${metadata.name}${since ? ` since ${since}` : ""}`;

@@ -8,8 +8,8 @@
 import type { CephCluster } from "../clients/custom-objects.ts";
 import { type Kubectl, listObjects, listType } from "../clients/kubectl.ts";
 import type { Metadata, WorkloadObject } from "../clients/objects.ts";
-import { isReportOld, newReportHint, uncheckedReason } from "./ceph-report.ts";
-import type { Copy, Harm, Holding, StorageNode, UsedVolume, VolumeCopies } from "./volume-types.ts";
+import { errorCodes, isReportOld, newReportHint, uncheckedReason } from "./ceph-report.ts";
+import type { Copy, Harm, Holding, Spread, StorageNode, Toleration, UsedVolume, VolumeCopies } from "./volume-types.ts";
 
 interface PoolSpec {
   failureDomain?: string;
@@ -28,12 +28,28 @@ interface PoolOwner {
 interface Report {
   cluster: CephCluster;
   isOld: boolean;
+  nodes: StorageNode[];
+  /** Nodes that Rook can still be preparing OSDs on. */
+  newNodes: string[];
 }
 
 type DaemonCopy = Copy & { labels: Record<string, string> };
 
 const poolTypes: readonly string[] = ["cephblockpools", "cephfilesystems", "cephobjectstores"];
 const guide = "docs/clusters.md#ceph";
+
+/** Time in which a new node gets its OSDs. */
+const preparationMs = 1_200_000;
+
+/** Stands for all CSI drivers of Rook. */
+export const cephDriver = "ceph.rook.io";
+
+/** Subjects of {@link Spread}. */
+export const cephSubjects = { monitors: "the monitors' data", pool: (name: string): string => `the pool ${name}` };
+
+export function cephTolerations(spec: CephCluster["spec"]): Toleration[] {
+  return ["all", "mon", "osd"].flatMap((daemon) => spec?.placement?.[daemon]?.tolerations ?? []);
+}
 
 /** Rook puts the namespace of its operator before the names of the drivers. */
 export function isCephDriver(driver: string): boolean {
@@ -64,7 +80,11 @@ export async function readCeph(kubectl: Kubectl, volumes: UsedVolume[], nodes: S
     if (monitors.length === 0 || osds.length === 0) unlocated.push(...own);
     // Without OSDs, a cluster has no data.
     if (osds.length === 0) continue;
-    const report = { cluster, isOld: isReportOld(cluster, clusterTime(nodes)) };
+    const nowMs = clusterTime(nodes);
+    const newNodes = nodes.flatMap(({ name, createdAt = "" }) =>
+      nowMs - Date.parse(createdAt) < preparationMs ? name : [],
+    );
+    const report = { cluster, isOld: isReportOld(cluster, nowMs), nodes, newNodes };
     holdings.push(quorumOf(cluster, monitors, own), ...poolsOf(report, pools.flat(), osds, own));
   }
   return { holdings, unlocated };
@@ -87,7 +107,7 @@ function copiesOf(daemons: WorkloadObject[], app: string, nodes: StorageNode[]):
   });
 }
 
-function quorumOf({ metadata }: CephCluster, monitors: Copy[], volumes: UsedVolume[]): Holding {
+function quorumOf({ metadata, spec }: CephCluster, monitors: Copy[], volumes: UsedVolume[]): Holding {
   const harmOf = (lost: Copy[]): Harm | undefined => {
     const left = monitors.filter((copy) => copy.isUsable && !lost.includes(copy)).length;
     if (2 * left > monitors.length) return undefined;
@@ -99,17 +119,25 @@ function quorumOf({ metadata }: CephCluster, monitors: Copy[], volumes: UsedVolu
       remedy: `${hasQuorum ? step : "Ceph has no quorum now, so restore it first"}: ${guide}`,
     };
   };
-  return { ...usersOf(volumes, `the CephCluster ${metadata.namespace}/${metadata.name}`), copies: monitors, harmOf };
+  const { count = monitors.length, allowMultiplePerNode } = spec?.mon ?? {};
+  const spread = { ...spreadOf(spec, cephSubjects.monitors, allowMultiplePerNode ? 1 : count), unit: "monitors" };
+  return {
+    ...usersOf(volumes, `the CephCluster ${metadata.namespace}/${metadata.name}`),
+    copies: monitors,
+    harmOf,
+    spread: { ...spread, least: Math.min(spread.least, monitors.length) },
+  };
 }
 
 function poolsOf(report: Report, owners: PoolOwner[], osds: DaemonCopy[], volumes: UsedVolume[]): Holding[] {
   const isIn = ({ attributes: { pool, dataPool, fsName } }: UsedVolume, { metadata, spec }: PoolOwner): boolean =>
     [pool, dataPool, fsName].includes(spec?.name ?? metadata.name);
-  const holdingOf = (pool: PoolSpec, users: UsedVolume[], name: string): Holding => {
+  const holdingOf = (pool: PoolSpec, users: UsedVolume[], name: string, subject = ""): Holding => {
     const ofClass = osds.filter(({ labels }) => pool.deviceClass && labels["device-class"] === pool.deviceClass);
     const copies = ofClass.length > 0 ? ofClass : osds;
     const harmOf = (lost: Copy[]): Harm | undefined => poolHarm(report, pool, copies, lost);
-    return { ...usersOf(users, name), copies, harmOf, reportedBy: report.cluster };
+    const spread = poolSpread(report, pool, copies, subject);
+    return { ...usersOf(users, name), copies, harmOf, reportedBy: report.cluster, spread };
   };
   const holdings = owners.flatMap((owner) => {
     const { kind, metadata, spec = {} } = owner;
@@ -117,7 +145,9 @@ function poolsOf(report: Report, owners: PoolOwner[], osds: DaemonCopy[], volume
     const users = volumes.filter((volume) => isIn(volume, owner));
     return pools
       .filter(({ replicated, erasureCoded }) => replicated?.size || erasureCoded?.dataChunks)
-      .map((pool) => holdingOf(pool, users, `the ${kind} ${metadata.namespace}/${metadata.name}`));
+      .map((pool) =>
+        holdingOf(pool, users, `the ${kind} ${metadata.namespace}/${metadata.name}`, cephSubjects.pool(metadata.name)),
+      );
   });
   // A pool that was created in Ceph itself can have a single copy.
   const covered = new Set(holdings.flatMap((holding) => holding.volumes));
@@ -140,17 +170,34 @@ function poolHarm({ cluster, isOld }: Report, pool: PoolSpec, osds: Copy[], lost
     return { what, remedy: `move the data off the OSDs of ${nodes}, and purge them: ${guide}` };
   }
   if (isOld) return { what, remedy: `${uncheckedReason(cluster)}, so ${newReportHint(cluster)}: ${guide}` };
-  const { health = "no status", details = {} } = cluster.status?.ceph ?? {};
+  const { details = {} } = cluster.status?.ceph ?? {};
   // OSDs that are down explain degraded data, and no longer serve any. Those of a node that is not ready can still run.
   const areDown = "OSD_DOWN" in details && !lost.some((copy) => copy.isUsable);
   const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(areDown ? [] : ["PG_DEGRADED"])];
-  const problem = /^HEALTH_(OK|WARN)$/.test(health) ? codes.find((code) => code in details) : health;
+  const problem = errorCodes(cluster)[0] ?? codes.find((code) => code in details);
   return problem
     ? { what, remedy: `Ceph has ${problem}, so wait until it has recovered, or purge the OSDs that are lost: ${guide}` }
     : undefined;
 }
 
+function poolSpread({ cluster, nodes, newNodes }: Report, pool: PoolSpec, osds: Copy[], subject: string): Spread {
+  const { failureDomain, replicated, erasureCoded } = pool;
+  const size = (erasureCoded?.dataChunks ?? 0) + (erasureCoded?.codingChunks ?? 0) || (replicated?.size ?? 1);
+  const byZone = failureDomain === "zone";
+  const domains = new Set(osds.map(({ node }) => (byZone && nodes.find(({ name }) => name === node)?.zone) || node));
+  // Ceph can use another failure domain than the pool names, so only its report shows that some are missing.
+  const isDegraded = "PG_DEGRADED" in (cluster.status?.ceph?.details ?? {});
+  const wanted = failureDomain === "osd" ? 1 : isDegraded ? size : Math.min(size, domains.size);
+  // OSDs in volumes can run on any node.
+  return { ...spreadOf(cluster.spec, subject, wanted), byZone, nodes: domains.has("") ? undefined : newNodes };
+}
+
+/** Ceph stays degraded without all copies, and Rook then blocks the drains of the other nodes. */
+function spreadOf(spec: CephCluster["spec"], subject: string, wanted: number): Spread {
+  return { storage: "Ceph", unit: "copies", subject, wanted, least: wanted, tolerations: cephTolerations(spec) };
+}
+
 /** @param name stands in for the volumes if there are none, as for buckets */
 function usersOf(volumes: UsedVolume[], name: string): Pick<Holding, "driver" | "volumes"> {
-  return { driver: "ceph.rook.io", volumes: volumes.length > 0 ? volumes.map(({ label }) => label) : [name] };
+  return { driver: cephDriver, volumes: volumes.length > 0 ? volumes.map(({ label }) => label) : [name] };
 }

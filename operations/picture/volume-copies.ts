@@ -1,4 +1,5 @@
 /** Observes where the copies of each volume are. The number of requests does not depend on the nodes or volumes. */
+import { keepsPodsAway } from "../../facts/scheduling.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { ClaimObject, NodeObject, VolumeObject } from "../clients/objects.ts";
 import { listVolumes } from "../clients/persistent-volumes.ts";
@@ -22,13 +23,18 @@ const remoteDrivers: readonly string[] = [
   ...["nfs", "iscsi", "fc"],
 ];
 
+const stateTaint = /^node\.((cloudprovider\.)?kubernetes|cilium)\.io\//;
+
 const builtInSources: readonly string[] = ["local", "hostPath", "nfs", "iscsi", "fc"];
 
 /**
  * @param offline nodes that count as not ready. @default none
  * @throws Error if Kubernetes does not answer one of the requests
  */
-export async function readVolumeCopies(kubectl: Kubectl, offline?: readonly string[]): Promise<VolumeCopies> {
+export async function readVolumeCopies(
+  kubectl: Kubectl,
+  offline?: readonly string[],
+): Promise<VolumeCopies & { nodes: StorageNode[] }> {
   const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl, offline)]);
   const used = usedVolumes(volumes, claims);
   const ofLonghorn = used.filter(({ driver }) => driver === longhornDriver);
@@ -46,6 +52,7 @@ export async function readVolumeCopies(kubectl: Kubectl, offline?: readonly stri
   return {
     holdings: parts.flatMap(({ holdings }) => holdings),
     unlocated: unlocated.filter((volume) => !remote.has(volume)),
+    nodes,
   };
 }
 
@@ -61,12 +68,15 @@ export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]):
 
 async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Promise<StorageNode[]> {
   const nodes = await listObjects<NodeObject>(kubectl, "nodes");
-  return nodes.map(({ metadata: { name, labels = {} }, spec, status }) => ({
+  return nodes.map(({ metadata: { name, labels = {}, creationTimestamp }, spec, status }) => ({
     name,
     labels,
     addresses: [...(status?.addresses ?? []).map(({ address }) => address), ...(spec?.podCIDRs ?? [])],
     isReady: isReady(status) && !offline.includes(name),
     heartbeat: readyCondition(status)?.lastHeartbeatTime,
+    createdAt: creationTimestamp,
+    taints: (spec?.taints ?? []).filter(keepsPodsAway).flatMap(({ key }) => (stateTaint.test(key) ? [] : key)),
+    zone: labels["topology.kubernetes.io/zone"],
   }));
 }
 

@@ -1,10 +1,11 @@
 /**
  * Observes the replicas of Longhorn, in any namespace.
- * Source: github.com/longhorn/longhorn-manager, v1.12.1: k8s/pkg/apis/longhorn/v1beta2/replica.go and node.go,
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: k8s/pkg/apis/longhorn/v1beta2 (node.go, replica.go, volume.go),
  * controller/volume_controller.go (`isSafeAsLastReplica`), controller/node_controller.go (`shouldEvictReplica`).
  */
 import { cli } from "../../config/command-name.ts";
-import { type Kubectl, listType } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects, listType } from "../clients/kubectl.ts";
+import type { WorkloadObject } from "../clients/objects.ts";
 import {
   type Conditions,
   type Copy,
@@ -12,6 +13,7 @@ import {
   type Holding,
   isReady,
   onlyCopy,
+  type Spread,
   type StorageNode,
   type UsedVolume,
   type VolumeCopies,
@@ -21,8 +23,15 @@ export const longhornDriver = "driver.longhorn.io";
 
 export interface LonghornNode {
   metadata: { name: string; namespace: string };
-  spec?: { evictionRequested?: boolean };
+  spec?: { evictionRequested?: boolean; allowScheduling?: boolean };
   status?: { diskStatus?: Record<string, LonghornDisk> | null };
+}
+
+export interface LonghornVolume {
+  metadata: { name: string };
+  spec?: { numberOfReplicas?: number };
+  /** The robustness of a detached volume is `unknown`. */
+  status?: { robustness?: string; kubernetesStatus?: { namespace?: string; pvcName?: string } };
 }
 
 interface LonghornDisk extends Conditions {
@@ -55,7 +64,13 @@ export async function readLonghorn(
 ): Promise<VolumeCopies> {
   const replicas = await listType<Replica>(kubectl, "replicas.longhorn.io");
   if (replicas.length === 0) return { holdings: [], unlocated: volumes };
-  const disks = readableDisks(await listType<LonghornNode>(kubectl, "nodes.longhorn.io"), nodes);
+  const [ownNodes, ownVolumes, daemons] = await Promise.all([
+    listType<LonghornNode>(kubectl, "nodes.longhorn.io"),
+    listType<LonghornVolume>(kubectl, "volumes.longhorn.io"),
+    listObjects<WorkloadObject>(kubectl, "daemonsets", `--namespace=${replicas[0]?.metadata.namespace}`),
+  ]);
+  const disks = readableDisks(ownNodes, nodes);
+  const spreads = spreadsOf(ownVolumes, ownNodes, daemons);
   const present = replicas.filter(({ metadata }) => !metadata.deletionTimestamp);
   const byVolume = Map.groupBy(present, ({ spec }) => spec.volumeName);
   const labels = new Map(volumes.map(({ handle, label }) => [handle, label]));
@@ -69,9 +84,33 @@ export async function readLonghorn(
       copies.some((copy) => copy.isUsable && !lost.includes(copy))
         ? undefined
         : { ...onlyCopy, remedy: remedyFor(lost, own[0]?.metadata.namespace ?? "") };
-    return { driver: longhornDriver, volumes: [label], copies, harmOf };
+    const spread = spreads.get(name);
+    // With a soft anti-affinity, one node is enough.
+    const usable = copies.flatMap(({ node, isUsable }) => (isUsable ? node : []));
+    if (spread && new Set(usable).size < usable.length) spread.least = 0;
+    return { driver: longhornDriver, volumes: [label], copies, harmOf, spread };
   });
   return { holdings, unlocated: volumes.filter(({ handle }) => !byVolume.has(handle)) };
+}
+
+function spreadsOf(volumes: LonghornVolume[], found: LonghornNode[], daemons: WorkloadObject[]): Map<string, Spread> {
+  const manager = daemons.find(({ metadata }) => metadata.name === "longhorn-manager");
+  const common = {
+    storage: "Longhorn",
+    unit: "replicas",
+    lowering: "`numberOfReplicas` of these volumes",
+    tolerations: manager?.spec?.template?.spec?.tolerations ?? [],
+    nodes: found.flatMap(({ metadata, spec, status }) =>
+      spec?.allowScheduling !== false && Object.keys(status?.diskStatus ?? {}).length > 0 ? metadata.name : [],
+    ),
+  };
+  return new Map(
+    volumes.map(({ metadata: { name }, spec, status }) => {
+      // Longhorn blocks the drain of the node with the last replica of a volume in use.
+      const least = status?.robustness === "healthy" || status?.robustness === "degraded" ? 2 : 0;
+      return [name, { ...common, subject: name, wanted: spec?.numberOfReplicas ?? 1, least }];
+    }),
+  );
 }
 
 /** Returns the UUIDs of the disks that work. Replicas of a detached volume stay healthy after their disk is lost. */

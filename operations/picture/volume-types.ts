@@ -21,6 +21,34 @@ export interface Holding {
   harmOf: (lost: Copy[]) => Harm | undefined;
   /** The Ceph cluster on whose report {@link harmOf} rests. @default it only rests on the copies */
   reportedBy?: CephCluster;
+  /** @default the data stays on its node */
+  spread?: Spread;
+}
+
+/** Without a key, it tolerates all taints. */
+export interface Toleration {
+  key?: string;
+}
+
+/** How a storage distributes copies over nodes. */
+export interface Spread {
+  /** For messages: `Longhorn`, and its word for the copies: `replicas`. */
+  storage: string;
+  unit: string;
+  /** Identifies the data within its storage. */
+  subject: string;
+  /** Number of copies, each on another node. */
+  wanted: number;
+  /** Number of copies below which no node can reboot. */
+  least: number;
+  /** Whether the nodes must also be in different zones. @default false */
+  byZone?: boolean;
+  /** Nodes of Kubernetes that can get a copy, if they have none. @default all */
+  nodes?: string[];
+  /** Of its pods. */
+  tolerations: Toleration[];
+  /** Setting that lowers the number of copies. @default lowering it is not enough */
+  lowering?: string;
 }
 
 export interface Harm {
@@ -54,6 +82,12 @@ export interface StorageNode {
   isReady: boolean;
   /** Time of its last report. @default unknown */
   heartbeat?: string;
+  /** @default unknown */
+  createdAt?: string;
+  /** Keys of the taints that keep pods away, except those that Kubernetes sets for the state of the node. */
+  taints: string[];
+  /** @default none */
+  zone?: string;
 }
 
 interface Condition {

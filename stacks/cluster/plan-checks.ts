@@ -7,6 +7,7 @@ import { onlineNodes } from "../../facts/offline.ts";
 import { allowed, errorOf, refusedIf, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
+import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
@@ -24,7 +25,8 @@ import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { rehearsalProblem } from "../checks/rehearsal.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
-import { newVmProblem } from "../checks/unavailable-hosts.ts";
+import { checkStorageFit } from "../checks/storage-fit.ts";
+import { newVmProblem, undeletableVmFindings } from "../checks/unavailable-hosts.ts";
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
 import { unpausedUpgradeVerdict } from "../checks/unpaused-canaries.ts";
 import { unstartedCephWarnings } from "../checks/unstarted-ceph.ts";
@@ -79,6 +81,7 @@ const checks: readonly PlanCheck[] = [
     check: ({ deployed, plan, canaries }) => refusedIf(returnProblem(deployed, plan.facts, canaries)),
   },
   { name: "hosts", runs: ["up"], check: (context) => refusedIf(placementProblem(context)) },
+  { name: "removed-vms", runs: ["up"], check: checkRemovedVms },
   {
     name: "unfit-hosts",
     runs: ["up"],
@@ -107,6 +110,7 @@ const checks: readonly PlanCheck[] = [
     check: async ({ stack, plan, deployed, warn }) => refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   },
   { name: "hazards", runs: ["up"], check: checkHazards },
+  { name: "storage", runs: ["up"], check: checkStorage },
   { name: "ceph", runs: ["up"], check: warnOfCeph },
   { name: "disks", runs: ["up", "import"], check: async (context) => refusedIf(await diskProblem(context)) },
   { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
@@ -131,6 +135,12 @@ function placementProblem({ run, plan, deployed }: CheckContext): string | undef
   return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
 }
 
+function checkRemovedVms({ plan, deployed, warn }: CheckContext): Verdict {
+  const { problems, warnings } = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
+  for (const warning of warnings) warn(warning);
+  return refusedIf(problems.join("\n"));
+}
+
 async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<void> {
   if (!confirmed) return;
   await refuseUnsignedUpgrade(stack, plan, confirmed);
@@ -139,6 +149,13 @@ async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContex
 
 async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
   for (const warning of await checkLiveHazards(stack, plan, deployed, isPreview)) warn(warning);
+}
+
+async function checkStorage({ plan, deployed, published, isPreview, warn }: CheckContext): Promise<Verdict> {
+  const live = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
+  const fit = await checkStorageFit(plan, deployed, published.images[plan.facts.releaseName]?.schematic, live);
+  for (const warning of fit.warnings) warn(warning);
+  return refusedIf(fit.refusals.join("\n"));
 }
 
 async function warnOfCeph({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {

@@ -64,10 +64,13 @@ describe("reboots of nodes with replicas", () => {
     serve("volumes.longhorn.io", () =>
       ["healthy", "unknown", "degraded"].map((robustness, index) => ({
         metadata: { name: `pvc-${index}` },
-        status: { robustness },
+        status: { robustness, kubernetesStatus: { namespace: "shop", pvcName: `data-${index}` } },
       })),
     );
-    await assert.rejects(gate().reboot("node21"), /cannot lose it now: Longhorn volume pvc-2 is degraded; fix/);
+    await assert.rejects(
+      gate().reboot("node21"),
+      /cannot lose it now: Longhorn volume of shop\/data-2 is degraded; fix[^;]*; [^;]*storageChecks: false`$/,
+    );
     assert.deepEqual(rig.events("node.cordon"), []);
     await changes().before("node21");
     await gate({ storageChecks: false }).reboot("node21");

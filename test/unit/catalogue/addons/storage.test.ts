@@ -97,6 +97,14 @@ describe("catalogue: rook-ceph and its cluster", () => {
     });
   }
 
+  it("only mutes warnings with a chart that has this field", () => {
+    const mutes = (version: string) => {
+      const { values } = planned("sol", "rook-ceph-cluster", { ...byPath, chart: { version } }, operator);
+      return at(values, "cephClusterSpec", "healthCheck") !== undefined;
+    };
+    assert.deepEqual(["v1.19.9", "v1.19.10"].map(mutes), [false, true]);
+  });
+
   it("has no lasting warning about its size on fewer than three nodes", () => {
     const configOf = (copies: number, ...nodes: string[]) => {
       const devices = Object.fromEntries(nodes.map((name) => [name, ["/dev/sdb"]]));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { diskFor, specOf } from "../../../../lab/talos/disks.ts";
 import { type InstallDisk, selects } from "../../../../operations/nodes/install-disk.ts";
+import { unfitProblem } from "../../../../operations/nodes/unfit-machine.ts";
 
 describe("installDisk", () => {
   const disk = {
@@ -21,6 +22,20 @@ describe("installDisk", () => {
     [{ size: "<500GiB" }, { size: "< 100G" }],
     [{ size: "0.5TB" }, { size: "== 2TB" }],
   ];
+
+  it("must not select a disk with data, in any form", async () => {
+    const empty = { dev_path: "/dev/sda", size: 120e9, transport: "sata" };
+    const drive = { dev_path: "/dev/loop0", size: 900e9, readonly: true };
+    const volumes = [{ disk: disk.dev_path, format: "ceph_bluestore", label: "" }];
+    const talosctl = { disks: async () => [empty, drive, disk], volumes: async () => volumes } as never;
+    const node = { name: "one", role: "worker", address: "10.0.0.21" } as const;
+    const problemOf = async (installDisk: InstallDisk) =>
+      (await unfitProblem({ ...node, installDisk }, node, talosctl)) ?? "";
+    for (const wanted of [...pairs.slice(0, 7).map(([same]) => same), { size: "> 100GB" }])
+      assert.match(await problemOf(wanted), /would erase \/dev\/nvme0n1, .*wipe disk nvme0n1/);
+    for (const wanted of ["/dev/sda", { size: "< 200GB" }, { serial: "none" }])
+      assert.equal(await problemOf(wanted), "");
+  });
 
   for (const [same, other] of pairs) {
     it(`tells ${JSON.stringify(same)} from ${JSON.stringify(other)}`, () => {

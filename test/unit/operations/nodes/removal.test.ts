@@ -310,7 +310,7 @@ describe("removal of nodes", () => {
     attached(["solwk02", "solwk01"]);
     await assert.rejects(
       removal().leave(leavingWorker),
-      /cannot lose it now: pvc-1 is still attached to solwk02; fix the cause/,
+      /cannot lose it now: the volume of shop\/data-pvc-1 is still attached to solwk02; fix the cause/,
     );
     assert.deepEqual(tools.calls(/uncordon|delete node/), ["kubectl cluster uncordon solwk02"]);
   });
