@@ -2,6 +2,7 @@ import { z } from "zod";
 import { minorNumber } from "../config/compatibility.ts";
 import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
+import type { StartCheck } from "../operations/addons/start-check.ts";
 import type { StorageLayout } from "../operations/guards/storage-fit.ts";
 import type { Chart } from "./charts/archive.ts";
 import { type DeprecatedFields, withCurrentFields } from "./plan/addon-fields.compat.ts";
@@ -140,6 +141,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
    * chart values only those names and the `metadata` of objects. @default false
    */
   movable?: true;
+  /** Why it is not `movable`: "its objects have no namespace". @default its chart or other add-ons expect it there */
+  namespaceReason?: string;
   /** Returns what it does outside the cluster with these values. A rehearsal of a recovery refuses that. @default nothing */
   actsOutside?: (values: Values) => string | undefined;
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
@@ -227,6 +230,10 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   dataTypes?: readonly string[];
   /** Workloads that the chart creates with these values. @default a Deployment with the name of the add-on */
   workloads?: (values: Values) => Workload[];
+  /** For a chart without workloads: the object that shows whether another tool has installed it. @default none */
+  mainObject?: KubernetesObject;
+  /** For a chart that is ready long before its operator has started the software. @default nothing to wait for */
+  start?: StartCheck;
   /** Requests of its pods with these values, for the warning that add-ons do not fit. @default the `resources` in the values */
   requests?: (facts: ClusterFacts, values: Values) => PodRequests[];
   /** Secrets that the add-on reads and its chart does not create. @default none */

@@ -52,6 +52,7 @@ export default defineAddon({
     "1.21": { from: "1.33", to: "1.36" },
   },
   namespace: { name: namespace, podSecurity: "restricted" },
+  namespaceReason: "other add-ons read its certificate authorities there",
   settings,
   example: { acme: { email: "admin@example.net", solver: { type: "cloudflare" } } },
   warnings: (_, { acme, vault: server }) => [

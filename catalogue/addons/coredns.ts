@@ -36,6 +36,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://coredns.github.io/helm", name: "coredns", version: "1.46.2" },
   namespace: { name: "kube-system" },
+  namespaceReason: "it is a part of the cluster itself",
   settings,
   // CoreDNS also runs on control planes.
   values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi, dnsDomain }, { replicas, cacheSeconds }) => ({

@@ -59,6 +59,7 @@ export default defineAddon({
   // These charts have Flux 2.6 and 2.8.
   kubernetes: { "2.16": { from: "1.31", to: "1.33" }, "2.18": { from: "1.33", to: "1.35" } },
   namespace: { name: namespace, podSecurity: "restricted" },
+  namespaceReason: "Orrery creates its objects there",
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "flux" } },
   warnings: (_, { repository }) => missingPathWarnings("repository.url", repository?.url, "/clusters.git"),

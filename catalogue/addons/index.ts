@@ -48,9 +48,10 @@ function withLimits(file: string): Addon {
   if (problem) throw new Error(`${file}: ${problem}`);
   const replaced = builtIn?.find(({ name }) => name === addon.name);
   if (!replaced) return addon;
-  const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning, layout } = replaced;
+  const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning } = replaced;
+  const { layout, mainObject, start, namespaceReason } = replaced;
   const ofChart = chart?.name === addon.chart?.name ? { kubernetes, breakingVersions, stepWarning, layout } : {};
-  return { upgradePath, sameVersionAs, ...ofChart, ...addon };
+  return { upgradePath, sameVersionAs, mainObject, start, namespaceReason, ...ofChart, ...addon };
 }
 
 function withDefaults(addon: Addon): Addon {

@@ -22,6 +22,7 @@ export default defineAddon({
     version: "1.2.14",
   },
   namespace: { name: "kube-system" },
+  namespaceReason: "it is a part of the cluster itself",
   settings: noSettings,
   values: (facts) => ({
     // Contains the naming rule instead of the names, so that a new node does not change the release.

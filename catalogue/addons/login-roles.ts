@@ -23,6 +23,7 @@ export default defineAddon({
   sources: ["https://kubernetes.io/docs/reference/access-authn-authz/rbac/: the role of a binding cannot change"],
   // The bindings are cluster-scoped; delivery engines still need a namespace.
   namespace: { name: "kube-system" },
+  namespaceReason: "its objects have no namespace",
   settings,
   example: { clusterRoles: { "cluster-admin": ["oidc:cluster-admins"] } },
   objects: (_, { clusterRoles }) =>

@@ -30,6 +30,7 @@ export default defineAddon({
   ],
   // The policies are cluster-scoped; delivery engines still need a namespace.
   namespace: { name: "kube-system" },
+  namespaceReason: "its objects have no namespace",
   settings,
   objects: ({ addresses }, chosen, platform) => [
     defaultDeny(addresses, chosen, platform),

@@ -4,6 +4,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { objectName } from "../../config/values.ts";
 import { acceptsPods, nodesForPods } from "../../facts/scheduling.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
+import { cephShortage } from "../../operations/addons/ceph-start.ts";
 import type { CephCluster } from "../../operations/clients/custom-objects.ts";
 import type { StorageLayout } from "../../operations/guards/storage-fit.ts";
 import { cephDriver, cephSubjects, cephTolerations } from "../../operations/picture/volume-ceph.ts";
@@ -73,6 +74,7 @@ export default defineAddon({
   chart,
   sameVersionAs: "rook-ceph",
   namespace: { name: namespace, podSecurity: "privileged" },
+  namespaceReason: "the names of its CSI drivers contain the namespace",
   settings,
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },
   hazards: (_, { disks }) => (disks.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
@@ -111,6 +113,15 @@ export default defineAddon({
   layout,
   // The operator starts the daemons after the Helm release is ready.
   workloads: () => [],
+  mainObject: { apiVersion: "ceph.rook.io/v1", kind: "CephCluster", metadata: { name: namespace, namespace } },
+  // Each node pulls Ceph's image, and the monitors start one at a time.
+  start: {
+    name: "Ceph",
+    awaited: "the OSDs of Ceph",
+    harm: "accepts no writes",
+    timeoutSeconds: 1200,
+    reasons: cephShortage,
+  },
   requests: daemonRequests,
   selectedBy: [{ "rook-ceph": "true" }],
 });

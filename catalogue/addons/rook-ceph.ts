@@ -34,6 +34,7 @@ export default defineAddon({
   upgradePath: { up: "minor", down: "patch" },
   // Daemons access disks, and the CSI plugin mounts them for all pods.
   namespace: { name: "rook-ceph", podSecurity: "privileged" },
+  namespaceReason: "the names of its CSI drivers contain the namespace",
   settings: noSettings,
   values: (facts) => {
     const pluginTolerations = tolerationsOf(facts.nodes);

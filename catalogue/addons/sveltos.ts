@@ -29,6 +29,7 @@ export default defineAddon({
     },
   ],
   namespace: { name: "projectsveltos", podSecurity: "baseline" },
+  namespaceReason: "Orrery creates its objects there",
   settings,
   values: (_, { telemetry, agentless }) => ({
     agent: { managementCluster: agentless },

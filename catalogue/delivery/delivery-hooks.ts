@@ -7,7 +7,6 @@ import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
 import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
-import { waitForCeph } from "../../operations/addons/ceph-start.ts";
 import { restartUsers } from "../../operations/addons/changed-secrets.ts";
 import { definedGroups } from "../../operations/addons/definitions.ts";
 import {
@@ -29,6 +28,7 @@ import {
   restoreRecords,
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
+import { waitForStart } from "../../operations/addons/start-check.ts";
 import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
@@ -227,11 +227,13 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     await resumeArgo(metadata.name, config);
   });
 
-  const awaitCeph = hook("await-ceph", async ({ newInputs }, config) => {
+  // States have this name of the hook.
+  const awaitStart = hook("await-ceph", async ({ newInputs }, config) => {
     const addon = byName.get(releaseIn(newInputs).name);
-    if (addon?.name !== "rook-ceph-cluster") return;
-    report("waiting for the OSDs of Ceph");
-    await waitForCeph(addon.namespace.name, config);
+    const { start } = catalogue().find((entry) => entry.name === addon?.name) ?? {};
+    if (!addon || !start) return;
+    report(`waiting for ${start.awaited}`);
+    await waitForStart(start, addon.namespace.name, config);
   });
 
   const defined = hook("defined", ({ newInputs }, config) =>
@@ -258,14 +260,14 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   return {
     direct: {
       beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
-      afterCreate: [awaitCeph],
+      afterCreate: [awaitStart],
       beforeUpdate: [...keepsData, recover, newClasses],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
     },
     argocd: {
       beforeCreate: [whole, git.bring, live.inside],
-      afterCreate: [awaitArgo, awaitCeph],
+      afterCreate: [awaitArgo, awaitStart],
       beforeUpdate: keepsData,
       // Argo CD would immediately create a deleted class again, with the content that it knows.
       afterUpdate: [newClasses, awaitArgo],
@@ -273,7 +275,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     },
     flux: {
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
-      afterCreate: [awaitCeph],
+      afterCreate: [awaitStart],
       beforeUpdate: [...keepsData, newClasses],
       beforeDelete: [keep, git.remove, leaveFlux],
     },
@@ -291,7 +293,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     },
     sveltos: {
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
-      afterCreate: [awaitSveltos, awaitCeph],
+      afterCreate: [awaitSveltos, awaitStart],
       afterUpdate: [awaitSveltos],
       beforeDelete: [keep, git.remove, leaveSveltos],
     },

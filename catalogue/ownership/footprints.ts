@@ -2,6 +2,7 @@
 import { idOfObject } from "../../operations/addons/git-readers.ts";
 import { type ChartPlace, chartsOf } from "../../operations/picture/owner-inventory.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject, PodSecurity } from "../addon.ts";
+import { catalogue } from "../addons/index.ts";
 import { engineObjectsOf } from "../delivery/engine-objects.ts";
 import { ownedByGit } from "../delivery/from-git.ts";
 import { managementNamespace } from "../delivery/sveltos-cluster.ts";
@@ -56,12 +57,6 @@ export interface Question {
   /** @default false */
   isImport?: boolean;
 }
-
-/** The main objects of charts without workloads. */
-const mainObjects: Record<string, KubernetesObject> = {
-  "gateway-api": objectOf("apiextensions.k8s.io/v1", "CustomResourceDefinition", "gateways.gateway.networking.k8s.io"),
-  "rook-ceph-cluster": objectOf("ceph.rook.io/v1", "CephCluster", "rook-ceph", "rook-ceph"),
-};
 
 export function objectOf(apiVersion: string, kind: string, name: string, namespace?: string): KubernetesObject {
   return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } };
@@ -126,7 +121,7 @@ function releaseOf({ name, namespace, chart, workloads, provides }: AddonPlan): 
       others: [
         ...classes("storage-class:", "storage.k8s.io/v1", "StorageClass"),
         ...classes("ingress-class:", "networking.k8s.io/v1", "IngressClass"),
-        ...Object.entries(mainObjects).flatMap(([addon, object]) => (addon === name ? object : [])),
+        ...catalogue().flatMap((addon) => (addon.name === name && addon.mainObject) || []),
       ],
     }
   );

@@ -4,21 +4,9 @@
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (cluster.go, cephstatus.go, osd/labels.go).
  */
 import { cli } from "../../config/command-name.ts";
-import { tryUntil } from "../../machines/wait.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
-import { type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { WorkloadObject } from "../clients/objects.ts";
-
-/** Each node pulls Ceph's image, and the monitors start one at a time. */
-const timeoutSeconds = 1200;
-
-/** @throws Error with the reason after the timeout */
-export async function waitForCeph(namespace: string, kubeconfig: string): Promise<void> {
-  await withKubectl(kubeconfig, `Ceph has not started after ${timeoutSeconds} seconds`, async (kubectl) => {
-    const [reason] = await tryUntil(() => cephShortage(kubectl, namespace), timeoutSeconds);
-    if (reason) throw new Error(reason);
-  });
-}
 
 /** Returns why Ceph has too few OSDs to accept a write; empty if it has enough. */
 export async function cephShortage(kubectl: Kubectl, namespace: string): Promise<string[]> {

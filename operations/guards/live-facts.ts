@@ -2,7 +2,7 @@
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
-import { cephShortage } from "../addons/ceph-start.ts";
+import type { StartCheck } from "../addons/start-check.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
@@ -25,8 +25,8 @@ export interface LiveFacts {
   claimsOnControlPlanes: () => Promise<string[] | Error>;
   /** @param offline names of nodes */
   volumeCopies: (offline: readonly string[]) => Promise<Awaited<ReturnType<typeof readVolumeCopies>> | Error>;
-  /** Why the Ceph cluster in a namespace accepts no writes. */
-  cephShortage: (namespace: string) => Promise<string[] | Error>;
+  /** Why the software of an add-on does not work. */
+  startReasons: (start: StartCheck, namespace: string) => Promise<string[] | Error>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
   misnamedMachines: () => Promise<string[] | Error>;
 }
@@ -62,7 +62,8 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
       );
     }),
     volumeCopies: (offline) => reader(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl, offline))(),
-    cephShortage: (namespace) => reader(async ({ kubectl }) => cephShortage((await kubectl()).kubectl, namespace))(),
+    startReasons: (start, namespace) =>
+      reader(async ({ kubectl }) => start.reasons((await kubectl()).kubectl, namespace))(),
     misnamedMachines: reader(async ({ kubectl }) => {
       const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);
       return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);

@@ -16,7 +16,7 @@ export interface FitNode {
   zone?: string;
 }
 
-/** What the values of an add-on say about its storage. */
+/** The layout of a storage, as the values of its add-on set it. */
 export interface StorageLayout {
   /** As in {@link Holding.driver}. */
   driver: string;
@@ -38,7 +38,7 @@ export interface StorageFit {
   warnings: string[];
 }
 
-/** Data that wants more nodes than it can get. */
+/** Data that needs more nodes than it can get. */
 export interface Shortage {
   /** Nodes that can have a copy. */
   places: string[];
@@ -148,7 +148,7 @@ function layoutWarnings({ storages, nodes }: FitPlan): string[] {
       const earlier = before?.copies[subject] ?? count;
       if (count < earlier) return `${addon} lowers the copies of ${subject} from ${earlier} to ${count}: ${guide}`;
       return count > places
-        ? `${addon} wants ${count} copies of ${subject}, but only runs on ${places} of the nodes`
+        ? `${addon} requires ${count} copies of ${subject}, but only runs on ${places} of the nodes`
         : [];
     });
   });

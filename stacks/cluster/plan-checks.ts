@@ -29,7 +29,7 @@ import { checkStorageFit } from "../checks/storage-fit.ts";
 import { newVmProblem, undeletableVmFindings } from "../checks/unavailable-hosts.ts";
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
 import { unpausedUpgradeVerdict } from "../checks/unpaused-canaries.ts";
-import { unstartedCephWarnings } from "../checks/unstarted-ceph.ts";
+import { unstartedWarnings } from "../checks/unstarted-addons.ts";
 import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
@@ -111,7 +111,7 @@ const checks: readonly PlanCheck[] = [
   },
   { name: "hazards", runs: ["up"], check: checkHazards },
   { name: "storage", runs: ["up"], check: checkStorage },
-  { name: "ceph", runs: ["up"], check: warnOfCeph },
+  { name: "unstarted", runs: ["up"], check: warnOfUnstarted },
   { name: "disks", runs: ["up", "import"], check: async (context) => refusedIf(await diskProblem(context)) },
   { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
   { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
@@ -158,8 +158,8 @@ async function checkStorage({ plan, deployed, published, isPreview, warn }: Chec
   return refusedIf(fit.refusals.join("\n"));
 }
 
-async function warnOfCeph({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
-  if (!isPreview) for (const warning of await unstartedCephWarnings(plan, deployed)) warn(warning);
+async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
+  if (!isPreview) for (const warning of await unstartedWarnings(plan, deployed)) warn(warning);
 }
 
 async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise<string> {

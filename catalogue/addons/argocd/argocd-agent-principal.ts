@@ -36,6 +36,7 @@ export default defineAddon({
   ],
   chart: { repository: "oci://ghcr.io/argoproj-labs/argocd-agent", name: "argocd-agent-principal", version: "0.3.2" },
   namespace: { name: namespace },
+  namespaceReason: "Orrery creates its objects there",
   settings,
   check: ({ domain }, { host, issuer }) => [
     ...problemIf(!host && !domain, missingHost("host")),

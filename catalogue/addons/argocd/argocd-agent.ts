@@ -31,6 +31,7 @@ export default defineAddon({
   ],
   chart: { repository: "oci://ghcr.io/argoproj-labs/argocd-agent", name: "argocd-agent-agent", version: "0.2.6" },
   namespace: { name: agentNamespace },
+  namespaceReason: "Orrery creates its objects there",
   settings,
   example: { principal: "argocd-agent.sol.example.net" },
   check: (_, { issuer }) => untrustedNamesProblem(issuer, "the cluster's name at the principal"),

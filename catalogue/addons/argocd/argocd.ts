@@ -81,6 +81,7 @@ export default defineAddon({
   // These charts have Argo CD 3.2, and 3.3 or 3.4.
   kubernetes: { "9.1 - 9.3": { from: "1.31", to: "1.34" }, "9.4 - 10.1": { from: "1.32", to: "1.35" } },
   namespace: { name: namespace, podSecurity: "restricted" },
+  namespaceReason: "Orrery creates its objects there",
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },
   warnings: (_, { repository, login: wanted }) => [

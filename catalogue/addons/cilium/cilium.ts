@@ -30,6 +30,7 @@ export default defineAddon({
   isTested: (version) => latestPatch("cilium", minorOf(version)) !== undefined,
   // Kubernetes creates the namespace; Talos exempts it from pod security.
   namespace: { name: "kube-system" },
+  namespaceReason: "it is a part of the cluster itself",
   settings,
   // Before 1.18, Cilium has no address pools and BGP resources of version v2.
   check: (facts, chosen) =>

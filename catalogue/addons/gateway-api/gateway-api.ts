@@ -18,6 +18,12 @@ export default defineAddon({
   isTested: isTestedGatewayApi,
   stepWarning: downgradeWarning,
   namespace: { name: "kube-system" },
+  mainObject: {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: "gateways.gateway.networking.k8s.io" },
+  },
+  namespaceReason: "its objects have no namespace",
   settings: noSettings,
   warnings: gatewayApiWarnings,
   beforeNetwork: true,

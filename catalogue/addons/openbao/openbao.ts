@@ -71,6 +71,7 @@ export default defineAddon({
   // An older server may be unable to read the data. Source: openbao/openbao, v2.6.2, upgrade guide.
   upgradePath: { up: "any", down: "patch" },
   namespace: { name, podSecurity: "restricted" },
+  namespaceReason: "its certificate and the settings of its clients contain the namespace",
   settings,
   example: { selfSetUp: { clusters: ["sol", "luna"] } },
   check,

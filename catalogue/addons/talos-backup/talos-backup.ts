@@ -13,6 +13,7 @@ export default defineAddon({
     "https://rclone.org/commands/rclone_delete/ and https://rclone.org/s3/",
   ],
   namespace: { name, podSecurity: "restricted" },
+  namespaceReason: "the machine configuration only allows this namespace to take snapshots",
   settings: backupSettings,
   example: {
     endpoint: "https://s3.example.net",

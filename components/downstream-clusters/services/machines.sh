@@ -37,7 +37,8 @@ hold() {
   [ -z "$node" ] || [ -n "$held" ] || mark "=its volumes have not been checked yet"
 }
 
-# Prints the volumes that have no copy on a node that stays.
+# Prints the volumes that have no copy on a node that stays. Those of Rook's Ceph all count if its monitors would lose their
+# quorum, or if the node has an OSD while another node's is missing or a pool has one copy.
 only_copies() {
   volume='volume,{.metadata.name},{.metadata.deletionTimestamp},{.status.phase},{.spec.persistentVolumeReclaimPolicy},{.spec.claimRef.namespace}/{.spec.claimRef.name},{.spec.csi.driver},{.spec.csi.volumeHandle}'
   terms='.spec.nodeAffinity.required.nodeSelectorTerms[*]'
@@ -48,15 +49,30 @@ only_copies() {
     replicas=$(child get replicas.longhorn.io --all-namespaces --output "jsonpath={range .items[*]}$replica{'\\n'}{end}") || return
     ;;
   esac
+  ceph=
+  case "$volumes" in *.csi.ceph.com,*)
+    daemon='{.metadata.labels.app},{.spec.template.spec.nodeSelector.kubernetes\.io/hostname},{.status.readyReplicas}'
+    ceph=$(child get deployments --all-namespaces --selector 'app in (rook-ceph-mon,rook-ceph-osd),!mon_canary' --output "jsonpath={range .items[*]}$daemon{'\\n'}{end}") || return
+    ;;
+  esac
+  pools=
+  case "$ceph" in *rook-ceph-osd,*)
+    pools=$(child get cephblockpools.ceph.rook.io --all-namespaces --output "jsonpath={range .items[*]}pool,{.spec.replicated.size}{'\\n'}{end}") || return
+    ;;
+  esac
   leaving=$(printf '%s\n' "$machines" | awk -F, '$1 != "" { printf "%s ", $6 }')
-  printf '%s\n' "$replicas" "$volumes" | awk -F, -v node="$node" -v leaving="$leaving" '
+  printf '%s\n' "$replicas" "$ceph" "$pools" "$volumes" | awk -F, -v node="$node" -v leaving="$leaving" '
     function has(list, word) { return word != "" && index(" " list " ", " " word " ") > 0 }
     $1 == "replica" && $4 != "" && $3 == node { here[$2] = 1 }
     $1 == "replica" && $4 != "" && $5 == "" && !has(leaving, $3) { elsewhere[$2] = 1 }
+    $1 ~ /^rook-ceph-/ { all[$1]++; if ($2 == node) own[$1] = 1; else if (!($3 > 0) || has(leaving, $2)) missing[$1]++ }
+    $1 == "pool" && $2 == 1 { single = 1 }
     $1 != "volume" { next }
+    { mon = "rook-ceph-mon"; osd = "rook-ceph-osd" }
+    { harms_ceph = (own[mon] && 2 * (missing[mon] + 1) >= all[mon]) || (own[osd] && (missing[osd] || single)) }
     $4 != "Bound" && ($5 != "Retain" || $3 != "" || ($4 == "Available" && $7 == "" && $2 !~ /^pvc-/)) { next }
     split($9, places, " ") > 1 && (has(ENVIRON["TRUSTED"], $7) || has(ENVIRON["TRUSTED"], "*")) { next }
-    has($9, node) || (here[$8] && !elsewhere[$8]) { printf "%s%s", comma, $4 == "Bound" ? $6 : $2; comma = ", " }'
+    has($9, node) || (here[$8] && !elsewhere[$8]) || (harms_ceph && $7 ~ /\.csi\.ceph\.com$/) { printf "%s%s", comma, $4 == "Bound" ? $6 : $2; comma = ", " }'
 }
 
 is_allowed() { case " ${ALLOWED-} " in *" $machine "*) ;; *) return 1 ;; esac; }

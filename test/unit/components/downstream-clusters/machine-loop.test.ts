@@ -78,6 +78,22 @@ describe("the script that keeps machines with the only copy of a volume", () => 
     assert.deepEqual(round([deleted("a"), deleted("b")], longhorn("a,1,", "b,1,")), [kept(), kept("b")]);
   });
 
+  it("needs the quorum of Ceph, and the OSDs of all other nodes", () => {
+    const ceph = (mons: string[], osds: string[], size = 3): Record<string, string[]> => ({
+      persistentvolumes: ["volume,pvc-1,,Bound,Delete,shop/db,rook-ceph.rbd.csi.ceph.com,1, "],
+      deployments: [...mons.map((each) => `rook-ceph-mon,${each}`), ...osds.map((each) => `rook-ceph-osd,${each}`)],
+      "cephblockpools.ceph.rook.io": [`pool,${size}`],
+    });
+    const [whole, hurt] = [
+      ["a,", "b,1", "c,1"],
+      ["a,1", "b,", "c,1"],
+    ];
+    assert.deepEqual(round([deleted("a")], ceph(whole, whole)), ["a hook-"]);
+    for (const answers of [ceph(hurt, whole), ceph(whole, hurt), ceph(whole, whole, 1), ceph(["a,1"], ["b,1"])])
+      assert.deepEqual(round([deleted("a"), deleted("d")], answers), [kept(), "d hook-"]);
+    assert.deepEqual(round([deleted("a"), deleted("b")], ceph([], ["a,1", "b,1", "c,1"])), [kept(), kept("b")]);
+  });
+
   it("takes the dependencies from profiles of Sveltos that are being removed and leave their objects", () => {
     const summaries = [
       "now,old,LeavePolicies,a b",

@@ -105,7 +105,7 @@ describe("the fit of the storage to the planned nodes", () => {
   });
   const three = { controlPlanes: { count: 3 } };
 
-  it("refuses to close the control planes to Longhorn, whoever has installed it and however that is asked", async () => {
+  it("refuses to close the control planes to Longhorn, also if another tool has installed it", async () => {
     const objects = { ...nodesOf(planes), ...longhorn(planes) };
     for (const before of [three, { ...three, ...withLonghorn }]) {
       for (const changes of [pool(1), pool(3), { ...pool(3), ...reserved }])
@@ -161,7 +161,7 @@ describe("the fit of the storage to the planned nodes", () => {
       /^longhorn lowers the copies of new volumes from 3 to 1/,
     );
     const five = { addons: { longhorn: { settings: { copies: 5 } } } };
-    assert.match(await findings({ ...three, ...withLonghorn }, five, nodesOf(planes)), /^longhorn wants 5 copies/);
+    assert.match(await findings({ ...three, ...withLonghorn }, five, nodesOf(planes)), /^longhorn requires 5 copies/);
   });
 
   it("warns if a removal leaves too few nodes", async () => {
