@@ -64,7 +64,7 @@ const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-c
 
 export default defineAddon({
   description: "Ceph cluster on chosen disks, with pools, storage classes and a file system",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph-cluster/values.yaml, templates/",
     "https://github.com/rook/rook, v1.19.10: Documentation/CRDs/Cluster/ceph-cluster-crd.md: storage selection, network settings",

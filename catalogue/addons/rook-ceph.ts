@@ -4,7 +4,7 @@ import { replicasOf, tolerationsOf } from "../placement.ts";
 
 export default defineAddon({
   description: "operator for Ceph storage; rook-ceph-cluster creates the cluster on the nodes' disks",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph/values.yaml, deploy/examples/crds.yaml",
     "https://github.com/rook/rook, v1.17.0 to v1.20.6: Documentation/Getting-Started/Prerequisites/prerequisites.md, Documentation/Upgrade/rook-upgrade.md",

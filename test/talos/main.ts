@@ -1,7 +1,8 @@
 /**
  * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
  * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
- * more; `worst-day`, `downstream` and the files that use support/platform.ts only run if they are named.
+ * more; `worst-day`, `downstream` and the files that use support/platform.ts or support/helm-releases.ts only run if they
+ * are named.
  * Needs Linux, kubectl, micromamba, and access to the Internet.
  *
  * Proxmox VE is simulated, and a driver (support/driver.ts) starts a node for each of its VMs:
@@ -13,7 +14,7 @@
  *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
  *
  * cilium.test.ts and support/platform.ts install Cilium and other add-ons. Elsewhere, a local CNI replaces Cilium, and only
- * worst-day.test.ts installs add-ons.
+ * worst-day.test.ts and support/helm-releases.ts install add-ons.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:
@@ -49,10 +50,10 @@ if (unknown) {
   process.exit(2);
 }
 
-/** The nightly workflow runs the other files, which need the real Kubernetes provider. */
+/** The nightly workflow runs the other files, which need the real Kubernetes provider, except for those with `helm`. */
 function runsByDefault(name: string): boolean {
   const text = readFileSync(join(import.meta.dirname, `${name}.test.ts`), "utf8");
-  return !["worst-day", "downstream"].includes(name) && !text.includes("./support/platform.ts");
+  return !["worst-day", "downstream"].includes(name) && !/support\/(platform|helm-releases)\.ts/.test(text);
 }
 
 // Each test continues with the cluster of the previous one, and the nodes of a failed file keep their addresses.

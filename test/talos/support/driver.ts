@@ -9,6 +9,8 @@
  *   address in maintenance mode.
  * - `stop <node>` powers a node off, and keeps its disks.
  * - `remove <node>` deletes a node if it exists.
+ * - `disk <node>` gives a node that has not started yet an empty data disk of at least 6 GiB, and prints its path in the
+ *   node. If the node has the disk, it only prints the path. Only a driver with `hasDisks` needs it.
  * - `digest <installer>` prints the digest that nodes get for an installer. Only a driver with `canReboot` needs it.
  *   After an upgrade, a node must boot the Talos version of the installer.
  */
@@ -25,6 +27,8 @@ const description = z.strictObject({
   canReboot: z.boolean(),
   /** Whether nodes accept the {@link Extra}s, and do not require that DNS is forwarded to the host. @default false */
   canRunCilium: z.boolean().default(false),
+  /** Whether nodes can have a data disk, and accept `reboot`. @default false */
+  hasDisks: z.boolean().default(false),
   /**
    * URL of the Image Factory, if the nodes are VMs that boot and install its images. They get Orrery's configurations
    * unchanged. @default the nodes are containers
