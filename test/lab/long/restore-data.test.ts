@@ -52,6 +52,7 @@ describe("the commands restore and drill for the data of applications", () => {
         openebs: { settings: { defaultClass: true } },
         "cert-manager": true,
         "cloudnative-pg": true,
+        "cloudnative-pg-barman": false,
         openbao: { settings: { replicas: 1, selfSetUp: {} } },
         powerdns: true,
         notes: { manifests: [claim] },
@@ -59,6 +60,11 @@ describe("the commands restore and drill for the data of applications", () => {
     });
     await site.succeed("up luna");
     await writeAndWait("good");
+    // The database moves from the built-in Barman to the plugin, as one of version 1.2 does.
+    site.edit("luna", (config) => Reflect.deleteProperty(config.addons as object, "cloudnative-pg-barman"));
+    const { luna } = await site.succeed("up luna --only");
+    assert.doesNotMatch(JSON.stringify(luna?.changes), /"(replace|delete)/);
+    assert.deepEqual(luna?.warnings, []);
     await writeAndWait("damage");
   });
 
@@ -91,6 +97,7 @@ describe("the commands restore and drill for the data of applications", () => {
         [volumeFiles(api.world)[volume(api)], dataOf(api, database(api)).rows],
         [{ good: "good" }, ["good"]],
       );
+      assert.equal(database(api).spec.plugins.length, 1);
       assert.deepEqual([api.all("replicationsources").length, api.all("scheduledbackups").length], [1, 1]);
     });
   });
