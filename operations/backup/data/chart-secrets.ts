@@ -1,6 +1,6 @@
 /**
- * The Secrets of the Helm release that uses a volume. A chart generates a password only if it does not find its Secret, and
- * the files of the volume can depend on that password. Helm adopts a Secret that has the marks of its release, and then
+ * The Secrets of the Helm release that uses a volume or a database. A chart generates a password only if it does not find its Secret, and
+ * the data can depend on that password. Helm adopts a Secret that has the marks of its release, and then
  * writes the keys that follow from the values again.
  * Source: github.com/helm/helm, v3.18.6: pkg/action/validate.go.
  */
@@ -10,11 +10,20 @@ import { annotated } from "../../../facts/annotated.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { type Kubectl, listObjects, readObject } from "../../clients/kubectl.ts";
 import type { PodObject } from "../../clients/objects.ts";
-import { type HelmRelease, isInstalled, markOutdated, releaseNameOf, releaseOf } from "./flux.ts";
+import {
+  canUninstall,
+  type HelmRelease,
+  isInstalled,
+  markOutdated,
+  releaseNameOf,
+  releaseOf,
+  releasesIn,
+  suspend,
+} from "./flux.ts";
 import { manifestOf, restoredAnnotation } from "./folders.ts";
 import { createMissing, placeOf } from "./objects.ts";
 
-/** Relates a Secret to its volume while the chart is not installed yet. */
+/** Relates a Secret to its item while the chart is not installed yet. */
 const volumeAnnotation = "orrery/secret-of";
 
 /** Returns the names of the releases that have created a PVC or its Secrets. A StatefulSet only passes its labels on. */
@@ -23,7 +32,7 @@ export function releasesOf(claim: KubernetesObject, others: readonly KubernetesO
   return [...new Set([own, ...others.map(releaseOf)].flatMap((name) => name ?? []))];
 }
 
-/** Returns the Secrets to save with a volume. */
+/** Returns the Secrets to save with a PVC or a database. */
 export async function chartSecretsOf(claim: KubernetesObject, kubectl: Kubectl): Promise<KubernetesObject[]> {
   const { name, namespace = "" } = claim.metadata;
   const ofHelm = (types: string): Promise<KubernetesObject[]> =>
@@ -47,6 +56,17 @@ export function chartSecretsIn(objects: readonly KubernetesObject[], folder: str
   return objects
     .filter((each) => each.kind === "Secret" && releaseOf(each) !== undefined)
     .map((each) => annotated(each, { [restoredAnnotation]: folder }));
+}
+
+/** Keeps Flux from deleting a held database with its chart, and brings back the Secrets of that chart. */
+export async function prepareChartOf(
+  database: KubernetesObject,
+  secrets: readonly KubernetesObject[],
+  kubectl: Kubectl,
+): Promise<void> {
+  const releases = await releasesIn(database.metadata.namespace ?? "", kubectl, releasesOf(database));
+  for (const release of releases.filter(canUninstall)) await suspend(release, kubectl);
+  await returnSecrets(secrets, kubectl, releases);
 }
 
 /**

@@ -40,7 +40,7 @@ const databaseFailures: Record<string, string> = {
 const moverFailures: [RegExp, string][] = [
   [
     /already locked|failure locking/,
-    "its repository is locked; `backup` and the job for etcd delete a lock after 30 minutes",
+    "its repository is locked; if the setting backup lists it, `backup` and the job for etcd delete a stale lock",
   ],
   [/source file could not be read/, "it cannot read all files"],
 ];

@@ -4,6 +4,7 @@ import { hintedStack } from "../../../config/hint-context.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { isRehearsal } from "../rehearsal.ts";
+import { chartSecretsIn, prepareChartOf } from "./chart-secrets.ts";
 import {
   folderOf,
   foldersOf,
@@ -137,9 +138,11 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
   }
   const objects = await loadObjects(folder, context);
   const saved = objects.pop() as Database;
+  const prepareChart = (): Promise<void> => prepareChartOf(saved, chartSecretsIn(objects, folder), kubectl);
   progress(`restoring ${itemId(item)} from ${point.time}`);
   if (!live) {
     for (const object of objects) await createMissing(kubectl, object);
+    await prepareChart();
     await startRecovery(item, saved, target ?? point, context);
   }
   await waitForRecovery(item, `cannot restore ${itemId(item)}`, kubectl).catch((error: unknown) => {
@@ -148,6 +151,8 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
       `${messageOf(error)}; fix the cause and run the command again, or choose another backup with \`${others}\``,
     );
   });
+  // Git can have created the release in the meantime.
+  await prepareChart();
   await handOver(item, saved, kubectl);
   if (!isRehearsal()) await protect(item, context, false);
   await release(item, context);

@@ -6,6 +6,8 @@
 import { valueAt } from "../../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
+import { chartSecretsOf } from "../chart-secrets.ts";
+import { releaseOf } from "../flux.ts";
 import { manifestOf } from "../folders.ts";
 import { type Database, otherPlugins } from "./cluster.ts";
 
@@ -49,7 +51,11 @@ export async function objectsOf(live: Database, kubectl: Kubectl): Promise<Kuber
   delete database.spec.backup?.barmanObjectStore;
   const plugins = otherPlugins(live);
   database.spec.plugins = plugins.length > 0 ? plugins : undefined;
-  return [...others.flat().map(manifestOf), database];
+  const own = others.flat().map(manifestOf);
+  const ofChart = releaseOf(live) ? await chartSecretsOf(live, kubectl) : [];
+  const isNew = (secret: KubernetesObject): boolean =>
+    !own.some(({ kind, metadata }) => kind === secret.kind && metadata.name === secret.metadata.name);
+  return [...own, ...ofChart.filter(isNew), database];
 }
 
 /** @param path `*` stands for all entries */

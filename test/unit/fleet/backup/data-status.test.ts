@@ -87,6 +87,15 @@ describe("the status of a cluster's data", () => {
     assert.deepEqual([texts(status), troubled(status)], [{ files: "3 days old", never: "unknown" }, names]);
   });
 
+  it("names a lock that fails the jobs, and what deletes it", async () => {
+    const kubectl = clusterWith({
+      persistentvolumeclaims: [named("files")],
+      replicationsources: [source("files", 3, { result: "Failed", logs: "repository is already locked by PID 9" })],
+    });
+    const { items } = await dataStatus(readCoverage(kubectl), undefined, nowMs);
+    assert.match(items[0]?.problem ?? "", /a\/files: .* is locked; .*`backup`/);
+  });
+
   it("reads the items of the setting from the bucket, also without the cluster", async () => {
     const point = (hours: number) => ({ folder: "", id: "", time: hoursAgo(hours) });
     const points = new Map([

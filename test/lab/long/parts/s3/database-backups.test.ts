@@ -135,6 +135,32 @@ describe("backups of a database", () => {
     rig.close();
   });
 
+  test("bring back the Secrets of its chart, instead of those from a failed installation", async () => {
+    const marks = {
+      labels: { "app.kubernetes.io/managed-by": "Helm" },
+      annotations: { "meta.helm.sh/release-name": "shop" },
+    };
+    const metadata = { name: "shop", namespace: item.namespace };
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { ...metadata, ...marks } };
+    const release = { apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata };
+    api().define({ [`${release.apiVersion}/HelmRelease`]: true });
+    Object.assign(manifest.metadata, marks);
+    await apply({ ...secret, stringData: { key: "encrypts the rows" } });
+    const { data } = api().live(secret) ?? assert.fail();
+    await deploy();
+    await lose();
+    await method.holdIfLost(item, context);
+    await apply({ ...secret, stringData: { key: "generated again" } });
+    api().create({ ...release, spec: { install: { remediation: { retries: -1 } } } });
+    await method.recover(item, context);
+    const {
+      spec,
+      metadata: { annotations = {} },
+    } = api().live(release) ?? assert.fail();
+    assert.deepEqual([api().live(secret)?.data, spec.suspend], [data, undefined]);
+    assert.ok(annotations["reconcile.fluxcd.io/forceAt"]);
+  });
+
   test("restore a lost one before its owner can create it, and leave its old folder alone", async () => {
     await deploy();
     const { folder } = await insert("only in the WAL");
