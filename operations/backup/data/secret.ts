@@ -92,7 +92,7 @@ async function load({ folder }: RestorePoint, context: DataContext): Promise<[Ku
 function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
   return listPoints(item, context, async (folder) => {
     // An add-on creates its Secret again in a cluster that replaces a destroyed one.
-    if (item.addon && !(await isOwnFolder(folder, context))) return [];
+    if (item.addon && context.password && !(await isOwnFolder(folder, context))) return [];
     const savedAt = String(await new Bucket(context.access).read(timeKey(folder)));
     // Earlier releases did not record the time.
     const time = Number.isNaN(Date.parse(savedAt)) ? creationOf(folder) : savedAt;

@@ -28,7 +28,11 @@ export function planDownstreamBackups(
   const { barmanPlugin: _, ...common } = backups;
   if (!config.backup) return { addons, backups: { ...common, items: [] }, problems: [] };
   const withBucket = { ...config, addons: { ...config.addons, [backupAddon]: entryOf(management) } };
-  return planBackups(name, withBucket, shared, addons);
+  const planned = planBackups(name, withBucket, shared, addons);
+  // The add-ons of a new cluster can start before a restore. Certificates of a new authority would outlive its replacement.
+  const isListed = config.backup.secrets?.includes("cert-manager/cluster-ca");
+  const items = planned.backups?.items.filter(({ addon }) => addon !== "cert-manager" || isListed) ?? [];
+  return { ...planned, backups: planned.backups && { ...planned.backups, items } };
 }
 
 function bucketProblems({ backup }: ClusterConfig): Problem[] {

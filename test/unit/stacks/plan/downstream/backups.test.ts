@@ -51,7 +51,7 @@ describe("backups of downstream clusters", () => {
     const { media, addons } = planned({ volumes: ["plex/plex"], dataEveryHours: 6 });
     assert.deepEqual(
       [media.backups?.items.map(itemId), media.backups?.schedule],
-      [["secret cert-manager/cluster-ca", "volume plex/plex"], "37 */6 * * *"],
+      [["volume plex/plex"], "37 */6 * * *"],
     );
     assert.deepEqual([addons.includes("volsync"), addons.includes("talos-backup")], [true, false]);
   });
