@@ -1,10 +1,6 @@
 /** Asks the clusters which data has come back. An `up` that succeeds does not show that: other tools can create an item first. */
 import { orrery } from "../../config/command-name.ts";
-import { withClusterAccess } from "../../operations/backup/data/context.ts";
-import { readCoverage } from "../../operations/backup/data/coverage.ts";
-import { isKept, isRestored, presentItems } from "../../operations/backup/data/presence.ts";
-import { itemId } from "../../operations/backup/data/record.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import { type ItemSight, sightsOf } from "../../operations/backup/data/after-loss.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
 import { managementOf } from "../../operations/downstream/running-cluster.ts";
@@ -12,11 +8,10 @@ import { observe } from "../../operations/picture/observation.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import { withStoredCluster } from "../picture/with-cluster.ts";
 import type { DataReport } from "../recovery-file/records.ts";
-import { itemWith, type ListedItem, restoreCommand } from "./losses.ts";
+import { itemWith, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";
 
-/** `kept`: its volume had files, so it was not filled. `unrestored`: it exists, and has not got a backup. */
-type Sight = { state: "restored" | "kept" | "unrestored" | "absent" } | { state: "unknown"; reason: string };
+type Sight = ItemSight | { state: "unknown"; reason: string };
 
 export interface Confirmed extends Required<Pick<DataReport, "restored" | "kept" | "missing">> {
   /** Whether all that had a backup has come back. */
@@ -35,8 +30,14 @@ export async function confirmRestored(session: Session, stack: string, planned: 
 export function compare(
   stack: string,
   planned: DataReport,
-  sights: ReadonlyMap<string, Sight>,
+  seen: ReadonlyMap<string, Sight>,
 ): Omit<Confirmed, "isComplete"> {
+  const { identities = {} } = planned;
+  const sights = new Map(seen);
+  // A lost object can have the mark of an earlier restore.
+  for (const [id, sight] of seen)
+    if ("identity" in sight && id in identities && sight.identity === identities[id])
+      sights.set(id, { state: "unrestored" });
   const { restored, kept, missing }: Omit<Confirmed, "isComplete"> = { restored: [], kept: [], missing: [] };
   const fail = (item: string, reason: string): void => void missing.unshift({ item, reason, isFailure: true });
   for (const entry of [...planned.restored, ...(planned.kept ?? [])]) {
@@ -55,7 +56,8 @@ export function compare(
   for (const { isUnlisted, ...entry } of planned.missing) {
     const { state } = sights.get(entry.item) ?? {};
     // The user has restored it since.
-    if (state === "restored" && (isUnlisted || planned.etcd === noSnapshot)) kept.push({ item: entry.item });
+    if (state === "restored" && (isUnlisted || planned.etcd === noSnapshot || entry.item in identities))
+      kept.push({ item: entry.item });
     else missing.push(isUnlisted && state === "unrestored" ? { ...entry, isFailure: true } : entry);
   }
   return { restored, kept, missing };
@@ -67,7 +69,10 @@ async function lookAtItems({ request, terminal }: Session, stack: string, ids: s
   for (const [name, items] of Map.groupBy(all, ({ downstream }) => downstream)) {
     const seen = await observe(() =>
       withStoredCluster(name ? `${stack}/${name}` : stack, request, terminal, async (found) =>
-        withClusterAccess((await found.kubeconfig()) ?? "", {}, ({ kubectl }) => sightsOf(items, kubectl)),
+        sightsOf(
+          items.map(({ item }) => item),
+          (await found.kubeconfig()) ?? "",
+        ),
       ),
     );
     const reason = seen.isKnown
@@ -77,20 +82,6 @@ async function lookAtItems({ request, terminal }: Session, stack: string, ids: s
     for (const [index, { id }] of items.entries()) sights.set(id, found[index] ?? { state: "unknown", reason });
   }
   return sights;
-}
-
-async function sightsOf(listed: readonly ListedItem[], kubectl: Kubectl): Promise<Sight[]> {
-  const items = listed.map(({ item }) => item);
-  // Without VolSync, or before it is bound, a PVC does not count as present.
-  const [present, coverage] = await Promise.all([presentItems(items, kubectl), readCoverage(kubectl)]);
-  const existing = [...Object.keys(present), ...coverage.map(itemId)];
-  return Promise.all(
-    items.map(async (item): Promise<Sight> => {
-      if (await isRestored(item, kubectl)) return { state: "restored" };
-      if (await isKept(item, kubectl)) return { state: "kept" };
-      return { state: existing.includes(itemId(item)) ? "unrestored" : "absent" };
-    }),
-  );
 }
 
 /** Names the downstream clusters whose new control planes wait for a snapshot. `up` does not wait for them. */

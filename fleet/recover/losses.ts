@@ -83,7 +83,9 @@ export function dataReportOf(before: Before): DataReport {
   for (const listed of listItems(before)) addItem(report, listed, before);
   report.missing.push(...(journal.etcd === noSnapshot ? afterEmptyStart(before) : onLostNodes(before)));
   if (!data) report.missing.push({ item: "other PVCs and databases", reason: "the recovery file has no list of them" });
-  return { ...report, ...(journal.etcd && { etcd: journal.etcd }) };
+  const isLost = ([id]: [string, string]): boolean => journal.fates?.[id] === "erased" || journal.fates?.[id] === "doubtful";
+  const identities = Object.fromEntries(Object.entries(journal.identities ?? {}).filter(isLost));
+  return { ...report, identities, ...(journal.etcd && { etcd: journal.etcd }) };
 }
 
 function addItem({ restored, kept, missing }: Report, listed: ListedItem, before: Before): void {
@@ -105,9 +107,10 @@ function addItem({ restored, kept, missing }: Report, listed: ListedItem, before
   else if (!time && hadBackup)
     lose("it had a backup, but the bucket has none; check the endpoint and the bucket", true);
   else if (!time) lose("it had no backup", false);
-  else if (fate === "doubtful")
-    lose(`it was only on lost nodes; if its data is gone, run ${restoreCommand(cluster, listed, time)}`, true);
-  else restored.push({ item: id, time });
+  else if (fate === "doubtful") {
+    const steps = `${item.kind === "volume" ? "delete its PVC, and " : ""}run ${restoreCommand(cluster, listed, time)}`;
+    lose(`it was only on lost nodes; if its data is gone, ${steps}`, true);
+  } else restored.push({ item: id, time });
 }
 
 export function restoreCommand(stack: string, { item, downstream }: ListedItem, at: string): string {

@@ -1,12 +1,8 @@
 /** Restores the items whose objects are in etcd, but whose volumes were on lost nodes. */
-import { withClusterAccess } from "../../operations/backup/data/context.ts";
-import { hold } from "../../operations/backup/data/hold.ts";
+import { discardLost, type ErasedItem, sightsOf } from "../../operations/backup/data/after-loss.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
-import { isRestored, presentItems } from "../../operations/backup/data/presence.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
-import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
-import { readClaim } from "../../operations/backup/data/volsync/claims.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { restoreData } from "../backup/restore-data.ts";
 import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
@@ -35,12 +31,10 @@ export async function clearLost(session: Session, running: Running): Promise<voi
   const items = plan?.backups?.items ?? [];
   const unplanned = note().lostNodes.filter((name) => plan && !plan.facts.nodes.some((node) => node.name === name));
   if (items.length === 0 && unplanned.length === 0) return;
-  await withKubernetes(session, cluster, async ({ kubectl, kubeconfig, nodes }) => {
-    if (!note().fates && items.length > 0) note(await survey(running, kubeconfig, kubectl));
-    for (const { item, point, identity } of erasedItems(running))
-      if (item.kind === "volume") await discardClaim(item, point, identity, kubectl);
-    for (const name of unplanned.filter((each) => !nodes.includes(each)))
-      await kubectl("delete", "node", name, "--ignore-not-found");
+  await withKubernetes(session, cluster, async (kubeconfig, stored) => {
+    if (!note().fates && items.length > 0) note(await survey(running, kubeconfig));
+    const nodes = unplanned.filter((name) => !stored.includes(name));
+    await discardLost(erasedItems(running), nodes, kubeconfig);
   });
 }
 
@@ -49,19 +43,15 @@ export async function restoreErased(session: Session, running: Running): Promise
   const { request, terminal } = session;
   const { cluster, note } = running;
   for (const { item, point, identity } of erasedItems(running)) {
-    const isDone = await withKubernetes(
-      session,
-      cluster,
-      async ({ kubectl }) =>
-        (await presentItems([item], kubectl))[itemId(item)] !== identity && isRestored(item, kubectl),
-    );
+    const [sight] = await withKubernetes(session, cluster, (kubeconfig) => sightsOf([item], kubeconfig));
+    const isDone = sight?.state === "restored" && sight.identity !== identity;
     const named = item.kind === "openbao" ? {} : { [item.kind]: `${item.namespace}/${item.name}` };
     if (!isDone) await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
     note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
   }
 }
 
-export function erasedItems({ plan, note }: Running): { item: BackupItem; point: RestorePoint; identity: string }[] {
+export function erasedItems({ plan, note }: Running): ErasedItem[] {
   const { fates, points, identities } = note();
   return (plan?.backups?.items ?? []).flatMap((item) => {
     const [point, identity] = [points?.[itemId(item)], identities?.[itemId(item)]];
@@ -70,9 +60,12 @@ export function erasedItems({ plan, note }: Running): { item: BackupItem; point:
 }
 
 /** The list in the recovery file can be old, so only Kubernetes can show that a volume is erased. */
-async function survey({ plan, data, note }: Running, kubeconfig: string, kubectl: Kubectl): Promise<Partial<Journal>> {
+async function survey({ plan, data, note }: Running, kubeconfig: string): Promise<Partial<Journal>> {
   const [items, journal] = [plan?.backups?.items ?? [], note()];
-  const [identities, places] = await Promise.all([presentItems(items, kubectl), readDataPlaces(kubeconfig, answerMs)]);
+  const [sights, places] = await Promise.all([sightsOf(items, kubeconfig), readDataPlaces(kubeconfig, answerMs)]);
+  const identities: Record<string, string> = Object.fromEntries(
+    items.flatMap((item, index) => (sights[index]?.identity ? [[itemId(item), sights[index].identity]] : [])),
+  );
   const located = places.isKnown ? places.value.filter(({ nodes }) => nodes.length > 0) : [];
   const others = data?.items.filter((place) => !located.some((each) => itemId(each) === itemId(place))) ?? [];
   const fateNow = (item: BackupItem): Fate => {
@@ -83,30 +76,14 @@ async function survey({ plan, data, note }: Running, kubeconfig: string, kubectl
   return { identities, fates: Object.fromEntries(items.map((item) => [itemId(item), fateNow(item)])) };
 }
 
-/** The PVC stays until its pods have stopped, which those on a lost node only do when that node is back. */
-async function discardClaim(item: BackupItem, point: RestorePoint, identity: string, kubectl: Kubectl): Promise<void> {
-  const { uid, deletionTimestamp } = (await readClaim(item, kubectl))?.metadata ?? {};
-  if (uid !== identity.split(" ")[0] || deletionTimestamp) return;
-  await hold(item, { kubectl }, { point });
-  await kubectl("delete", "persistentvolumeclaims", item.name, "--namespace", item.namespace, "--wait=false");
-}
-
-interface Access {
-  kubectl: Kubectl;
-  kubeconfig: string;
-  /** Names of the nodes in the state. */
-  nodes: string[];
-}
-
+/** @param work also receives the names of the nodes in the state */
 async function withKubernetes<T>(
   { request, terminal }: Session,
   cluster: string,
-  work: (access: Access) => Promise<T>,
+  work: (kubeconfig: string, nodes: string[]) => Promise<T>,
 ): Promise<T> {
-  const result = await withStoredCluster(cluster, request, terminal, async (found) => {
-    const kubeconfig = (await found.kubeconfig()) ?? notDeployed(cluster);
-    const nodes = [...found.picture.deployed.nodes.keys()];
-    return { value: await withClusterAccess(kubeconfig, { kubeconfig, nodes }, work) };
-  });
+  const result = await withStoredCluster(cluster, request, terminal, async (found) => ({
+    value: await work((await found.kubeconfig()) ?? notDeployed(cluster), [...found.picture.deployed.nodes.keys()]),
+  }));
   return (result ?? notDeployed(cluster)).value;
 }

@@ -72,6 +72,8 @@ const dataReportSchema = z.object({
       isUnlisted: z.boolean().optional(),
     }),
   ),
+  /** The objects whose data was on lost nodes, as in the journal. While an item is that object, it is not restored. */
+  identities: z.record(z.string(), z.string()).optional(),
   /** As in the journal. */
   etcd: z.string().optional(),
 });

@@ -123,7 +123,7 @@ export async function discardClaim(metadata: KubernetesObject["metadata"], kubec
   await kubectl("delete", ...placeOf(claim), "--ignore-not-found", "--wait=false");
 }
 
-function isStatic({ metadata: { uid, annotations }, spec: { volumeName } }: ClaimObject): boolean {
+export function isStatic({ metadata: { uid, annotations }, spec: { volumeName } }: ClaimObject): boolean {
   const isProvisioned = volumeName === `pvc-${uid}` || annotations?.["volume.kubernetes.io/storage-provisioner"];
   return volumeName !== undefined && !isProvisioned;
 }

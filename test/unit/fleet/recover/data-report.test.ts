@@ -47,6 +47,16 @@ describe("the data of a recovery", () => {
     });
   }
 
+  for (const fate of ["erased", "doubtful"] as const) {
+    it(`only counts another object than the ${fate} one as restored`, () => {
+      const planned = planOf({ fates: { [id]: fate }, identities: { [id]: "old" } });
+      const verdicts = ["old", "new"].map((identity) =>
+        verdictIn(compare("x", planned, new Map([[id, { state: "restored", identity }]]))),
+      );
+      assert.deepEqual(verdicts, ["failed", fate === "erased" ? "restored" : "kept"]);
+    });
+  }
+
   it("does not count an item that cannot be checked", () => {
     const sights = new Map([[id, { state: "unknown", reason: "no answer" } as const]]);
     assert.equal(verdictIn(compare("x", planOf(empty), sights)), "failed");
