@@ -8,7 +8,7 @@
  * At the end of a day, a lost etcd is restored as in docs/recovery.md. Then another `up` must succeed, and a second one
  * must report no changes. Finally, each snapshot that Orrery has written must restore after all control planes are
  * lost.
- * Every tenth day belongs to a downstream cluster with data (downstream.ts).
+ * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
  */
 import "../support/engine.ts";
 import { fork } from "node:child_process";
@@ -19,6 +19,7 @@ import { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
 import { DownstreamDays, type DownstreamStep, downstreamDayOf } from "./downstream.ts";
 import { found } from "./found.ts";
+import { RecoveryDays, type RecoveryStep, recoveryDayOf } from "./recovery.ts";
 import { dayOf, isRepetition, shorten } from "./search.ts";
 import type { Step } from "./steps.ts";
 
@@ -58,6 +59,8 @@ interface Task {
   steps: Step[];
   /** Replaces `steps`. @default none */
   downstream?: DownstreamStep[];
+  /** Replaces `steps`. @default none */
+  recovery?: RecoveryStep[];
 }
 
 /** A known problem. */
@@ -116,27 +119,33 @@ async function lead(): Promise<void> {
 function tasksOf(first: number, runs: number, seed: number): Task[] {
   const random = Array.from({ length: runs }, (_, index) => ({
     options: `--seed ${seed} --first ${first + index} --runs 1`,
-    ...((first + index) % 10 === 0
-      ? { steps: [], downstream: downstreamDayOf(seed, first + index) }
-      : { steps: dayOf(seed, first + index) }),
+    ...stepsOf(seed, first + index),
   }));
   return runs === 1 ? random : [...found.map((steps) => ({ options: "--runs 0", steps })), ...random];
+}
+
+function stepsOf(seed: number, run: number): Omit<Task, "options"> {
+  if (run % 10 === 0) return { steps: [], downstream: downstreamDayOf(seed, run) };
+  return run % 10 === 4 ? { steps: [], recovery: recoveryDayOf(seed, run) } : { steps: dayOf(seed, run) };
 }
 
 /** Plays days from the main process. */
 async function work(): Promise<void> {
   const cluster = new DaysCluster();
   const downstreamDays = new DownstreamDays();
+  const recoveryDays = new RecoveryDays();
   const end = () => {
+    recoveryDays.remove();
     cluster.remove();
     downstreamDays.remove();
     process.exit(0);
   };
   process.on("disconnect", end);
   await cluster.prepare();
-  process.on("message", async ({ steps, downstream, known }: Partial<Task> & { known: Day[] }) => {
+  process.on("message", async ({ steps, downstream, recovery, known }: Partial<Task> & { known: Day[] }) => {
     if (!steps) return end();
-    const day = await (downstream ? downstreamDays.play(downstream) : playDay(cluster, steps)).catch(
+    const special = (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
+    const day = await (special ?? playDay(cluster, steps)).catch(
       (error: unknown): Day => ({ steps, broken: [`the day cannot be run: ${error}`], log: [] }),
     );
     const isNew = day.broken.length > 0 && !known.some((each) => isRepetition(day, each));

@@ -1,0 +1,15 @@
+/** Plays a few days that end in a loss. `npm run days` plays more. */
+import assert from "node:assert/strict";
+import { RecoveryDays, recoveryDayOf } from "../../days/recovery.ts";
+
+describe("random days with a loss in the lab", () => {
+  const days = new RecoveryDays();
+  after(() => days.remove());
+
+  for (const steps of [54, 64].map((run) => recoveryDayOf(1, run))) {
+    it(`bring the data back: ${JSON.stringify(steps)}`, async () => {
+      const { broken, log } = await days.play(steps);
+      assert.deepEqual(broken, [], log.join("\n"));
+    }).timeout(900_000);
+  }
+});
