@@ -3,14 +3,15 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RunError } from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { orrery } from "../../config/command-name.ts";
 import { isRehearsal, rehearsalFolder } from "../../operations/backup/rehearsal.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 /** @throws RunError if plain Pulumi would apply a rehearsal's stack files to production's states, or write to its bucket */
 export function requireRehearsalBackend(site: string): void {
   if (isRehearsal() || process.env.ORRERY_LAB || !existsSync(join(site, ".orrery", rehearsalFolder))) return;
-  throw new RunError(`this clone is a rehearsal with its own states; run Pulumi through ${orrery("exec pulumi")}`);
+  throw new RunError(
+    "this clone is a rehearsal with its own states; use the commands of Orrery, or its command exec for Pulumi",
+  );
 }
 
 /** Returns why add-ons of a rehearsal would disturb production; undefined if they would not, or without a rehearsal. */

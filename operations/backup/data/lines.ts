@@ -65,8 +65,9 @@ export function twoWritersHint(cluster: string): string {
   return `if a second cluster uses this bucket, such as a recovered copy, shut one down; to keep the data of this cluster, run \`${accept}\``;
 }
 
-function nameOf({ folder, id }: RestorePoint): string {
-  return `${basename(folder)} ${id}`;
+/** A database that still runs shows in its WAL long before its next base backup. */
+function nameOf({ folder, id, position }: RestorePoint): string {
+  return `${basename(folder)} ${position ?? id}`;
 }
 
 function noteOf(key: string): string {

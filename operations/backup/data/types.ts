@@ -55,6 +55,8 @@ export interface RestorePoint {
   time: string;
   /** True if the item has started empty although it had earlier backups. Such a backup is never "latest". @default false */
   isUnrelated?: true;
+  /** Last WAL file of a point that moves with the WAL. @default the point is fixed */
+  position?: string;
   /** True if it was taken after another incarnation had replaced its own; see `lines.ts`. @default false */
   isContested?: true;
   /** True if its job could not read all files. Such a backup is never "latest". @default false */

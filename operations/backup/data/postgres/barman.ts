@@ -96,7 +96,10 @@ export async function pointsIn(folder: string, access: BucketAccess): Promise<Re
     [...segments.values()].reduce((a, b) => (a.key > b.key ? a : b)),
     bucket,
   );
-  return [...points, { folder, id: endOfWal, time: time > last.time ? time : last.time }];
+  return [
+    ...points,
+    { folder, id: endOfWal, position: [...segments.keys()].sort().at(-1), time: time > last.time ? time : last.time },
+  ];
 }
 
 /** A copy of the bucket has later upload times. The header of gzip has the second in which Barman has compressed a file. */

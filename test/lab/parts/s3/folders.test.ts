@@ -132,6 +132,14 @@ describe("the folders of an item", () => {
       assert.deepEqual([await lines(), warnings], [[], []]);
     });
 
+    it("form two lines as soon as a replaced database archives more WAL", async () => {
+      const at = (position: string) =>
+        listPoints(item, context, async (folder) => [{ folder, id: "end", time: "2026-02-01T00:00:00Z", position }]);
+      const folder = await saveObjects(item, liveOf("c"), [], context, true);
+      await warnIfUnrelated(item, folder, await at("01"), context);
+      assert.deepEqual([linesOf(await at("01")), linesOf(await at("02"))?.later.folder], [undefined, folder]);
+    });
+
     for (const uid of ["a", "b"]) {
       it(`form two lines once the replaced one continues, until the data of ${uid} is accepted`, async () => {
         await backUp("a", "a2");
