@@ -91,6 +91,6 @@ export async function newestSnapshot(
   if (found) return found;
   const oldest = all[0] ? `the oldest is from ${all[0].time}; ` : "";
   throw new Error(
-    `it has no snapshot of etcd from before ${until}; ${oldest}to choose another one, run ${orrery(`recover ${stack} --etcd <snapshot>`)}`,
+    `it has no snapshot of etcd from before ${until}; ${oldest}to choose another one, run ${orrery(`recover ${stack} --key <file> --etcd <snapshot>`)}`,
   );
 }
