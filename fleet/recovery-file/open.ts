@@ -14,7 +14,8 @@ import { deployedOf } from "../state/deployed.ts";
 import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
-import { fitsSalt } from "./passphrase.ts";
+import { hasEarlierPassphrase, withPassphrase } from "./earlier-passphrase.ts";
+import { currentPassphrase, fitsSalt } from "./passphrase.ts";
 import { latestFile } from "./store.ts";
 import type { Conflict, Versions } from "./versions.ts";
 
@@ -42,7 +43,7 @@ export async function openRecoveryFile(engine: Engine, source: FileSource): Prom
       : await download(engine, source);
   const difference = differenceOf(file, engine);
   if (difference) throw new Error(`the recovery file ${file.location} belongs to another site: ${difference}`);
-  return file;
+  return engine.settings.lab ? file : withSitePassphrase(file, engine.folders.project, source.from);
 }
 
 async function download(engine: Engine, { from, identities }: FileSource): Promise<OpenedFile> {
@@ -104,16 +105,33 @@ function differenceOf(file: RecoveryFile, engine: Engine): string | undefined {
     if (id && wanted && id !== wanted)
       return `its cluster ${name} has the ID ${id}, but ${stackFileName(name)} sets ${wanted}`;
   }
-  return settings.lab ? undefined : passphraseProblem(file, folders.project);
+  return undefined;
 }
 
 /** Only the owner of the site has a passphrase that fits the stack files in Git, so this also detects a forged file. */
-function passphraseProblem({ passphrase }: RecoveryFile, project: string): string | undefined {
-  const salts = stackFilesIn(project).flatMap((name) => {
-    const { content } = readYaml(readFileSync(join(project, name), "utf8"));
-    return (content as { encryptionsalt?: string } | undefined)?.encryptionsalt ?? [];
-  });
-  if (salts.length === 0 || (passphrase !== undefined && salts.some((salt) => fitsSalt(passphrase, salt))))
-    return undefined;
-  return "it does not have the passphrase of the stack files";
+async function withSitePassphrase(file: OpenedFile, project: string, from: string): Promise<OpenedFile> {
+  const salts = new Map(
+    stackFilesIn(project).flatMap((name): [string, string][] => {
+      const { content } = readYaml(readFileSync(join(project, name), "utf8"));
+      const { encryptionsalt } = (content ?? {}) as { encryptionsalt?: string };
+      return encryptionsalt ? [[name, encryptionsalt]] : [];
+    }),
+  );
+  const fitting = (passphrase?: string): string | undefined =>
+    passphrase === undefined ? undefined : [...salts.values()].find((salt) => fitsSalt(passphrase, salt));
+  if (salts.size === 0 || fitting(file.passphrase)) return file;
+  const subject = `the recovery file ${file.location}`;
+  if (!(await hasEarlierPassphrase(file, project)))
+    throw new Error(`${subject} belongs to another site: it does not have the passphrase of the stack files`);
+  const earlier = `${subject} has an earlier passphrase of this site`;
+  const doubt = `${earlier}, so anyone who knows that one can have written it`;
+  if (from === "latest") throw new Error(`${doubt}; to use it, add --from ${file.location}`);
+  const current = currentPassphrase();
+  const salt = fitting(current);
+  if (current === undefined || !salt)
+    throw new Error(
+      `${earlier}; set PULUMI_CONFIG_PASSPHRASE to the current one, or check out a commit from before its change`,
+    );
+  const saltFor = (stack: string): string => salts.get(stackFileName(stack)) ?? salt;
+  return { ...(await withPassphrase(file, current, saltFor)), warnings: [...file.warnings, doubt] };
 }

@@ -13,13 +13,21 @@ export async function revealedState(
   state: ExportedState,
   file: Pick<RecoveryFile, "isLab" | "passphrase">,
 ): Promise<ExportedState> {
+  return revealed(await decryptedState(state, file));
+}
+
+/** Returns the state as an export with `--show-secrets` has it. */
+export async function decryptedState(
+  state: ExportedState,
+  file: Pick<RecoveryFile, "isLab" | "passphrase">,
+): Promise<ExportedState> {
   const key = await keyOf(state, file);
   const opened = JSON.stringify(state, (_, value) =>
     key && isMarkedSecret(value) && typeof value.ciphertext === "string"
       ? { ...value, ciphertext: undefined, plaintext: decrypt(key, value.ciphertext) }
       : value,
   );
-  return revealed(JSON.parse(opened));
+  return JSON.parse(opened);
 }
 
 async function keyOf(
