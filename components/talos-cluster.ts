@@ -192,10 +192,10 @@ export class TalosCluster extends pulumi.ComponentResource {
     return this.netboot?.nodes.includes(node) === true;
   }
 
-  private createSecrets({ facts, config }: TalosClusterArgs): Secrets {
+  private createSecrets({ facts, config, deployed }: TalosClusterArgs): Secrets {
     return new Secrets(
       `${this.name}-secrets`,
-      { talosVersion: formOfNew(facts.release.talos) },
+      { talosVersion: deployed?.firstTalos ?? formOfNew(facts.release.talos) },
       {
         parent: this,
         // The provider only marks individual properties as secret. Read as a whole, they would be plain text.

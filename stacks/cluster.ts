@@ -10,6 +10,7 @@ import { canaryImages } from "./cluster/canary-images.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
 import { downstreamArgs, imageArgs, networkArgs, platformArgs, talosArgs } from "./cluster/component-args.ts";
+import { keepEarlierKeys } from "./cluster/earlier-keys.ts";
 import { netbootOrder } from "./cluster/netboot-order.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
 import { placementOf } from "./cluster/placement.ts";
@@ -21,6 +22,7 @@ import type { Outputs } from "./options.ts";
 
 /** Creates a cluster stack: the image of its release, its network, the Talos cluster and its platform. */
 export async function cluster(stack: string, files: StackFiles, args: ClusterRun): Promise<Outputs> {
+  await keepEarlierKeys(stack, args);
   const surroundings = await readSurroundings(stack, files, args);
   // An import expects VMs that the state does not have.
   const plan = await checkedPlan(stack, files, args.importing ? { ...surroundings, guests: [] } : surroundings, args);

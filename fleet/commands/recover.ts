@@ -29,6 +29,16 @@ export default defineCommand({
       value: "earlier|later",
       description: "whose data to use if two clusters have backed it up",
     },
+    "new-keys": {
+      type: "boolean",
+      description: "rebuild one cluster with new keys; a running one is backed up and deleted",
+    },
+    discard: {
+      type: "string",
+      value: "namespace/name",
+      multiple: true,
+      description: "data that --new-keys may delete without a tested backup",
+    },
     "state-only": { type: "boolean", description: "restore the states and credentials, and contact no node" },
     rehearsal: { type: "boolean", description: "recover on spare hosts, with own states, and only read the bucket" },
     "dry-run": { type: "boolean", description: "only show the plan" },
@@ -44,6 +54,13 @@ export default defineCommand({
     if (options.line !== undefined && !lineOf(options.line))
       throw new UsageError(`--line must be earlier or later, got "${options.line}"`);
     if (options["state-only"] && options.at !== undefined) throw new UsageError("--state-only accepts no --at");
+    if (options["new-keys"] && names.length !== 1) throw new UsageError("--new-keys requires exactly one cluster");
+    if (options["new-keys"] && (options.etcd ?? "none") !== "none")
+      throw new UsageError("--new-keys only accepts --etcd none, because a snapshot needs the old keys");
+    if (options.discard.length > 0 && !options["new-keys"]) throw new UsageError("--discard requires --new-keys");
+    const invalid = options.discard.find((name) => !/^[^/\s]+\/[^/\s]+$/.test(name));
+    if (invalid !== undefined)
+      throw new UsageError(`--discard must be a namespace and a name, such as photos/library, got "${invalid}"`);
     if (options["state-only"] && names.length > 0)
       throw new UsageError("--state-only restores all stacks, and accepts no names");
   },
@@ -55,7 +72,7 @@ export default defineCommand({
       import("../recover/outcome.ts"),
     ]);
     const renamed = { stateOnly: options["state-only"], dryRun: options["dry-run"], line: lineOf(options.line) };
-    const request = { ...options, ...renamed, clusters: names };
+    const request = { ...options, ...renamed, clusters: names, newKeys: options["new-keys"] };
     const ask = async () => options.yes || options.lab || confirm("This carries out the plan above.", "recover");
     const work = recover(request, openStoppable(options), ask);
     const code = await report(options.json, work, (result) =>

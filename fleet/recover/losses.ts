@@ -165,7 +165,7 @@ function isOnly({ nodes }: Place, names: readonly string[]): boolean {
 }
 
 /** Returns whether the backups of an item contain a PVC or a database. */
-function isPlaceOf(place: Place, item: BackupItem): boolean {
+export function isPlaceOf(place: Place, item: BackupItem): boolean {
   if (item.kind !== "openbao") return itemId(item) === itemId(place);
   return item.namespace === place.namespace && place.name.startsWith(`data-${item.name}-`);
 }

@@ -4,6 +4,7 @@ import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import type { Confirmed } from "./confirm-restored.ts";
 import type { ClusterStep, StateStep } from "./decide.ts";
+import type { KeysStep } from "./new-keys/look.ts";
 
 interface Aged {
   time: string;
@@ -22,6 +23,8 @@ export type ClusterRecovery = ClusterStep &
     cluster: string;
     warnings: string[];
     planned?: PlannedData;
+    /** With `--new-keys`: the first step that this run had to do. */
+    newKeys?: KeysStep;
     /** File that keeps an incomplete recovery open. */
     record?: string;
     error?: string;
@@ -83,8 +86,18 @@ export function clusterLines(step: ClusterRecovery): string[] {
     ...missing.map(({ item, reason }) => `does not come back: ${item}: ${reason}`),
     ...step.warnings.map((text) => `warning: ${text}`),
   ];
-  return [`cluster ${step.cluster}: ${stepText(step)}`, ...details.map((text) => `  ${text}`)];
+  return [
+    `cluster ${step.cluster}: ${keysTexts[step.newKeys ?? "build"]}${stepText(step)}`,
+    ...details.map((text) => `  ${text}`),
+  ];
 }
+
+const keysTexts: Record<KeysStep, string> = {
+  verify: "back up its data, and test the backups; delete all its VMs, and reset its bare metal; create new keys; ",
+  delete: "delete its remaining VMs, and reset its bare metal; create new keys; ",
+  drop: "create new keys; ",
+  build: "",
+};
 
 function stepText(step: ClusterStep): string {
   if (step.action === "none") return "change no node";
@@ -119,7 +132,7 @@ function clusterResult(step: ClusterRecovery): string[] {
   const { cluster, error, restored = [], kept = [], isComplete, warnings } = step;
   if (error !== undefined) return [`${cluster}: failed: ${error.replaceAll("\n", "\n  ")}`];
   if (step.action === "blocked") return [`${cluster}: not recovered: ${step.reason}`];
-  const done = step.action === "none" ? "no node was changed" : "recovered";
+  const done = step.newKeys ? "recovered with new keys" : step.action === "none" ? "no node was changed" : "recovered";
   return [
     `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : done}`,
     ...restored.map(({ item, time }) => `  restored ${item} from its backup of ${time}`),

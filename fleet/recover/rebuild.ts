@@ -29,12 +29,16 @@ import { withOutputs, withoutLost, withoutNodeOrder, withoutRestoreSteps } from 
 import type { Findings } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
 import { clearLost, erasedItems, type Running, restoreErased } from "./lost-data.ts";
+import { withoutKeys } from "./new-keys/state.ts";
+import { editSecrets } from "./new-keys/steps.ts";
 import type { Session } from "./session.ts";
 
 interface Work extends Findings {
   cluster: string;
   /** Value for `restore --from`. @default etcd runs */
   etcd?: string;
+  /** Whether the cluster's secrets leave the state too. @default false */
+  dropsKeys?: boolean;
   /** Deploys the boot images and the networks, once for all clusters. */
   deployShared: () => Promise<unknown>;
 }
@@ -113,6 +117,7 @@ function begin(
     if (store) await keepSnapshots(store, undefined, log);
     if (!isBootstrapped) abandonRestore(restoreRecordIn(join(engine.folders.root, cluster)));
     await correctState(stack, work);
+    if (work.dropsKeys) await editSecrets(stack, withoutKeys);
     for (const name of [sharedStack, cluster]) {
       const each = await engine.open(name);
       if (each) await renewCredentials(each, files.shared.proxmox);

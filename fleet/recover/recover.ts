@@ -28,8 +28,10 @@ import { confirmRestored } from "./confirm-restored.ts";
 import { stateStep } from "./decide.ts";
 import { deploy } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
-import { type Look, lookAt, type Wishes } from "./look.ts";
+import { lookAt, type Wishes } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
+import { type KeysLook, withNewKeys } from "./new-keys/look.ts";
+import { finishRenewal, takeDown } from "./new-keys/steps.ts";
 import {
   type ClusterRecovery,
   clusterLines,
@@ -92,7 +94,10 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     if (each.isComplete === false) each.record = recordFile(folders, each.cluster, "recovered");
   }
   const ok = clusters.every(isFine);
-  if (ok) for (const { cluster } of clusters) writeRecord(folders, cluster, "recovered");
+  for (const { cluster, newKeys, warnings } of ok ? clusters : []) {
+    writeRecord(folders, cluster, "recovered");
+    if (newKeys) warnings.push(...(await finishRenewal(session, cluster)));
+  }
   return { ...recovery, ok, clusters };
 }
 
@@ -104,8 +109,8 @@ function wishesIn({ etcd, line, at = "latest" }: RecoverRequest): Wishes {
   return { etcd, line, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
 }
 
-function recoveryOf(cluster: string, { step, warnings, findings }: Look): ClusterRecovery {
-  if (!findings) return { cluster, ...step, warnings };
+function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: KeysLook): ClusterRecovery {
+  if (!findings) return { cluster, ...step, warnings, newKeys };
   const { journal, data, plan, snapshot } = findings;
   const { restored, kept = [], missing } = dataReportOf({ cluster, journal, data, ...itemsIn(plan) });
   const aged = <T extends { time: string }>(each: T) => ({
@@ -113,10 +118,11 @@ function recoveryOf(cluster: string, { step, warnings, findings }: Look): Cluste
     ageSeconds: Math.max(0, Math.round((Date.now() - Date.parse(each.time)) / 1000)),
   });
   const planned = { snapshot: snapshot && aged(snapshot), restored: restored.map(aged), kept, missing };
-  return { cluster, ...step, warnings, planned };
+  return { cluster, ...step, warnings, newKeys, planned };
 }
 
-async function plan({ request, files }: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
+async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
+  const { request, files } = session;
   const { project, root } = engine.folders;
   const own = await existingStates(engine, file);
   const saved = Object.entries(file.stacks);
@@ -154,7 +160,8 @@ async function plan({ request, files }: Session, engine: Engine, file: OpenedFil
       const picture = fromFile
         ? new ClusterPicture(stack, await revealedState(state, file))
         : await ClusterPicture.read(stack);
-      clusters.push(recoveryOf(name, await aboutStack({ name }, () => lookAt(picture, files, wishes, fromFile))));
+      const look = async () => withNewKeys(await lookAt(picture, files, wishes, fromFile), picture, session);
+      clusters.push(recoveryOf(name, await aboutStack({ name }, look)));
     } else if (!file.stacks[name]) {
       const problem = `neither the recovery file nor the backend has cluster ${name}`;
       if (request.clusters.length > 0) throw new UsageError(problem);
@@ -192,20 +199,27 @@ async function recoverCluster(
   let current = planned;
   try {
     terminal.options.stop.run.throwIfAborted();
-    const look = await session.withEngine(async (engine) => {
-      const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
-      await picture.saveCredentials();
-      return lookAt(picture, files, wishesIn(request));
-    });
-    const { step, findings } = look;
+    const lookAgain = (): Promise<KeysLook> =>
+      session.withEngine(async (engine) => {
+        const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
+        await picture.saveCredentials();
+        return withNewKeys(await lookAt(picture, files, wishesIn(request)), picture, session);
+      });
+    let look = await lookAgain();
     current = recoveryOf(cluster, look);
-    if (!findings) return current;
+    if (!look.findings && !look.running) return current;
     if (clusterLines(current)[0] !== clusterLines(planned)[0]) {
       for (const line of clusterLines(current)) terminal.log(line);
       if (!(await confirm())) throw new Error("its plan was not confirmed");
     }
-    const etcd = step.action === "rebuild" ? step.etcd : undefined;
-    return { ...current, warnings: await rebuild(session, { cluster, etcd, ...findings, deployShared }) };
+    if (look.running) {
+      await takeDown(session, cluster, look, deployShared);
+      look = await lookAgain();
+    }
+    const { step, findings, newKeys } = look;
+    if (!findings) throw new Error(step.action === "blocked" ? step.reason : look.warnings.join("; "));
+    const work = { cluster, etcd: step.action === "rebuild" ? step.etcd : undefined, dropsKeys: newKeys === "drop" };
+    return { ...current, warnings: await rebuild(session, { ...work, ...findings, deployShared }) };
   } catch (error) {
     return { ...current, warnings: [], error: messageOf(error) };
   }

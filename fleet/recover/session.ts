@@ -17,6 +17,10 @@ export interface RecoverRequest extends ProjectRequest {
   at?: string;
   /** @default data with two lines of backups stops the recovery */
   line?: "earlier" | "later";
+  /** Whether the only cluster gets new keys. @default false */
+  newKeys?: boolean;
+  /** Data as `namespace/name` that `newKeys` may delete without a tested backup. @default none */
+  discard?: string[];
   stateOnly?: boolean;
   dryRun?: boolean;
   rehearsal?: boolean;

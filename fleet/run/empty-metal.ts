@@ -54,7 +54,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
       storedKubeconfig: () => picture.kubeconfig(),
     },
     plan: node,
-    hasBootAddress: Boolean(machineOf(config, node)?.machine.maintenanceAddress || metal?.dhcp || metal?.netboot),
+    hasBootAddress: hasBootAddress(config, node),
     isBootedLater: metal?.netboot !== undefined && before.netbootMac !== macAddress,
     log: (message) => void run.outcome.warnings.push(message),
     beforeStep(step) {
@@ -63,4 +63,9 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
     },
   });
   await stoppedBy(run.fleet.options.stop.engine, () => replacement.empty());
+}
+
+/** Returns whether the stack file sets the address that a machine has without a configuration. */
+export function hasBootAddress(config: ClusterPlan["config"], node: NodePlan): boolean {
+  return Boolean(machineOf(config, node)?.machine.maintenanceAddress || node.metal?.dhcp || node.metal?.netboot);
 }

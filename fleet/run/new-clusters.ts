@@ -11,7 +11,7 @@ export async function checkNewClusters(engine: Engine, { plans }: Selection): Pr
     if (!tolerated) return [];
     // The run of a stack repairs or reports a state that cannot be read.
     const isNew = await engine.open(name).then(
-      (stack) => !stack?.deployed.nodes.size,
+      (stack) => !stack?.deployed.nodes.size && !stack?.deployed.isRebuilt,
       () => false,
     );
     return isNew ? locate(tolerated, stackFileName(name), clusterKey) : [];

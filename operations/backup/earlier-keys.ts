@@ -6,7 +6,9 @@ export interface EarlierKeys {
   passwords: string[];
   /** `deleting`: machines can still have the old keys. `building`: the state no longer has them. @default finished */
   step?: "deleting" | "building";
-  /** When the command has begun, in ISO 8601. */
+  /** Version in the old secrets, which decides the form of the machine configurations. @default that of a new cluster */
+  firstTalos?: string;
+  /** When the last step has begun, in ISO 8601. */
   time: string;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { cli, settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { cli, orrery, settingsPlace, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook, type Step } from "../hooks/guard-hooks.ts";
@@ -14,7 +14,7 @@ export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.R
   const problemOf = async () => {
     const { hasSecrets, nodes } = await state;
     if (hasSecrets) {
-      return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, destroy the cluster and deploy it again`;
+      return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, run ${orrery(`recover ${hintedStack(cluster)} --new-keys --key <file>`)}`;
     }
     if ([...nodes.values()].every(({ address }) => address === undefined)) return undefined;
     return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: ${cli("pulumi")} stack import`;

@@ -100,7 +100,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       this.refuse(await nameProblem(node, tools));
       const waiting = await findWaiting(node, tools);
       this.refuse(waiting && (await unfitProblem(node, waiting.at, tools.talosctl)));
-      this.refuse(isSame ? this.returnProblem(node) : await successorProblem(node, tools));
+      this.refuse(isSame ? returnProblem(node, this.options.hasBootAddress) : await successorProblem(node, tools));
     };
     await check();
     const removal = new Removal({ ...this.options, lock, cluster: { ...cluster, nodes: others } });
@@ -125,15 +125,6 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     await tools.talosctl.reset(node, isSame);
   }
 
-  /** Returns why the machine could not be found after its reset. */
-  private returnProblem({ address, maintenanceAddress, macAddresses = [] }: GateNode): string | undefined {
-    if (!this.options.hasBootAddress) {
-      return `a reset deletes its static address; set \`maintenanceAddress\` to the address that it gets from DHCP, even if that is ${address}`;
-    }
-    if (maintenanceAddress === undefined || macAddresses.length > 0) return undefined;
-    return `set \`macAddress\`, by which its machine is recognized at ${maintenanceAddress}`;
-  }
-
   private async waitUntilEmpty(node: GateNode, tools: Tools): Promise<void> {
     const { beforeStep, healthTimeoutSeconds } = this.options;
     const goal = `in maintenance mode at ${node.maintenanceAddress ?? node.leasedAddress ?? node.address}`;
@@ -149,6 +140,18 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
   private refuse(problem: string | undefined): void {
     if (problem) throw new Error(`cannot replace ${this.options.plan.name}: ${problem}`);
   }
+}
+
+/** Returns why the machine could not be found after its reset. */
+export function returnProblem(
+  { address, maintenanceAddress, macAddresses = [] }: GateNode,
+  hasBootAddress: boolean,
+): string | undefined {
+  if (!hasBootAddress) {
+    return `a reset deletes its static address; set \`maintenanceAddress\` to the address that it gets from DHCP, even if that is ${address}`;
+  }
+  if (maintenanceAddress === undefined || macAddresses.length > 0) return undefined;
+  return `set \`macAddress\`, by which its machine is recognized at ${maintenanceAddress}`;
 }
 
 function eraseHint({ address }: GateNode): string {

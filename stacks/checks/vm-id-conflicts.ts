@@ -76,7 +76,7 @@ export function takenVmProblems(
       guest.tags?.includes(clusterName) === true);
   // An empty state has no VMs. The names count, because the cluster ID in the stack file may have changed as well.
   const unknown =
-    deployed && !deployed.hasSecrets
+    deployed && !deployed.hasSecrets && !deployed.isRebuilt
       ? nodes.filter((node) => node.vm && guests.some((guest) => isOwnVm(node, guest)))
       : [];
   if (unknown.length > 0) {

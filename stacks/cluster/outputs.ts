@@ -7,6 +7,7 @@ import type { Release } from "../../config/shared.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
+import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
@@ -25,6 +26,7 @@ export function clusterOutputs(
   const { facts, addons, downstream, published, deployed } = plan;
   const plugin = ownNetworkPlugin(plan.config);
   const backupStore = backupStoreOf(plan);
+  const earlier = earlierPasswordsIn(deployed.resources?.());
   const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
   const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
     isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
@@ -39,6 +41,7 @@ export function clusterOutputs(
     ...(plan.backups
       ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply((password) => dataPassword(password)) }
       : {}),
+    ...(earlier.length > 0 ? { earlierBackupPasswords: pulumi.secret(earlier.map((each) => dataPassword(each))) } : {}),
     purpose: facts.purpose,
     owner: facts.owner,
     contacts: facts.contacts,

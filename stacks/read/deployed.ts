@@ -8,6 +8,7 @@ import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../f
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
+import { earlierKeysIn } from "../../operations/backup/earlier-keys.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
@@ -87,7 +88,7 @@ export function deployedIn(state: State): Deployed {
   // Pods can have tokens although the first `up` has failed.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
   const optional: Partial<Deployed> = {
-    firstTalos: keys?.talosVersion as string | undefined,
+    firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
     isBootstrapped: bootstrap && true,
     isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,

@@ -17,6 +17,7 @@ import { Decrypter, generateIdentity, identityToRecipient } from "age-encryption
 import { readStackFiles } from "../../../config/load.ts";
 import { savedTokens, saveToken } from "../../../fleet/project/saved-access.ts";
 import { type RecoveryFile, seal, unseal } from "../../../fleet/recovery-file/archive.ts";
+import { fitsSalt, saltOf } from "../../../fleet/recovery-file/passphrase.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { LabBucket } from "../../../lab/s3/buckets.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
@@ -37,14 +38,16 @@ describe("a site whose laptop is lost", function () {
   const given = { ORRERY_BACKUP_KEY: key };
   let lab: Lab;
 
-  async function orrery(code: number, line: string, more: NodeJS.ProcessEnv = {}): Promise<string> {
+  async function orrery(code: number, line: string, more: NodeJS.ProcessEnv = {}, typed = ""): Promise<string> {
     const { PROXMOX_VE_API_TOKEN: _, ...servers } = lab.env;
     const { ORRERY_TOOLS, ORRERY_IN_TESTS } = process.env;
     const variables = Object.entries({ ...servers, ORRERY_TOOLS, ORRERY_IN_TESTS, HOME: home, ...more }).map(
       ([name, value = ""]) => `${name}=${value}`,
     );
     const args = [process.execPath, join(projectFolder, "fleet/main.ts"), "--folder", site.folder, ...line.split(" ")];
-    const answer = await run("env", ["-i", ...variables, ...args], { timeoutSeconds: 500 });
+    const answer = await run("sh", ["-c", 'echo "$0" | env -i "$@"', typed, ...variables, ...args], {
+      timeoutSeconds: 500,
+    });
     assert.equal(answer.code, code, answer.stdout + answer.stderr);
     return answer.stdout + answer.stderr;
   }
@@ -199,6 +202,54 @@ describe("a site whose laptop is lost", function () {
       /restored the state of luna, shared/,
     );
     assert.deepEqual(savedTokens(site.folder), {});
+    assert.equal(
+      await orrery(0, "exec pulumi stack output backupSecretKey --show-secrets -s shared"),
+      "of-the-bucket\n",
+    );
+  });
+
+  it("follows the manual for a stolen laptop, after which the old keys open nothing new", async () => {
+    const git = (...args: string[]) =>
+      execFileSync("git", ["-C", site.folder, "-c", "user.name=a", "-c", "user.email=a@example.net", ...args]);
+    const commit = () => [git("add", "Pulumi.shared.yaml", "Pulumi.luna.yaml"), git("commit", "-m", "a")];
+    loseLaptop();
+    useBackend("file://~/.orrery/sites/orrery-0a1b2c3d/state");
+    git("init", "--quiet");
+    commit();
+    const earlier = files();
+    const lastOld = earlier.findLast((name) => !name.includes("unrelated")) ?? assert.fail();
+    const stolen = await unseal("", bucket.read(lastOld) ?? assert.fail(), [key]);
+    const newKey = await generateIdentity();
+    const newPublicKey = await identityToRecipient(newKey);
+    const withNewKey = { ORRERY_BACKUP_KEY: newKey };
+
+    site.edit("shared", ({ backup }) => Object.assign(Object(backup), { publicKey: newPublicKey }));
+    await orrery(0, "recover --state-only --yes", given);
+    for (const stack of ["shared", "luna"])
+      await orrery(0, `exec pulumi stack change-secrets-provider passphrase -s ${stack}`, {}, "new passphrase");
+    writeFileSync(join(backend, "passphrase"), "new passphrase\n");
+    await orrery(0, "exec pulumi config set --secret orrery:backupSecretKey -s shared", {}, "new-secret");
+    await orrery(0, "up");
+    commit();
+    assert.match(await orrery(0, "recover luna --new-keys --yes", withNewKey), /luna: recovered with new keys/);
+
+    const added = files().filter((name) => !earlier.includes(name));
+    for (const name of added)
+      await assert.rejects(unseal("", bucket.read(name) ?? assert.fail(), [key]), /encrypted for another key/);
+    const snapshot = bucket.list("etcd/luna/luna-").findLast((each) => each.key.endsWith(".age")) ?? assert.fail();
+    const decrypter = new Decrypter();
+    decrypter.addIdentity(key);
+    await assert.rejects(decrypter.decrypt(bucket.read(snapshot.key) ?? assert.fail()), /no identity matched/);
+    const { stacks } = await unseal("", latest(), [newKey]);
+    for (const { state } of Object.values(stacks)) assert.ok(!fitsSalt(stolen.passphrase ?? "", saltOf(state) ?? ""));
+    writeFileSync(join(outside.folder, "stolen"), stolen.stacks.luna?.talosconfig ?? assert.fail());
+    const version = "exec --stack luna talosctl version -n fd00:102::11";
+    await orrery(0, version);
+    assert.match(await orrery(1, `${version} --talosconfig ${join(outside.folder, "stolen")}`), /certificate/);
+
+    rmSync(join(backend, "state/.pulumi"), { recursive: true });
+    const line = `recover --state-only --yes --from ${lastOld.split("/").at(-1)}`;
+    assert.match(await orrery(0, line, given), /has an earlier passphrase of this site.*restored the state of luna/s);
     assert.equal(
       await orrery(0, "exec pulumi stack output backupSecretKey --show-secrets -s shared"),
       "of-the-bucket\n",

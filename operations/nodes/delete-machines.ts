@@ -1,0 +1,72 @@
+/** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
+import { pathOf, VmControl } from "../../machines/proxmox/vm-control.ts";
+import { gapIn, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { requireDeletable } from "../../machines/proxmox/vm-lock.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import type { GateNode } from "../health/health.ts";
+import { describeMissing, findMachine } from "./find-machine.ts";
+
+export interface Machines {
+  /** Its bare metal has the addresses at which it waits after a reset. */
+  cluster: RunningCluster;
+  /** As in the state. */
+  vms: readonly { name: string; vmId: number; host?: string }[];
+  api: () => Promise<ProxmoxApi>;
+  timeoutSeconds: number;
+  log: (message: string) => void;
+}
+
+type Vm = ListedGuest & { node: string };
+
+/** @throws Error if Proxmox VE would refuse to delete one of the VMs, or would delete more than its disks */
+export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
+  const { cluster, vms, log } = machines;
+  if (vms.length === 0) return [];
+  const api = await machines.api();
+  const control = new VmControl(api);
+  const inventory = await control.inventory();
+  const found: Vm[] = [];
+  for (const known of vms) {
+    const refusal = `the VM of ${known.name} was not deleted`;
+    const vm = vmOfNode(inventory, cluster.name, known);
+    const gap = gapIn(inventory, vm?.host ?? known.host);
+    if (gap) throw new Error(`${refusal}, because ${gap}`);
+    if (!vm) continue;
+    if (vm.vmId === volumeOwnerId)
+      throw new Error(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
+    if (Number((await control.config(vm)).protection))
+      throw new Error(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
+    await requireDeletable(api, vm, refusal, log);
+    found.push({ ...vm, node: known.name });
+  }
+  return found;
+}
+
+/** Stops all machines before it deletes the first VM, so that no storage copies data between the remaining ones. */
+export async function deleteMachines(machines: Machines): Promise<void> {
+  const { cluster, log } = machines;
+  const vms = await requireDeletableVms(machines);
+  const control = vms.length > 0 ? new VmControl(await machines.api()) : undefined;
+  const metal = cluster.nodes.filter(({ name }) => !machines.vms.some((vm) => vm.name === name));
+  await Promise.all(vms.map((vm) => control?.cutPower(vm)));
+  await new ClusterTools(cluster).use((tools) => Promise.all(metal.map((node) => reset(node, machines, tools))));
+  for (const vm of vms) {
+    log(`deleting the VM of ${vm.node}`);
+    await control?.api.run("DELETE", `${pathOf(vm)}?purge=1`);
+  }
+}
+
+async function reset(node: GateNode, { timeoutSeconds, log }: Machines, tools: Tools): Promise<void> {
+  const stage = async () => (await findMachine(node, tools))?.status.stage;
+  const first = await stage();
+  if (first !== undefined && first !== "maintenance" && first !== "resetting") {
+    log(`resetting the machine of ${node.name}`);
+    await tools.talosctl.reset(node);
+  }
+  await requireWithin(timeoutSeconds, async () =>
+    (await stage()) === "maintenance" ? [] : [await describeMissing(node, tools)],
+  );
+}

@@ -1,0 +1,25 @@
+import * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
+import { types } from "../../facts/resource-types.ts";
+import { earlierKeysIn, earlierKeysName } from "../../operations/backup/earlier-keys.ts";
+import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
+import type { ClusterRun } from "./run.ts";
+
+/** Has no effect, except that the state keeps its outputs. */
+class EarlierKeysRecord extends pulumi.ComponentResource {
+  constructor(outputs: pulumi.Inputs) {
+    super(types.earlierKeys, earlierKeysName);
+    this.registerOutputs(outputs);
+  }
+}
+
+/** Keeps what `recover --new-keys` has stored, and refuses to install nodes with the keys that it replaces. */
+export async function keepEarlierKeys(stack: string, { deployed, destroying, recovery }: ClusterRun): Promise<void> {
+  const record = earlierKeysIn(deployed.resources?.());
+  if (!record || destroying) return;
+  new EarlierKeysRecord({ ...record, passwords: pulumi.secret(record.passwords) });
+  const text = `cluster ${stack} is getting new keys; to finish that, run ${orrery(`recover ${stack} --new-keys --key <file>`)}`;
+  if (record.step === "deleting") await rejectUnlessDestroyed(`${stack}-new-keys`, text);
+  else if (record.step && !recovery) hookLog("warn")(text);
+}
