@@ -23,7 +23,7 @@ const settings = replicaSettings.extend({
 
 export default defineAddon({
   description: "volume snapshots: definitions and the controller that all CSI drivers share",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/piraeusdatastore/helm-charts, snapshot-controller-5.2.0: charts/snapshot-controller/values.yaml, templates/; the project itself has no chart",
     "https://github.com/piraeusdatastore/helm-charts, snapshot-controller-5.2.0: Chart.yaml: Kubernetes 1.25 and newer, controller v8.6.0",
