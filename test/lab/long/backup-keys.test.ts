@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { withOutputs } from "../../../fleet/recover/forget.ts";
 import { saveRecoveryFile, withSite } from "../../../fleet/recovery-file/commands.ts";
 import { findExposures } from "../../../fleet/recovery-file/exposure.ts";
 import { openRecoveryFile } from "../../../fleet/recovery-file/open.ts";
@@ -91,7 +92,12 @@ describe("a retired backup key", function () {
     const keys = [await generateIdentity(), await generateIdentity()];
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
     await site.deploy("luna");
-    setBackup({ publicKey: await Promise.all(keys.map(identityToRecipient)) });
+    // Version 1.2 had no such output.
+    await site.withEngine("shared", async ({ state }) => {
+      await state.edit((now) => withOutputs(now, ({ publicKeys: _, ...others }) => others));
+    });
+    const publicKey = await Promise.all(keys.map(identityToRecipient));
+    setBackup({ publicKey });
     await site.succeed("up luna");
 
     setBackup({ publicKey: await identityToRecipient(old) });
@@ -104,5 +110,7 @@ describe("a retired backup key", function () {
     setBackup({ allowRetiredKeys: true });
     await site.succeed("up shared");
     await open(old);
+    setBackup({ publicKey, allowRetiredKeys: undefined });
+    await assert.rejects(site.succeed("up shared"), /publicKey has the retired key age1/);
   });
 });
