@@ -93,15 +93,17 @@ describe("backups of a downstream cluster that Git manages", function () {
 
   it("bring it back with its keys, its files and its database", async () => {
     const authority = find("Secret./media/media-ca").data;
+    const ownAuthority = "secret cert-manager/cluster-ca";
     await loseEverything(site);
     const { clusters }: Recovery = await runCommand(site, 0, "recover", "--key", key);
     const reports = clusters[0]?.warnings.flatMap((text) => /(.*) from its backup of /.exec(text)?.[1] ?? []).sort();
     assert.deepEqual(reports, [
       "cluster media: database powerdns/powerdns-database was restored",
       "cluster media: volume default/files was restored",
+      `${ownAuthority} was restored`,
     ]);
     assert.deepEqual([find("Secret./media/media-ca").data, files()], [authority, { a: "saved" }]);
-    assert.deepEqual(clusters[0]?.restored?.map(({ item }) => item).sort(), [database, claimed]);
+    assert.deepEqual(clusters[0]?.restored?.map(({ item }) => item).sort(), [database, ownAuthority, claimed]);
   });
 
   it("only count as restored if the cluster has them", async () => {
