@@ -46,7 +46,7 @@ export async function storeFor(
       : undefined;
   const destination = site ?? { ...wanted, stacks: [name] };
   const given = process.env[secretVariable] ?? "";
-  const secretAccessKey =
+  const secretAccessKey: string =
     (site && given) || (await secretOf(engine, destination).catch((error: unknown) => given || Promise.reject(error)));
   const { endpoint, authority, objectLock, region, bucket, accessKeyId } = destination;
   const login = { endpoint, authority, objectLock, region, bucket, accessKeyId, secretAccessKey };
