@@ -34,7 +34,7 @@ const provider = {
 export default defineAddon({
   ...externalDnsEntry(name, provider),
   description: "DNS records in Pi-hole for services and routes",
-  tested: "objects",
+  tested: "process",
   sources: [
     ...externalDnsSources,
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pihole.md: API version 6, no registry",
@@ -51,6 +51,10 @@ export default defineAddon({
   },
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
+    // Pi-hole has no wildcards, and a gateway's wildcard would abort each update before the remaining records.
+    excludeDomains: [...new Set([...(chosen.domains ?? []), facts.domain])].flatMap((each) =>
+      each ? `*.${each}` : [],
+    ),
     // Pi-hole has no TXT records, which could store the owner of a record.
     registry: "noop",
     txtOwnerId: undefined,

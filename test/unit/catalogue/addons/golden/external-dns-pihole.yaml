@@ -32,6 +32,7 @@ sol:
           secretKeyRef:
             name: external-dns-pihole
             key: password
+    excludeDomains: []
     extraArgs:
       pihole-server: http://pihole.example.net
       pihole-api-version: "6"
@@ -48,5 +49,6 @@ terra: {}
 home:
   namespace/name: network
   values/domainFilters/0: home.example.net
+  values/excludeDomains/0: "*.home.example.net"
   values/extraArgs/pihole-server: http://10.0.60.2
   secrets/0/namespace: network
