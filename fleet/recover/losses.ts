@@ -83,7 +83,8 @@ export function dataReportOf(before: Before): DataReport {
   for (const listed of listItems(before)) addItem(report, listed, before);
   report.missing.push(...(journal.etcd === noSnapshot ? afterEmptyStart(before) : onLostNodes(before)));
   if (!data) report.missing.push({ item: "other PVCs and databases", reason: "the recovery file has no list of them" });
-  const isLost = ([id]: [string, string]): boolean => journal.fates?.[id] === "erased" || journal.fates?.[id] === "doubtful";
+  const isLost = ([id]: [string, string]): boolean =>
+    journal.fates?.[id] === "erased" || journal.fates?.[id] === "doubtful";
   const identities = Object.fromEntries(Object.entries(journal.identities ?? {}).filter(isLost));
   return { ...report, identities, ...(journal.etcd && { etcd: journal.etcd }) };
 }

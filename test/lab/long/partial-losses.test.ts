@@ -19,9 +19,13 @@ import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 /** Returns the result for the only cluster. */
-async function recoverIn({ folder }: TestSite, key: string): Promise<Recovery["clusters"][number]> {
+async function recoverIn({ folder }: TestSite, key: string, etcd?: string): Promise<Recovery["clusters"][number]> {
   const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
-  const { clusters } = await recover({ lab: true, json: true, folder, clusters: [], key }, terminal, async () => true);
+  const { clusters } = await recover(
+    { lab: true, json: true, folder, clusters: [], key, etcd },
+    terminal,
+    async () => true,
+  );
   assert.ifError(clusters[0]?.error);
   return clusters[0] ?? assert.fail();
 }
@@ -33,8 +37,13 @@ describe("recover, for a cluster of VMs", function () {
   const outcome = async () => JSON.stringify(await recoverIn(site, key));
   let key: string;
 
+  function setRelease(versions: object): void {
+    site.edit("shared", (config) => Object.assign((config.releases as { stable: object }).stable, versions));
+  }
+
   before(async () => {
     key = await addBucket(site);
+    setRelease({ kubernetes: "1.34.3", cilium: "1.18.4", gatewayApi: "1.3.0" });
     site.edit("luna", (config) =>
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} }),
     );
@@ -73,9 +82,18 @@ describe("recover, for a cluster of VMs", function () {
     site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
   });
 
-  it("restores etcd if only the control planes are lost", async () => {
+  it("refuses a release that the snapshot and the worker cannot get", async () => {
+    setRelease({ kubernetes: "1.36.8", cilium: "1.19.11", gatewayApi: "1.4.1" });
+    assert.match(await outcome(), /"blocked".*one minor version at a time/);
+  });
+
+  it("restores etcd if only the control planes are lost, and upgrades with Cilium first", async () => {
+    setRelease({ kubernetes: "1.35.12" });
     assert.match(await outcome(), /"rebuild","lostNodes":\["lunacp01"\],"etcd":"latest"/);
-    await byHand(site, "luna", async ({ api }) => assert.ok(api.get("v1", "Namespace", "manual")));
+    await byHand(site, "luna", async ({ api, shell }) => {
+      assert.ok(api.get("v1", "Namespace", "manual"));
+      assert.match(JSON.stringify(await shell("kubectl get nodes")), /lunacp01.*v1\.35\.12.*lunawk01.*v1\.35\.12/);
+    });
   });
 
   it("removes a lost worker that the stack file no longer has from a running cluster", async () => {
@@ -92,6 +110,7 @@ describe("recover, for a cluster of VMs", function () {
     assert.match(await next(), /up shared --refresh/);
     for (const file of globSync(join(site.folder, ".orrery/lab/state/.pulumi/stacks/*/shared.*"))) rmSync(file);
     assert.match(await next(), /recover --key/);
+    setRelease({ kubernetes: "1.36.8", cilium: "1.20.5", gatewayApi: "1.6.1" });
     const patches = [{ machine: { sysctls: { "vm.swappiness": "1" } } }];
     site.edit("luna", (config) =>
       Object.assign(config, { controlPlanes: { count: 1, patches }, workers: { wk: { count: 2, patches } } }),
@@ -148,7 +167,14 @@ exec ${shellWord(findOnPath("pulumi", process.env) ?? "")} "$@"\n`;
     mkdirSync(bin);
     writeFileSync(join(bin, "pulumi"), script, { mode: 0o755 });
     process.env.PATH = `${bin}:${PATH}`;
-    assert.equal((await recoverIn(site, key).finally(host.close)).action, "rebuild");
+    try {
+      assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
+      const { snapshot } = await runCommand(site, 0, "backup", "luna");
+      await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+      assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
+    } finally {
+      await host.close();
+    }
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
   });
 });
@@ -158,20 +184,32 @@ describe("recover, for bare metal", function () {
   const site = new TestSite();
   after(() => site.remove());
 
+  let key: string;
+
+  function configure(macAddress: string, maintenanceAddress: string): void {
+    const metal = [{ role: "controlplane", suffix: 11, macAddress, maintenanceAddress, installDisk: "/dev/sda" }];
+    site.edit("luna", (config) =>
+      Object.assign(config, { controlPlanes: { count: 0 }, workers: {}, addons: {}, metal }),
+    );
+  }
+
   it("installs a new machine that waits in maintenance mode", async () => {
-    const key = await addBucket(site);
-    const configure = (macAddress: string, maintenanceAddress: string) => {
-      const metal = [{ role: "controlplane", suffix: 11, macAddress, maintenanceAddress, installDisk: "/dev/sda" }];
-      site.edit("luna", (config) =>
-        Object.assign(config, { controlPlanes: { count: 0 }, workers: {}, addons: {}, metal }),
-      );
-    };
+    key = await addBucket(site);
     configure("a0:36:9f:00:00:01", "192.168.7.101");
     await site.succeed("up");
     await loseEverything(site);
     configure("a0:36:9f:00:00:02", "192.168.7.102");
     await site.pass(120);
     assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
+    assert.equal((await site.succeed("preview luna --only")).luna?.result, "unchanged");
+  });
+
+  it("restores a snapshot on the next machine", async () => {
+    await runCommand(site, 0, "backup", "luna");
+    await loseEverything(site);
+    configure("a0:36:9f:00:00:03", "192.168.7.103");
+    await site.pass(120);
+    assert.match(JSON.stringify(await recoverIn(site, key, "latest")), /"etcd":"latest"/);
     assert.equal((await site.succeed("preview luna --only")).luna?.result, "unchanged");
   });
 });
