@@ -1,24 +1,26 @@
 /**
  * Loses the laptop, and then everything except the Git repository, the bucket and the key. The add-ons run as pods from their
  * charts, on one node, with kube-proxy instead of Cilium. Orrery is a package of the site: `ORRERY_TEST_TARBALL`, or a copy of
- * this repository.
+ * this repository. The application is a HelmRelease of Flux that retries, the bucket has a private CA, Git has a change that
+ * was never deployed, and the cluster comes back with new keys.
  *
- * It needs `ip` and `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES` also need `helm`.
+ * It needs `ip`, `openssl` and `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES` also need `helm`.
  * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
- * Not proved: several nodes, storage with snapshots, and delivery by Flux or Argo CD.
+ * Not proved: several nodes, storage with snapshots, and the delivery of add-ons by Flux or Argo CD.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { testTool } from "../../tools/test-tools.js";
 import { type OutsideBucket, startBucket } from "./support/bucket.ts";
 import { driver } from "./support/driver.ts";
+import { serveChart } from "./support/flux-release.ts";
 import { Laptop } from "./support/laptop.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { runScheduledJobs } from "./support/scheduled-jobs.ts";
-import { Shop, type ShopData, shopAddon } from "./support/shop.ts";
+import { Shop, type ShopData, shopAddon, shopChart } from "./support/shop.ts";
 import { ipv4Network, realCluster, removeAfterSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
@@ -32,28 +34,32 @@ const settings = {
     "gateway-api": false,
     "cert-manager": { settings: { gatewayApi: false } },
     "cloudnative-pg": true,
+    flux: true,
     openbao: { settings: { replicas: 1, injector: false, selfSetUp: {} } },
     openebs: { settings: { defaultClass: true } },
     shop: shopAddon,
   },
   backup: { volumes: ["shop/files"], databases: ["shop/orders"] },
 };
-const cluster = await realCluster(settings, "v1.14.1", ["addons"]);
+const cluster = await realCluster(settings, "v1.13.9", ["addons"]);
 cluster.editRelease((release) => Object.assign(release, { kubernetes: cluster.driver.kubernetes[1] }));
 
 const [laptop, shop, node] = [new Laptop(cluster), new Shop(cluster), "lunacp01"];
+const credentials = ["talosconfig", "kubeconfig"];
 const jobs = ["openbao CronJob", "shop ReplicationSource", "shop ScheduledBackup", "talos-backup CronJob"];
 
 /** Files outside the laptop, which a later run with the same nodes also finds. */
 const pathOf = (name: string) => join(cluster.site.folder, name);
 const read = (name: string) => readFileSync(pathOf(name), "utf8");
 
-function recover(): Promise<string> {
-  return laptop.orrery(`recover --key ${pathOf("key.txt")} --yes`, { ORRERY_BACKUP_SECRET_KEY: read("secret.txt") });
+function recover(...words: string[]): Promise<string> {
+  return laptop.orrery(["recover", ...words, `--key ${pathOf("key.txt")} --yes`].join(" "), {
+    ORRERY_BACKUP_SECRET_KEY: read("secret.txt"),
+  });
 }
 
 async function saveCredentials(): Promise<void> {
-  for (const name of ["talosconfig", "kubeconfig"]) {
+  for (const name of credentials) {
     const text = await laptop.orrery(`exec pulumi stack output ${name} --show-secrets --stack luna`);
     writeFileSync(pathOf(name), text, { mode: 0o600 });
   }
@@ -78,6 +84,7 @@ async function workForADay(): Promise<ShopData> {
 
 describe("the worst day on real Talos", () => {
   let bucket: OutsideBucket;
+  let stopCharts: () => void;
 
   before(async () => {
     if (!existsSync(pathOf("key.txt"))) {
@@ -87,9 +94,13 @@ describe("the worst day on real Talos", () => {
     bucket = await startBucket(pathOf("bucket"), read("secret.txt"));
     const backup = { ...bucket.settings, publicKey: await identityToRecipient(read("key.txt")) };
     cluster.site.edit("shared", (config) => Object.assign(config, { backup }));
+    stopCharts = await serveChart("shop", shopChart);
     await cluster.open();
   });
-  after(() => bucket.stop());
+  after(async () => {
+    stopCharts();
+    await bucket.stop();
+  });
   removeAfterSuite(cluster);
 
   it("creates a site with one setting for backups", async () => {
@@ -101,8 +112,11 @@ describe("the worst day on real Talos", () => {
 
   it("deploys the cluster and the application", async () => {
     await laptop.orrery("up --yes");
-    await laptop.push();
     await saveCredentials();
+    // `up` does not wait for Flux, and only backs up a volume that exists.
+    await shop.awaitRelease();
+    await laptop.orrery("up --yes");
+    await laptop.push();
     assert.deepEqual(await plannedChanges(), []);
   });
 
@@ -141,11 +155,18 @@ describe("the worst day on real Talos", () => {
     assert.deepEqual(await plannedChanges(), []);
   });
 
+  it("pushes a change of an add-on without deploying it", async () => {
+    laptop.edit("luna", (text) => text.replace("greeting: deployed", "greeting: undeployed"));
+    await laptop.push();
+    assert.equal(await shop.greeting(), "deployed");
+  });
+
   it("clones the site after the loss of the hosts, the node, its disks, the site and the home folder", async () => {
+    writeFileSync(pathOf("password.txt"), await shop.password());
     await cluster.dataCenter.close();
     await driver("remove", node);
-    for (const name of ["data-center", "talosconfig", "kubeconfig"])
-      rmSync(pathOf(name), { recursive: true, force: true });
+    rmSync(pathOf("data-center"), { recursive: true, force: true });
+    for (const name of credentials) renameSync(pathOf(name), pathOf(`old-${name}`));
     laptop.lose();
     writeFileSync(pathOf("keys.json"), JSON.stringify(await bucket.keys()));
     await cluster.open();
@@ -153,12 +174,26 @@ describe("the worst day on real Talos", () => {
   });
 
   it("recovers the files, the rows and the secret before the application starts", async () => {
-    await recover();
+    await recover("luna", "--new-keys");
     await saveCredentials();
+    await shop.awaitRelease();
     const data: ShopData = JSON.parse(read("data.json"));
     assert.deepEqual(await shop.read(), data);
     assert.deepEqual(await shop.foundAtStart(), { files: data.files, rows: data.rows });
     assert.deepEqual(await plannedChanges(), []);
+  });
+
+  it("has the password that the chart had generated", async () => {
+    assert.equal(await shop.password(), read("password.txt"));
+  });
+
+  it("has deployed the change in Git", async () => {
+    assert.equal(await shop.greeting(), "undeployed");
+  });
+
+  it("has new certificate authorities for Talos and Kubernetes", () => {
+    const authorityIn = (name: string) => /(?:ca|certificate-authority-data): (\S+)/.exec(read(name))?.[1];
+    for (const name of credentials) assert.notEqual(authorityIn(name), authorityIn(`old-${name}`), name);
   });
 
   it("keeps the old backups after the next scheduled jobs", async () => {

@@ -1,19 +1,24 @@
-/** SeaweedFS outside the cluster, at an address of this machine that also exists while there are no nodes. */
+/**
+ * SeaweedFS outside the cluster, at an address of this machine that also exists while there are no nodes. Its certificate is
+ * from a private CA, for which it needs `openssl`.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import { createServer } from "node:tls";
 import { startWeed } from "../../support/s3.ts";
+import { privateAuthority } from "./private-authority.ts";
 
 const port = 18333;
 const bucket = "backups";
 const accessKeyId = "orrery";
 
 export interface OutsideBucket {
-  settings: { endpoint: string; bucket: string; accessKeyId: string };
+  settings: { endpoint: string; authority: string; bucket: string; accessKeyId: string };
   keys(): Promise<string[]>;
   stop(): Promise<void>;
 }
@@ -36,13 +41,14 @@ export async function startBucket(folder: string, secretKey: string): Promise<Ou
 
   // SeaweedFS stays on loopback, because only its S3 API asks for credentials.
   const inner = new URL(weed.endpoint);
-  const server = createServer((client) =>
+  const address = ownAddress();
+  const { authority, cert, key } = privateAuthority(folder, address);
+  const server = createServer({ cert, key }, (client) =>
     pipeline(client, connect(Number(inner.port), inner.hostname), client, () => {}),
   );
-  const address = ownAddress();
   await once(server.listen(port, address), "listening");
   return {
-    settings: { endpoint: `http://${address}:${port}`, bucket, accessKeyId },
+    settings: { endpoint: `https://${address}:${port}`, authority, bucket, accessKeyId },
     async keys() {
       const listing = await (await fetch(`${weed.endpoint}/${bucket}?list-type=2`)).text();
       assert.match(listing, /<IsTruncated>false/);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
@@ -38,6 +38,11 @@ export class Laptop {
     for (const name of ["Pulumi.shared.yaml", "Pulumi.luna.yaml", chartsFolder]) {
       cpSync(join(folder, name), join(this.site, name), { recursive: true });
     }
+  }
+
+  edit(stack: string, change: (text: string) => string): void {
+    const file = join(this.site, `Pulumi.${stack}.yaml`);
+    writeFileSync(file, change(readFileSync(file, "utf8")));
   }
 
   async push(): Promise<void> {

@@ -19,10 +19,17 @@ export async function runScheduledJobs(cluster: RealCluster): Promise<string[]> 
       return cluster.kubectl("patch", ...target, "--type=merge", `--patch=${JSON.stringify(patch)}`);
     };
     async function lastSuccess(): Promise<string> {
-      const { status = {} } = await get(
-        ...(spec.cluster ? [`--namespace=${namespace}`, "cluster", spec.cluster.name] : target),
-      );
-      return status.lastSuccessfulTime ?? status.lastSyncTime ?? status.lastSuccessfulBackup;
+      if (kind === "ScheduledBackup") {
+        const selector = `--selector=cnpg.io/scheduled-backup=${name}`;
+        const backups = await get(`--namespace=${namespace}`, "backups.postgresql.cnpg.io", selector);
+        const completed = backups.items.filter(({ status }: Open) => status?.phase === "completed");
+        return completed
+          .map(({ status }: Open) => status.stoppedAt)
+          .sort()
+          .at(-1);
+      }
+      const { status = {} } = await get(...target);
+      return status.lastSuccessfulTime ?? status.lastSyncTime;
     }
     await set(kind === "ScheduledBackup" ? `0 ${cron}` : cron);
     try {

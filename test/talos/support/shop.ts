@@ -1,5 +1,6 @@
-/** An application with files in a volume, rows in PostgreSQL, and a secret in OpenBAO. */
+/** An application that Flux installs, with files in a volume, rows in PostgreSQL, and a secret in OpenBAO. */
 import type { RealCluster } from "./cluster.ts";
+import { fluxRelease } from "./flux-release.ts";
 import { within } from "./wait.ts";
 
 const labels = { app: "shop" };
@@ -35,23 +36,43 @@ const pod = {
   terminationGracePeriodSeconds: 1,
 };
 
+const claim = {
+  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" } },
+  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+};
+
+const deployment = {
+  ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "shop" } },
+  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+};
+
+/** Like many charts, it generates a password unless it finds its Secret. */
+const password = `{{- $found := lookup "v1" "Secret" .Release.Namespace "shop" }}
+apiVersion: v1
+kind: Secret
+metadata: { name: shop }
+data: { password: {{ dig "data" "password" (randAlphaNum 24 | b64enc) $found | quote }} }
+`;
+
+/** The files of the application's chart. */
+export const shopChart: Record<string, string> = {
+  "templates/password.yaml": password,
+  "templates/claim.yaml": JSON.stringify(claim),
+  "templates/deployment.yaml": JSON.stringify(deployment),
+};
+
 /** An add-on for the stack file. */
 export const shopAddon = {
-  after: ["cloudnative-pg", "openebs"],
+  after: ["cloudnative-pg", "openebs", "flux"],
   podSecurity: "restricted",
   manifests: [
-    {
-      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" } },
-      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
-    },
+    { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "shop" }, data: { greeting: "deployed" } },
     {
       ...{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", metadata: { name: "orders" } },
       spec: { instances: 1, storage: { size: "1Gi" }, bootstrap: { initdb: { database: "shop", owner: "shop" } } },
     },
-    {
-      ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "shop" } },
-      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
-    },
+    // A restore takes longer, as that of a large volume does with the default of five minutes.
+    ...fluxRelease("shop", "45s"),
   ],
 };
 
@@ -78,6 +99,19 @@ export class Shop {
 
   async foundAtStart(): Promise<Omit<ShopData, "secret">> {
     return { files: await this.inShop("cat /tmp/files"), rows: await this.inShop("cat /tmp/rows") };
+  }
+
+  password(): Promise<string> {
+    return this.cluster.kubectl("get", "--namespace=shop", "secret/shop", "--output=jsonpath={.data.password}");
+  }
+
+  greeting(): Promise<string> {
+    return this.cluster.kubectl("get", "--namespace=shop", "configmap/shop", "--output=jsonpath={.data.greeting}");
+  }
+
+  async awaitRelease(): Promise<void> {
+    const wait = ["wait", "--namespace=shop", "helmrelease/shop", "--for=condition=Ready", "--timeout=9s"];
+    await within(300, async () => void (await this.cluster.kubectl(...wait)));
   }
 
   private async inShop(line: string): Promise<string> {
