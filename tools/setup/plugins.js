@@ -3,7 +3,7 @@
  * The files of a release have no such limit.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/workspace/plugins.go.
  */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { inTests } from "./in-tests.js";
@@ -51,13 +51,20 @@ export function planPlugins(env, cwd) {
   if (env[inTests]) return [];
   return missingPlugins(env).map((plugin) => ({
     title: `plugin ${plugin.name} ${plugin.version}`,
-    async run(report, signal) {
+    async run(report, signal, note) {
       const asset = assetOf(plugin);
       const archive = path.join(toolsFolder(env), `${process.pid}-${asset.name}`);
       try {
         report("downloading");
-        const { failure } = await downloadAsset(asset, archive, env, signal);
+        const verified = await downloadAsset(asset, archive, env, signal);
+        // A mirror can have the archives alone, and Pulumi would download the same file without a checksum.
+        const { failure } = verified.lacksChecksum
+          ? await downloadAsset({ ...asset, checksums: undefined }, archive, env, signal)
+          : verified;
         if (failure) return `is not available: ${failure}`;
+        // The CLI would install any other file as the program of the plugin, such as the login page of a proxy.
+        if (!isGzip(archive)) return `is not available: the server's answer for ${asset.name} is not an archive`;
+        if (verified.lacksChecksum) note?.(`warning: not verified: ${verified.failure}`);
         const args = ["plugin", "install", "resource", plugin.name, plugin.version, "--exact", "--file", archive];
         return await runQuietly("pulumi", args, { cwd, env, signal, what: `installing ${asset.name}` });
       } catch (error) {
@@ -79,6 +86,11 @@ export function assetOf({ name, version, repository }) {
   const system = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;
   const checksums = `pulumi-${name}_${version}_checksums.txt`;
   return { repository, tag: `v${version}`, name: `pulumi-resource-${name}-v${version}-${system}.tar.gz`, checksums };
+}
+
+/** @param {string} file */
+function isGzip(file) {
+  return readFileSync(file).toString("hex", 0, 3) === "1f8b08";
 }
 
 /** @param {string} [value] of a variable of Pulumi */

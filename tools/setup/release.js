@@ -11,7 +11,14 @@ import { SetupError } from "./run-quietly.js";
 /** Time until a response must begin. Machines with access to package registries only must not wait long at first. */
 const answerSeconds = { first: 5, later: 60 };
 
-/** @typedef {{ failure?: string }} Download `failure` has the URL and the reason if the file is not available */
+/**
+ * @typedef {object} Download
+ * @property {string} [failure] the URL and the reason, if the file is not available
+ * @property {boolean} [lacksChecksum] true if the server has answered, but has no checksum for the file
+ */
+
+/** The server has answered, but not with what was requested. */
+class Absent extends Error {}
 
 /**
  * Downloads a file of a GitHub release and verifies it against the release's own list of checksums.
@@ -45,14 +52,15 @@ export async function downloadVerified(url, checksum, target, signal) {
   let requested = checksum?.url;
   try {
     const expected = checksum?.read(await get(checksum.url, signal, (response) => response.text()));
-    if (checksum && !expected) throw new Error(`it has no checksum for ${path.posix.basename(url)}`);
+    if (checksum && !expected) throw new Absent(`it has no checksum for ${path.posix.basename(url)}`);
     requested = url;
     await get(url, signal, (response) => save(response, { url, expected, target }, signal));
     return {};
   } catch (error) {
     if (signal.aborted || error instanceof SetupError) throw error;
     // The URL of a mirror can have a password.
-    return { failure: `cannot download ${requested}: ${reasonOf(error)}`.replace(/\/\/[^/\s]*@/g, "//") };
+    const failure = `cannot download ${requested}: ${reasonOf(error)}`.replace(/\/\/[^/\s]*@/g, "//");
+    return error instanceof Absent && requested !== url ? { failure, lacksChecksum: true } : { failure };
   }
 }
 
@@ -121,7 +129,7 @@ function get(url, signal, read) {
     const options = { signal: AbortSignal.any([signal, late.signal]) };
     const response = await fetch(url, options).finally(() => clearTimeout(timer));
     await rejectTransient(response);
-    if (!response.ok) throw new Error(`HTTP status ${response.status}`);
+    if (!response.ok) throw new Absent(`HTTP status ${response.status}`);
     return read(response);
   }, signal);
 }

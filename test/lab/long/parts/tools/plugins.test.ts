@@ -19,6 +19,7 @@ describe("the plugins of the providers", () => {
   let requests: string[];
   let contentOf: (name: string) => Buffer | string;
   let missing: string;
+  let listStatus: Record<string, number>;
   let mirror: Awaited<ReturnType<typeof listenOnLoopback>>;
 
   const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: home, env });
@@ -44,9 +45,10 @@ describe("the plugins of the providers", () => {
     requests = [];
     contentOf = archiveOf;
     missing = "talos";
+    listStatus = {};
     const server = createServer(({ url = "" }, response) => {
       const [, listed = "", version = ""] = /pulumi-(\w+)_([\d.]+)_checksums\.txt$/.exec(url) ?? [];
-      if (listed) return void response.end(checksumsOf(listed, version));
+      if (listed) return void response.writeHead(listStatus[listed] ?? 200).end(checksumsOf(listed, version));
       requests.push(url);
       const [, name = ""] = /pulumi-resource-(\w+)/.exec(url) ?? [];
       if (name === missing) response.writeHead(404).end();
@@ -91,6 +93,7 @@ describe("the plugins of the providers", () => {
   });
 
   it("stay missing, and stop no command, if the mirror sends a web page or a damaged archive", async () => {
+    listStatus = { command: 404, kubernetes: 404 };
     contentOf = (name) => (name === "command" ? archiveOf(name).subarray(0, 20) : "<html>Please log in</html>");
     const { stdout } = await setup();
     assert.match(stdout, /except for these plugins: proxmoxve, command, kubernetes, talos;/);
@@ -102,6 +105,15 @@ describe("the plugins of the providers", () => {
     const { stdout, stderr } = await setup();
     assert.match(stdout, /except for these plugins: command;/);
     assert.match(stderr, /pulumi-resource-command-\S+ has the checksum \w{64}, but the release lists \w{64}/);
+  });
+
+  it("come with a warning from a mirror without checksums, but not if the request for those fails", async () => {
+    missing = "";
+    listStatus = { proxmoxve: 404, kubernetes: 403, talos: 503 };
+    const { stdout, stderr } = await setup();
+    assert.match(stdout, /except for these plugins: talos;/);
+    const unverified = [...stderr.matchAll(/plugin (\w+) \S+: warning: not verified: .*_checksums\.txt: HTTP/g)];
+    assert.deepEqual(unverified.map(([, name]) => name).sort(), ["kubernetes", "proxmoxve"]);
   });
 
   it("do not delay a command that runs no provider", async () => {
