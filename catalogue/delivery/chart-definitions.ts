@@ -15,9 +15,14 @@ export interface Definition {
   spec?: { group: string; versions?: { name: string }[] };
 }
 
-/** @param archive path of the chart */
-export function definitionsIn(archive: string): Definition[] {
-  return filesIn(readFileSync(archive), /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.(ya?ml|json)$/)
+const folders = { all: /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.(ya?ml|json)$/, top: /^[^/]+\/crds\/.*\.(ya?ml|json)$/ };
+
+/**
+ * @param archive path of the chart
+ * @param which `top` omits those of its dependencies
+ */
+export function definitionsIn(archive: string, which: keyof typeof folders = "all"): Definition[] {
+  return filesIn(readFileSync(archive), folders[which])
     .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as Definition | null))
     .filter((object): object is Definition => object?.kind === "CustomResourceDefinition");
 }

@@ -6,12 +6,13 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { applyDefinitions, liveDefinitions } from "../../operations/addons/definitions.ts";
-import { type LiveObject, managersOf } from "../../operations/picture/owner-inventory.ts";
+import type { LiveObject } from "../../operations/picture/owner-inventory.ts";
 import type { AddonPlan } from "../addon.ts";
 import { archivePath } from "../charts/archive.ts";
 import { applicationOf, releaseIdOf } from "../ownership/owners.ts";
@@ -45,25 +46,48 @@ export async function updateOwnDefinitions(
 ): Promise<string[]> {
   const { name, chart, version = "" } = after;
   if (compareVersions(version, before.version ?? "") < 0) return [];
-  const all = definitionsIn(join(surroundings.folder ?? "", chart));
+  const archive = join(surroundings.folder ?? "", chart);
+  const all = definitionsIn(archive);
   if (all.length === 0) return [];
   const live = await liveDefinitions(
     all.map(({ metadata }) => metadata.name),
     kubeconfig,
   );
   const ownerOf = plannedOwners(name, surroundings);
-  const byReason = Map.groupBy(all, (definition) => {
-    const found = live.find(({ metadata }) => metadata.name === definition.metadata.name);
+  const liveOf = (definition: Definition) => live.find(({ metadata }) => metadata.name === definition.metadata.name);
+  const reasonOf = (definition: Definition): string | undefined => {
+    const found = liveOf(definition);
     const owner = ownerOf(definition, found !== undefined);
     return owner ? `they also belong to ${owner}` : found && obstacleIn(found, definition);
-  });
+  };
+  // Helm omits the definitions of a dependency that the values disable.
+  const used = [...definitionsIn(archive, "top"), ...all.filter((each) => liveOf(each) && !reasonOf(each))];
+  const groups = new Set(used.map(({ spec }) => spec?.group));
+  const byReason = Map.groupBy(
+    all.filter((each) => liveOf(each) || groups.has(each.spec?.group)),
+    reasonOf,
+  );
   const own = byReason.get(undefined);
   if (own) await applyDefinitions(name, own, kubeconfig);
   return [...byReason].flatMap(([reason, kept]) => {
     const names = kept.map(({ metadata }) => metadata.name).join(", ");
-    const hint = `if ${version} needs newer ones, apply them from the folder crds of ${chart} with \`${cli("kubectl")} apply --server-side\``;
+    const hint = `if ${version} needs newer ones, apply them from the folder crds of ${chart} with \`${cli("kubectl")} apply --server-side --force-conflicts\``;
     return reason ? `add-on ${name}: the CRDs ${names} are not updated, because ${reason}; ${hint}` : [];
   });
+}
+
+/** Returns what the preview says about an upgrade. Only `up` asks the cluster whose definitions they are. */
+export function ownDefinitionsNotice([before, after]: [ChartInputs, ChartInputs], folder: string): string | undefined {
+  const { name, chart, version = "" } = after;
+  if (before.chart === chart || entryOf(name)?.definitions) return undefined;
+  if (compareVersions(version, before.version ?? "") < 0) return undefined;
+  const [earlier = [], all = []] = [before.chart, chart].map((path) =>
+    existsSync(join(folder, path)) ? definitionsIn(join(folder, path)) : [],
+  );
+  if (all.length === 0) return undefined;
+  const changed = all.filter((each) => !earlier.some((other) => isDeepStrictEqual(other, each)));
+  const names = changed.map(({ metadata }) => metadata.name).join(", ");
+  return `add-on ${name}: \`up\` applies the CRDs of chart ${version}, except those of other tools and add-ons${names && `; new or changed: ${names}`}`;
 }
 
 /** The lookup returns what else in the plan has a definition. */
@@ -91,8 +115,13 @@ function plannedOwners(
 }
 
 function obstacleIn(live: LiveObject, { spec }: Definition): string | undefined {
-  const isCreated = managersOf(live).some((manager) => /^(pulumi-|orrery$)/.test(manager));
-  if (!isCreated || releaseIdOf(live) || applicationOf(live)) return "another tool has installed them";
+  // The manager of an object that a Pulumi program applies itself has a suffix.
+  const isOwn = ({ manager }: { manager: string }): boolean => /^(pulumi-(resource-)?kubernetes|orrery)$/.test(manager);
+  const { managedFields = [] } = live.metadata;
+  if (!managedFields.some(isOwn) || releaseIdOf(live) || applicationOf(live)) return "another tool has installed them";
+  // The list of versions, with all schemas, is one field.
+  const other = managedFields.find((each) => !isOwn(each) && valueAt(each, ["fieldsV1", "f:spec", "f:versions"]));
+  if (other) return `${other.manager} has changed them`;
   const stored = (valueAt(live, ["status", "storedVersions"]) ?? []) as string[];
   const isKept = (version: string): boolean => spec?.versions?.some(({ name }) => name === version) === true;
   return stored.every(isKept) ? undefined : "the chart lacks a version in their status.storedVersions";

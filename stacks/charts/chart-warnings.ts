@@ -1,15 +1,19 @@
 /** Warns about versions of charts that Orrery has not tested, and about the values that they lack. */
 
-import type { Values } from "../../catalogue/addon.ts";
-import { archiveFile, type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
+import type { AddonPlan, Values } from "../../catalogue/addon.ts";
+import { archiveFile, archivePath, type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
 import { readChart } from "../../catalogue/charts/chart-files.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
+import { type ChartInputs, ownDefinitionsNotice } from "../../catalogue/delivery/own-definitions.ts";
 import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../catalogue/versions/limits.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { stackFileName } from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../names.ts";
 import { chartKey, oneOfEachGroup, type PlannedChart } from "./planned-charts.ts";
@@ -64,6 +68,17 @@ export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf)
   return changedCharts(charts, stored).flatMap((each) => {
     const warning = entryOf(each.addon)?.stepWarning?.(each.from, each.chart.version);
     return warning ? `${subjectOf([each])}: ${warning}` : [];
+  });
+}
+
+/** Names the CRDs that a hook applies, because they are not resources of the stack. */
+export function definitionWarnings(addons: readonly AddonPlan[], deployed: Deployed, project: string): string[] {
+  return (deployed.resources?.() ?? []).flatMap(({ urn, type, outputs }) => {
+    if (type !== types.helmRelease || !isPartOf(urn, types.platformAddons)) return [];
+    const { name = "", chart, delivery, fromGit } = addons.find((addon) => addon.name === outputs.name) ?? {};
+    if (!chart || delivery !== "direct" || fromGit) return [];
+    const before: ChartInputs = { name, chart: String(outputs.chart), version: String(outputs.version) };
+    return ownDefinitionsNotice([before, { name, chart: archivePath(chart), version: chart.version }], project) ?? [];
   });
 }
 

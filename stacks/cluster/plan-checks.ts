@@ -11,7 +11,13 @@ import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
-import { limitWarnings, lostValueWarnings, stepWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import {
+  definitionWarnings,
+  limitWarnings,
+  lostValueWarnings,
+  stepWarnings,
+  untestedWarnings,
+} from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
@@ -115,7 +121,11 @@ const checks: readonly PlanCheck[] = [
   { name: "disks", runs: ["up", "import"], check: async (context) => refusedIf(await diskProblem(context)) },
   { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
   { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
-  { name: "charts", runs: ["up", "import"], check: ({ plan, run }) => provideCharts(plan, run.folder) },
+  {
+    name: "charts",
+    runs: ["up", "import"],
+    check: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
+  },
   { name: "untested-charts", runs: ["up", "import"], check: warnOfCharts },
   { name: "dropped-vms", runs: ["up", "import", "destroy"], check: warnOfDroppedVms },
 ];
@@ -189,7 +199,9 @@ async function warnOfCharts({ plan, run, deployed, warn }: CheckContext): Promis
   const charts = plannedCharts(plan);
   const stored = storedCharts(deployed);
   const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts), ...stepWarnings(charts, stored)];
-  for (const warning of [...ofVersions, ...(await lostValueWarnings(charts, run.folder))]) warn(warning);
+  const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
+  for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
+    warn(warning);
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

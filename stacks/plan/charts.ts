@@ -5,14 +5,24 @@ import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { changedCharts, type VersionOf } from "../charts/stored-charts.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
  * Downloads the missing charts of a cluster's releases into the project, and packs those from its folders.
+ * @param stored the deployed versions
  * @throws pulumi.RunError that lists all charts that are not available
  */
-export async function provideCharts(plan: ClusterPlan, folder: string): Promise<void> {
+export async function provideCharts(plan: ClusterPlan, folder: string, stored?: VersionOf): Promise<void> {
   const store = new ChartStore(folder, chartsFolder);
+  // An update of Orrery can raise a version in a site that does not reach the repository.
+  const wayBack = (chart: Chart): string => {
+    const changes = stored ? changedCharts(plannedCharts(plan), stored) : [];
+    const { from = "", clusterPath } = changes.find((each) => each.chart === chart) ?? {};
+    const isThere = clusterPath && !store.has(chart) && store.has({ ...chart, version: from });
+    return isThere ? `; to keep the deployed version, set ${clusterPath}.version to ${from}` : "";
+  };
   const problems = await Promise.all(
     releasedCharts(plan).map(async ({ usedBy, chart }) => {
       try {
@@ -21,7 +31,7 @@ export async function provideCharts(plan: ClusterPlan, folder: string): Promise<
         return [];
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
-        return [`${usedBy}: ${error.message}`];
+        return [`${usedBy}: ${error.message}${wayBack(chart)}`];
       }
     }),
   );

@@ -167,7 +167,9 @@ describe("versions of charts", () => {
 
   it("an upgrade of the user's chart updates its definitions", async () => {
     writeWidgets("2.0.0", "v1", "v2");
-    assert.deepEqual(about("widgets", await up("luna")), []);
+    assert.deepEqual(about("widgets", await up("luna")), [
+      "add-on widgets: `up` applies the CRDs of chart 2.0.0, except those of other tools and add-ons; new or changed: widgets.example.net",
+    ]);
     const clusters = Object.values(site.world().parts.kubernetes?.clusters ?? {});
     assert.ok(clusters.some(({ definitions }) => "example.net/v2/Widget" in definitions));
   });

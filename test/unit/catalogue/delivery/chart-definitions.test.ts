@@ -7,7 +7,7 @@ import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import { archivePath, packChart } from "../../../../catalogue/charts/archive.ts";
 import { type Definition, updateDefinitions } from "../../../../catalogue/delivery/chart-definitions.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
-import { updateOwnDefinitions } from "../../../../catalogue/delivery/own-definitions.ts";
+import { ownDefinitionsNotice, updateOwnDefinitions } from "../../../../catalogue/delivery/own-definitions.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
@@ -66,19 +66,26 @@ describe("definitions in a chart", () => {
   describe("of the user", () => {
     const crd = (name: string, group = "example.net") =>
       `${definition(name, group).replace(/ }\n$/, ", versions: [{ name: v2 }] }")}\n---\n`;
-    const write = (name: string, text: string) => {
+    const write = (name: string, text: string, more = {}) => {
       const chart = { repository: "https://charts.example.net", name, version: "2.0.0" };
-      writeAtomically(join(folder, archivePath(chart)), packChart(name, chart.version, { "crds/all.yaml": text }));
+      writeAtomically(
+        join(folder, archivePath(chart)),
+        packChart(name, chart.version, { "crds/all.yaml": text, ...more }),
+      );
       return { name, chart, objects: [], objectsBefore: [] };
     };
     const live = (name: string, manager: string, more = {}, storedVersions = ["v2"]) => ({
       metadata: { name, managedFields: [{ manager }, { manager: "kube-apiserver" }], ...more },
       status: { storedVersions },
     });
+    const managing = (manager: string, field: string) => ({ manager, fieldsV1: { "f:spec": { [field]: {} } } });
     const upgrade = async (from: string) => {
-      const names = ["own", "added", "updated", "foreign", "templated", "shared", "migrated"];
+      const names = ["own", "added", "updated", "foreign", "templated", "shared", "migrated", "changed", "program"];
       const others = crd("gateways", "gateway.networking.k8s.io") + crd("monitors", "example.org");
-      const widgets = write("widgets", names.map((name) => crd(name)).join("") + others);
+      const widgets = write("widgets", names.map((name) => crd(name)).join("") + others, {
+        "charts/enabled/crds/all.yaml": crd("parts", "parts.example.net") + crd("new-parts", "parts.example.net"),
+        "charts/disabled/crds/all.yaml": crd("unwanted", "unwanted.example.net"),
+      });
       const addons = [widgets, write("gadgets", crd("shared")), write("gateway-api", "")] as unknown as AddonPlan[];
       const helm = "pulumi-resource-kubernetes";
       const items = [
@@ -88,6 +95,9 @@ describe("definitions in a chart", () => {
         live("templated", helm, { annotations: { "meta.helm.sh/release-name": "other" } }),
         live("shared", helm),
         live("migrated", helm, {}, ["v1", "v2"]),
+        live("changed", helm, { managedFields: [{ manager: helm }, managing("operator", "f:versions")] }),
+        live("program", "pulumi-kubernetes-5ba382c4"),
+        live("parts", helm, { managedFields: [managing(helm, "f:versions"), managing("cainjector", "f:conversion")] }),
       ];
       let applied: string[] = [];
       kubectl.respond = (command, args) => {
@@ -106,15 +116,28 @@ describe("definitions in a chart", () => {
 
     it("are updated if the stack has created them for this chart alone", async () => {
       assert.deepEqual(await upgrade("1.0.0"), {
-        applied: ["own", "added", "updated"],
+        applied: ["own", "added", "updated", "parts", "new-parts"],
         kept: [
-          ["foreign, templated", "another tool has installed them"],
+          ["foreign, templated, program", "another tool has installed them"],
           ["shared", "they also belong to add-on gadgets"],
           ["migrated", "the chart lacks a version in their status.storedVersions"],
+          ["changed", "operator has changed them"],
           ["gateways", "they also belong to add-on gateway-api"],
           ["monitors", "they also belong to another tool"],
         ],
       });
+    });
+
+    it("are announced by the preview of an upgrade", () => {
+      const [before, after, without] = [crd("same"), crd("same") + crd("added"), ""].map((text, index) => ({
+        name: "widgets",
+        chart: archivePath(write(`widgets${index}`, text).chart),
+        version: `${index}.0.0`,
+      }));
+      assert.match(ownDefinitionsNotice([before, after], folder) ?? "", /; new or changed: added$/);
+      assert.equal(ownDefinitionsNotice([after, after], folder), undefined);
+      assert.equal(ownDefinitionsNotice([after, before], folder), undefined);
+      assert.equal(ownDefinitionsNotice([after, without], folder), undefined);
     });
 
     it("stay in a downgrade", async () => {

@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, it } from "mocha";
+import { packChart } from "../../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { releasedCharts } from "../../../../stacks/plan/charts.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { provideCharts, releasedCharts } from "../../../../stacks/plan/charts.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { exampleFolder } from "../../../../tools/setup/places.js";
+import { replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
 
 describe("charts of a cluster's releases", () => {
   const files = readStackFiles(exampleFolder);
@@ -27,6 +33,23 @@ describe("charts of a cluster's releases", () => {
       usersIn("sol").filter((user) => !user.startsWith("add-on ")),
       ["autoscaler of downstream cluster dev"],
     );
+  });
+
+  it("can stay at the deployed version if a newer one cannot be downloaded", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "orrery-vendor-"));
+    const plan = planCluster("luna", files);
+    const addons = plan.addons.filter(({ name }) => name === "cert-manager");
+    const provide = () => provideCharts({ ...plan, addons }, folder, () => "v1.21.1");
+    replyTo({});
+    try {
+      await assert.rejects(provide(), /or copy the archive to \S+\.tgz$/);
+      const archive = join(folder, "vendor/charts/cert-manager-v1.21.1.tgz");
+      writeAtomically(archive, packChart("cert-manager", "v1.21.1"));
+      await assert.rejects(provide(), /to keep the deployed version, set addons.cert-manager.chart.version to v1.21.1/);
+    } finally {
+      restoreNetwork();
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it("do not include those that an engine installs", () => {
