@@ -1,4 +1,5 @@
 import { cli } from "../../config/command-name.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { Delivery, KubernetesObject, Values } from "../addon.ts";
 import { valuesInTemplate } from "./sveltos-templates.ts";
 
@@ -45,4 +46,20 @@ export function releaseIn(inputs: unknown): ReleaseInputs {
   const { name } = metadata;
   if (spec.values) return { name, delivery: "flux", values: spec.values };
   return { name, delivery: "argocd", values: spec.source?.helm?.valuesObject };
+}
+
+const versionPaths = new Map<string, PropertyKey[]>([
+  ["Application", ["source", "targetRevision"]],
+  ["ApplicationSet", ["template", "spec", "source", "targetRevision"]],
+  ["ClusterProfile", ["helmCharts", 0, "chartVersion"]],
+  ["HelmRelease", ["chart", "spec", "version"]],
+  ["OCIRepository", ["ref", "tag"]],
+]);
+
+/** Returns the version of the chart that an object of an engine installs, or a Helm release with these outputs. */
+export function chartVersionIn({ kind, spec, version }: Partial<KubernetesObject>): string | undefined {
+  const path = versionPaths.get(kind ?? "");
+  const found = kind === undefined ? version : path && valueAt(spec, path);
+  // The revision of an Application can also be a branch.
+  return typeof found === "string" && /^v?\d+\.\d+\.\d/.test(found) ? found : undefined;
 }

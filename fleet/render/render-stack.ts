@@ -7,8 +7,10 @@ import { ConfigError } from "../../config/problems.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
+import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
@@ -17,6 +19,7 @@ import { withoutPlan } from "../project/program-clusters.ts";
 import { rejectHarmfulCommit } from "./harmful-commits.ts";
 import {
   filesToKeep,
+  objectsIn,
   rejectLosses,
   rejectLostDigests,
   rejectMovedAddons,
@@ -65,18 +68,21 @@ function planRender({ stack, to }: RenderRequest, project: string, heldCharts?: 
   if (missing) throw new ConfigError([withoutPlan(missing)]);
   const images = join(project, imagesFolder);
   const folder = resolve(to);
-  const planWith = (releases: SharedConfig, downstreamAccess = {}) => {
+  const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
     const existing = { installers: pinnedImages(images), downstreamAccess, heldCharts, target: "repository" } as const;
-    const plan = planCluster(stack, { shared: releases, clusters }, existing);
+    const plan = planCluster(stack, { shared: releases, clusters }, { ...existing, delivered });
     return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };
   };
-  const texts = Object.values(renderedAgain(folder, planWith(shared).part));
+  const manifestsFor = (part: RepositoryPart): Record<string, string> =>
+    manifestsOf({ ...noLongerRendered(folder, part), ...renderedAgain(folder, part) }, part);
+  const first = planWith(shared).part;
+  const texts = Object.values(renderedAgain(folder, first));
+  const delivered = () => Object.values(manifestsFor(first)).flatMap(objectsIn);
   const earlier = texts.join();
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
-  const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts));
-  const files = { ...noLongerRendered(folder, plan.part), ...renderedAgain(folder, plan.part) };
-  return { ...plan, earlier: manifestsOf(files, plan.part) };
+  const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts), delivered);
+  return { ...plan, earlier: manifestsFor(plan.part) };
 }
 
 /**
@@ -106,7 +112,8 @@ export function renderStack(
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");
   const charts = plannedCharts(plan);
-  const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts)];
+  const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
+  const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
   return {
     stack,
     to: folder,

@@ -20,8 +20,9 @@ export async function runningCharts(read: InventoryReader): Promise<RunningChart
   const all = [...releases, ...deliverers.flatMap(chartsOf).map((chart) => ({ ...chart, isDeployed: undefined }))];
   return (addon, place) => {
     const found = all.find(({ name, namespace }) => name === addon && namespace === (place ?? namespace));
-    // Flux appends the digest of an OCI chart.
-    return found?.version ? { version: found.version.replace(/\+.*/, ""), isDeployed: found.isDeployed } : undefined;
+    // Flux appends the digest of an OCI chart. Other suffixes, as in `1.2.3+up4`, belong to the version.
+    const version = found?.version?.replace(/\+[0-9a-f]{12}$/, "");
+    return version ? { version, isDeployed: found?.isDeployed } : undefined;
   };
 }
 

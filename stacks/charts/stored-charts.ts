@@ -1,9 +1,9 @@
 /** Reads the versions of charts from a state or from rendered files, and records when they change. */
 
+import { chartVersionIn } from "../../catalogue/delivery/release-inputs.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { plainVersion } from "../../config/addons.ts";
-import { valueAt } from "../../config/schema-tree.ts";
 import type { Release } from "../../config/shared.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -13,22 +13,12 @@ import { type ChartId, chartKey, type PlannedChart } from "./planned-charts.ts";
 /** Returns undefined for a chart that is not deployed. */
 export type VersionOf = (chart: ChartId) => string | undefined;
 
-const versionPaths = new Map<string, PropertyKey[]>([
-  ["Application", ["source", "targetRevision"]],
-  ["ApplicationSet", ["template", "spec", "source", "targetRevision"]],
-  ["ClusterProfile", ["helmCharts", 0, "chartVersion"]],
-  ["HelmRelease", ["chart", "spec", "version"]],
-  ["OCIRepository", ["ref", "tag"]],
-]);
-
 /** @param objects of Kubernetes, and outputs of Helm releases */
 export function versionsIn(objects: readonly Partial<KubernetesObject>[]): VersionOf {
   const versions = new Map<unknown, string>();
-  for (const { kind, metadata, spec, name, version } of objects) {
-    const path = versionPaths.get(kind ?? "");
-    const found = kind === undefined ? version : path && valueAt(spec, path);
-    // The revision of an Application can also be a branch.
-    if (typeof found === "string" && /^v?\d+\.\d+\.\d/.test(found)) versions.set(metadata?.name ?? name, found);
+  for (const object of objects) {
+    const version = chartVersionIn(object);
+    if (version) versions.set(object.metadata?.name ?? object.name, version);
   }
   return ({ addon, cluster }) => {
     if (cluster === undefined) return versions.get(addon);

@@ -55,7 +55,7 @@ import { planItems } from "./backups/items.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
-import { withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
+import { type Delivered, deliveredIn, withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { planDnsDomain } from "./dns-domain.ts";
 import { capacityWarnings } from "./downstream/capacity.ts";
@@ -104,6 +104,8 @@ export interface Existing extends WithGroups {
   deployed?: MaybeObserved;
   /** The same as in `deployed`, for a plan without a state. */
   downstreamAccess?: Deployed["downstreamAccess"];
+  /** The objects in the repository, for a plan without a state. @default those in `deployed` */
+  delivered?: Delivered;
   /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
   target?: "cluster" | "repository";
 }
@@ -296,7 +298,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   problems.push(...netbootProblems(stack, context, site.clusters));
   const planAlone = (other: string) =>
     checkCluster(other, { shared, clusters: { [other]: site.clusters[other] as ClusterConfig } }).plan;
-  const prefixed = withDeployedPrefix(planned, config, deployed);
+  const { delivered = deliveredIn(deployed) } = existing;
+  const prefixed = withDeployedPrefix(planned, config, delivered);
   const mirrored = withSpegelMirrors(prefixed, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
   const addons = withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planAlone);
   const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
@@ -314,6 +317,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     provided: addons.flatMap(({ provides }) => provides),
     ...(deployed?.downstream ? { running: deployed.downstream } : {}),
     observed: deployed,
+    delivered,
     access: deployed?.downstreamAccess ?? existing.downstreamAccess,
     installers:
       installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),

@@ -3,29 +3,82 @@
  * the prefix would delete the records of the user's objects.
  */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { usualPrefix } from "../../../catalogue/external-dns.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import type { Deployed } from "../../../facts/facts.ts";
-import { storedCharts } from "../../charts/stored-charts.ts";
+import type { Deployed, KubernetesObject } from "../../../facts/facts.ts";
+import { types } from "../../../facts/resource-types.ts";
+import { isPartOf } from "../../../facts/urn.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
+const keeps = `keeps the annotation prefix ${newPrefix}`;
 
-/** Keeps the prefix of such a deployed add-on, until the stack file names one. */
-export function withDeployedPrefix(addons: AddonPlan[], config: ClusterConfig, deployed?: Deployed): AddonPlan[] {
-  const kept = addons.filter(({ name, values }) => {
-    if (!deployed || values.annotationPrefix !== usualPrefix) return false;
-    const isNamed = ["settings", "values"].some((key) => valueAt(config.addons, [name, key, "annotationPrefix"]));
-    const stored = deployed.chartOf?.(name)?.values;
-    if (isNamed || !stored || (stored.annotationPrefix ?? newPrefix) !== newPrefix) return false;
-    return compareVersions(storedCharts(deployed)({ addon: name }) ?? "", "1.22") >= 0;
-  });
-  return kept.reduce((all, { name, warnings = [] }) => {
-    const warning = `keeps the annotation prefix ${newPrefix}, so it ignores the host names of the other add-ons; add your annotations with the prefix ${usualPrefix}, then set addons.${name}.settings.annotationPrefix to it`;
+/** Returns the objects and Helm releases of the last `up`, or of the last `render`. */
+export type Delivered = () => readonly Partial<KubernetesObject>[];
+
+export function deliveredIn(deployed: Deployed | undefined): Delivered {
+  return () =>
+    (deployed?.resources?.() ?? []).flatMap(({ urn, outputs }) =>
+      isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters) ? [outputs] : [],
+    );
+}
+
+/**
+ * Keeps the prefix of such a deployed add-on, until the stack file names one.
+ * @param downstream the cluster's name, and the paths of its add-ons in the stack file
+ */
+export function withDeployedPrefix(
+  addons: AddonPlan[],
+  config: ClusterConfig,
+  delivered: Delivered,
+  downstream?: { name: string; pathOfAddon: (addon: string) => string },
+): AddonPlan[] {
+  const unnamed = addons.filter(
+    ({ name, values }) =>
+      values.annotationPrefix === usualPrefix &&
+      !["settings", "values"].some((key) => valueAt(config.addons, [name, key, "annotationPrefix"])),
+  );
+  return unnamed.reduce((all, { name, values: planned, warnings = [] }) => {
+    // The flag overrides the variable, and external-dns exits if it gets the flag twice.
+    if (/annotation[-_]prefix/i.test(JSON.stringify([planned.extraArgs, planned.env])))
+      return withContent(all, name, ({ values: { annotationPrefix: _, ...values } }) => ({ values }));
+    if (!hasNewPrefix(delivered(), name, downstream?.name)) return all;
+    const setting = `${downstream?.pathOfAddon(name) ?? `addons.${name}`}.settings.annotationPrefix`;
+    const warning = `${keeps}, so it ignores the host names of the other add-ons; add your annotations with the prefix ${usualPrefix}, then set ${setting} to it`;
     return withContent(all, name, ({ values }) => ({ values: { ...values, annotationPrefix: newPrefix } })).map(
       (each) => (each.name === name ? { ...each, warnings: [...warnings, warning] } : each),
     );
   }, addons);
+}
+
+function hasNewPrefix(objects: ReturnType<Delivered>, addon: string, cluster?: string): boolean {
+  const named = (wanted: string) =>
+    objects.filter(({ metadata, name }) => [wanted, `${wanted}-values`].includes(metadata?.name ?? String(name)));
+  const names = cluster === undefined ? [addon] : [`${cluster}-${addon}`, `downstream-${addon}`];
+  const own = names.map(named).find((found) => found.length > 0) ?? [];
+  // Some deliveries have the values as a template, which is not YAML.
+  const text = JSON.stringify(own.map(({ spec, data, values }) => [spec, data, values]));
+  const [, prefix] = /annotationPrefix[\\"']*:[\\"'\s]*([^\\"'\s]+)/.exec(text) ?? [];
+  if (prefix) return prefix === newPrefix;
+  // With this flag, the newer chart has never started.
+  return (
+    compareVersions(own.map(chartVersionIn).find(Boolean) ?? "", "1.22") >= 0 && !text.includes("pihole-api-version")
+  );
+}
+
+/** For `render`, which prints no other warnings of add-ons. */
+export function keptPrefixWarnings(
+  addons: readonly AddonPlan[],
+  downstream: Readonly<Record<string, readonly AddonPlan[]>> = {},
+): string[] {
+  return [[undefined, addons] as const, ...Object.entries(downstream)].flatMap(([cluster, all]) =>
+    all.flatMap(({ name, warnings = [] }) =>
+      warnings.flatMap((text) =>
+        text.startsWith(keeps) ? `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}` : [],
+      ),
+    ),
+  );
 }

@@ -51,6 +51,7 @@ import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
 import type { BackupSite } from "../backups/downstream.ts";
 import { bucketOf } from "../backups/settings.ts";
+import type { Delivered } from "../dns/annotation-prefix.compat.ts";
 import { planDownstreamAddresses } from "../network/downstream.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
@@ -88,6 +89,8 @@ interface Management extends RouteSite, Pick<BackupSite, "backups"> {
   observed?: MaybeObserved;
   /** Defaults that its clusters on Proxmox VE were created without. @default none */
   access?: DeployedAccess | undefined;
+  /** @default nothing was delivered */
+  delivered?: Delivered;
   /** Installers with digests. The others have none. */
   installers: readonly string[];
 }
@@ -144,7 +147,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     offers: offersOf(config),
     ...placeOf(downstream, shared),
   };
-  const platform = planPlatform(targets, config, site);
+  const platform = planPlatform(targets, config, site, management.delivered);
   problems.push(...serviceProblems(site, platform.addons), ...tenantProblems(site, management.running));
   const withCapsuleProxy = targets.filter(({ name }) =>
     platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),

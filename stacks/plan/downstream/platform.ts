@@ -32,6 +32,7 @@ import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
+import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { addonPaths } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 
@@ -64,6 +65,7 @@ export function planPlatform(
   targets: readonly PlatformTarget[],
   config: ClusterConfig,
   site: Site & BackupSite,
+  delivered: Delivered = () => [],
 ): Platform {
   const { downstream, facts: management } = site;
   const problems: Problem[] = [];
@@ -84,10 +86,11 @@ export function planPlatform(
     );
     const saved = planDownstreamBackups(target.name, ownConfig, planned, site);
     if (saved.backups) backups[target.name] = saved.backups;
-    const addons = withSpegelMirrors(saved.addons, facts, () => [
+    const { relocate, pathOfAddon, isOwn } = places(target.name);
+    const prefixed = withDeployedPrefix(saved.addons, ownConfig, delivered, { name: target.name, pathOfAddon });
+    const addons = withSpegelMirrors(prefixed, facts, () => [
       [{ ...registriesPatch(target.registryMirrors) }, ...target.config.patches.flat()],
     ]);
-    const { relocate, pathOfAddon, isOwn } = places(target.name);
     problems.push(...(own.length > 0 ? own : saved.problems).map(relocate));
     for (const addon of addons.filter(({ secrets }) => secrets.length > 0 && !site.offers["external-secrets"])) {
       const place = pathOfAddon(addon.name);

@@ -52,6 +52,16 @@ describe("fleet render", () => {
 
   const platform = { "metrics-server": true, "kubelet-csr-approver": true, "cert-manager": true };
 
+  it("keeps the annotation prefix that external-dns has used with the files of Orrery 1.2", () => {
+    const settings = { url: "http://192.0.2.53", sources: ["service"], domains: ["example.net"] };
+    say("flux", { flux: true, "external-dns-powerdns": { chart: { version: "1.22.0" }, settings } });
+    const path = render().added.find((each) => each.endsWith("/external-dns-powerdns.yaml")) ?? assert.fail();
+    writeFileSync(join(repository, path), content()[path].replace(/^ +annotationPrefix: .*\n/m, ""));
+    assert.match(render().warnings?.join() ?? "", /add-on external-dns-powerdns: keeps the annotation prefix/);
+    assert.match(content()[path], /annotationPrefix: external-dns\.kubernetes\.io\//);
+    assert.deepEqual(render().changed, []);
+  });
+
   it("writes one file per add-on for Argo CD, with its additional objects", () => {
     say("argocd", platform);
     assert.deepEqual(render().added, [

@@ -12,10 +12,13 @@ import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
 import { clusterSchema, type StackFiles } from "../../../../config/index.ts";
 import { describe as describeProblem } from "../../../../config/problems.ts";
 import { validPart } from "../../../../config/valid-part.ts";
-import type { Deployed } from "../../../../facts/facts.ts";
+import type { Deployed, KubernetesObject } from "../../../../facts/facts.ts";
+import { types } from "../../../../facts/resource-types.ts";
 import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
+import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { chartsOfStep } from "../../../../fleet/run/upgrade-charts.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import type { Inventory } from "../../../../operations/picture/owner-inventory.ts";
 import { chartStepProblems, chartStepRefusal } from "../../../../stacks/charts/chart-steps.ts";
 import {
   limitWarnings,
@@ -24,15 +27,17 @@ import {
   untestedWarnings,
 } from "../../../../stacks/charts/chart-warnings.ts";
 import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { runningCharts } from "../../../../stacks/charts/running-charts.ts";
 import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
 import { isSameRelease } from "../../../../stacks/checks/staging.ts";
 import { versionProblems } from "../../../../stacks/checks/version-changes.ts";
+import { keptPrefixWarnings } from "../../../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../../../stacks/plan/release-charts.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
-import { platformConfig } from "../../../support/platform.ts";
+import { platformAddons, platformConfig } from "../../../support/platform.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
@@ -371,17 +376,83 @@ describe("external-dns", () => {
     );
   });
 
-  it("keeps the prefix of a newer chart that was deployed without one, until the stack file names one", () => {
-    const prefixAfter = (version: string, settings = {}): unknown => {
-      const chartOf = (addon: string) =>
-        addon === name ? { delivery: "direct", values: { policy: "sync" } } : undefined;
-      const deployed = { ...stateOf(planOf(clusterWith(version))), chartOf };
-      return addonIn(planCluster("sol", siteOf(clusterWith("1.22.0", settings)), { deployed })).values.annotationPrefix;
+  const [usual, newer] = ["external-dns.alpha.kubernetes.io/", "external-dns.kubernetes.io/"];
+  const pdns = "external-dns-powerdns";
+  const entry = (version: string, more = {}) => ({
+    ...at(version),
+    settings: { url: "http://192.0.2.53", sources: ["service"], ...more },
+    existingSecrets: true,
+  });
+  const objectsOf = (plan: ClusterPlan) => Object.values(filesOf(plan)).flatMap(objectsIn);
+  const planAfter = (cluster: object, objects: readonly KubernetesObject[]): ClusterPlan =>
+    planCluster("sol", siteOf(cluster), { target: "repository", delivered: () => objects });
+  /** Returns the objects as Orrery 1.2 has written them. */
+  const withoutPrefix = (cluster: object): KubernetesObject[] =>
+    JSON.parse(JSON.stringify(objectsOf(planOf(cluster))).replaceAll("annotationPrefix", "unknown"));
+  const own = (delivery: string) => (chosen: object) => ({
+    domain: "example.net",
+    addons: { [delivery]: delivery === "argocd" ? platformAddons.argocd : true, [pdns]: { ...chosen, delivery } },
+  });
+  const below = (platform: string) => (chosen: object) =>
+    platformConfig({ delivery: "git", platform, clusters: { media: { id: 1, addons: { [pdns]: chosen } } } });
+
+  for (const [title, clusterOf] of Object.entries({
+    "delivery by Argo CD": own("argocd"),
+    "delivery by Flux": own("flux"),
+    "delivery by Sveltos": own("sveltos"),
+    "a downstream cluster of Sveltos": below("sveltos"),
+    "a downstream cluster of Argo CD": below("argocd"),
+  })) {
+    it(`keeps the prefix of a newer chart that runs without one, until the stack file names one: ${title}`, () => {
+      const prefixIn = ({ addons, downstream }: ClusterPlan): unknown =>
+        (downstream?.addons.media ?? addons).find((addon) => addon.name === pdns)?.values.annotationPrefix;
+      const cluster = clusterOf(entry("1.22.0"));
+      const kept = planAfter(cluster, withoutPrefix(cluster));
+      assert.equal(prefixIn(kept), newer);
+      assert.ok(JSON.stringify(filesOf(kept)).includes(newer));
+      assert.match(keptPrefixWarnings(kept.addons, kept.downstream?.addons).join(), /then set \S*addons\.external-dns/);
+      const plans = [
+        planAfter(cluster, objectsOf(kept)),
+        planAfter(cluster, objectsOf(planOf(cluster))),
+        planAfter(cluster, withoutPrefix(clusterOf(entry("1.21.1")))),
+        planAfter(clusterOf(entry("1.22.0", { annotationPrefix: usual })), objectsOf(kept)),
+      ];
+      assert.deepEqual(plans.map(prefixIn), [newer, usual, usual, usual]);
+    });
+  }
+
+  it("keeps that prefix in a Helm release, unless a flag has stopped the newer chart", () => {
+    const prefixAfter = (extraArgs: object): unknown => {
+      const outputs = {
+        name,
+        chart: "vendor/charts/external-dns-1.22.0.tgz",
+        version: "1.22.0",
+        values: { extraArgs },
+      };
+      const urn = `urn:pulumi:sol::orrery::${types.platformAddons}$${types.helmRelease}::sol-${name}`;
+      const deployed = {
+        ...deployedIn({}),
+        resources: () => [{ urn, name, type: types.helmRelease, outputs }],
+      } as Deployed;
+      return addonIn(planCluster("sol", siteOf(clusterWith("1.22.0")), { deployed })).values.annotationPrefix;
     };
-    const annotationPrefix = "external-dns.alpha.kubernetes.io/";
+    assert.deepEqual([{}, { "pihole-api-version": "6" }].map(prefixAfter), [newer, usual]);
+  });
+
+  it("gets no second prefix if the user's values have the flag", () => {
+    const values = { extraArgs: { "annotation-prefix": "example.net/" } };
+    const { addons } = planOf(own("flux")({ ...entry("1.21.1"), values }));
+    assert.equal("annotationPrefix" in (addons.find((addon) => addon.name === pdns) ?? assert.fail()).values, false);
+  });
+});
+
+describe("running versions of charts", () => {
+  it("lose the digest that Flux appends, but not their own suffix", async () => {
+    const releases = ["1.2.3+0123456789ab", "1.2.3+up4"].map((version) => ({ name: version, version }));
+    const running = await runningCharts(async () => ({ releases, deliverers: [] }) as unknown as Inventory);
     assert.deepEqual(
-      [prefixAfter("1.22.0"), prefixAfter("1.21.1"), prefixAfter("1.22.0", { annotationPrefix })],
-      ["external-dns.kubernetes.io/", annotationPrefix, annotationPrefix],
+      releases.map(({ name }) => running(name, undefined)?.version),
+      ["1.2.3", "1.2.3+up4"],
     );
   });
 });
