@@ -63,10 +63,11 @@ export default defineAddon({
   tested: "pods",
   sources: [
     "https://github.com/openbao/openbao-helm, openbao-0.29.2 (2.6.2): charts/openbao/values.yaml, templates/, Chart.yaml: Kubernetes 1.30 and newer",
+    "https://github.com/openbao/openbao-helm/releases/tag/openbao-0.29.6: has 2.6.3, with security fixes",
     "https://github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/: seal/static.mdx, self-init.mdx, storage/raft.mdx, audit.mdx; command/server.go: Initialize",
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/user-guide/diffing.md",
   ],
-  chart: { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.2" },
+  chart: { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.6" },
   kubernetes: { "0.29": { from: "1.30" } },
   // An older server may be unable to read the data. Source: openbao/openbao, v2.6.2, upgrade guide.
   upgradePath: { up: "any", down: "patch" },

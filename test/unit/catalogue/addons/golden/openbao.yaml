@@ -2,7 +2,7 @@ sol:
   chart:
     repository: https://openbao.github.io/openbao-helm
     name: openbao
-    version: 0.29.2
+    version: 0.29.6
   namespace:
     name: openbao
     podSecurity: restricted
