@@ -73,6 +73,7 @@ type ContainerState = Partial<
 
 interface ContainerStatus {
   name: string;
+  image?: string;
   containerID?: string;
   state?: ContainerState;
   lastState?: ContainerState;

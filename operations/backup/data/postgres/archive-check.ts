@@ -9,18 +9,21 @@ import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
 import type { PodObject } from "../../../clients/objects.ts";
 import { Bucket } from "../../bucket.ts";
 import type { DataContext } from "../types.ts";
-import type { Archiver } from "./archiver.ts";
+import { type Archiver, pendingPods, sidecarName } from "./archiver.ts";
 import { checksumVariables, variablesFor, walKey } from "./barman.ts";
 import { accessSecretName, type Database, databaseId, type Place, partsOf, query, readDatabase } from "./cluster.ts";
 
 export interface ArchiveFailure {
   reason: string;
-  /** False if the database has no pod that could have tried. */
-  isRunning: boolean;
+  /** `start` if the database has no pod that could have tried, and `image` if that is because of the sidecar. */
+  cause: "archive" | "image" | "start";
 }
 
 /** Time for the pods to start or to restart, one at a time, in seconds. */
-const restartSeconds = 900;
+const restartSeconds = 960;
+
+/** The part of that time after which an image that cannot be pulled ends the wait, because the database can be down. */
+const pullSeconds = 120;
 
 /** After a failure, PostgreSQL waits for a minute. */
 const archiveSeconds = 180;
@@ -46,8 +49,13 @@ export async function archiveFailure(
     if (!live) throw new Error(`${databaseId(place)} no longer exists`);
     return live;
   };
-  const [outdated] = await tryUntil(async () => outdatedParts(place, await read(), archiver, context), restartSeconds);
-  if (outdated && !(await read()).status?.readyInstances) return { reason: outdated, isRunning: false };
+  let outdated: string | undefined;
+  for (let waited = 0; waited === 0 || (outdated && waited < restartSeconds); waited += pullSeconds) {
+    [outdated] = await tryUntil(async () => outdatedParts(place, await read(), archiver, context), pullSeconds);
+    const reason = outdated && (await pullFailure(place, context.kubectl).catch(() => undefined));
+    if (reason) return { reason, cause: "image" };
+  }
+  if (outdated && !(await read()).status?.readyInstances) return { reason: outdated, cause: "start" };
   let segment: string | undefined;
   const [missing] = await tryUntil(async () => {
     segment ??= await switchWal(await read(), context.kubectl);
@@ -57,12 +65,28 @@ export async function archiveFailure(
   const [failure, last] = [failureIn(await read()), await lastWal(folder, context)];
   // Older files can be first in the queue, and a replica of another database cannot end a file.
   if (!outdated && !failure && last !== before) return undefined;
-  return { reason: redacted(outdated ?? failure ?? missing), isRunning: true };
+  return { reason: redacted(outdated ?? failure ?? missing), cause: "archive" };
 }
 
 /** Returns the error of the last attempt to archive; undefined if that has succeeded. */
 export function failureIn(live: Database | undefined): string | undefined {
   return live?.status?.conditions?.find(({ reason }) => reason === "ContinuousArchivingFailing")?.message;
+}
+
+/** Returns whether the operator has stopped managing a database, because it does not reach a plugin. */
+export function isBlocked(status: Database["status"]): boolean {
+  return status?.phase?.includes("cannot proceed") ?? false;
+}
+
+async function pullFailure(place: Place, kubectl: Kubectl): Promise<string | undefined> {
+  const states = (await pendingPods(place, kubectl)).flatMap(({ status }) => status?.initContainerStatuses ?? []);
+  const sidecar = states.find(
+    ({ name, state }) => name === sidecarName && /ImagePull/.test(state?.waiting?.reason ?? ""),
+  );
+  return (
+    sidecar &&
+    `its node cannot pull the image ${sidecar.image}; provide it, or set addons.cloudnative-pg-barman to false`
+  );
 }
 
 /** Archives the current WAL file. */
@@ -94,7 +118,7 @@ async function outdatedParts(
   { kubectl, access }: DataContext,
 ): Promise<string[]> {
   const phase = [status.phase ?? "CloudNativePG has not started it", status.phaseReason].filter(Boolean).join(": ");
-  if (!status.readyInstances || status.phase?.includes("cannot proceed")) return [phase];
+  if (!status.readyInstances || isBlocked(status)) return [phase];
   const isPlugin = archiver === "plugin";
   const roles = ["roles.rbac.authorization.k8s.io", place.name, "--namespace", place.namespace];
   const [role, pods] = await Promise.all([
@@ -104,7 +128,7 @@ async function outdatedParts(
   if (role && !role.rules.some(({ resourceNames }) => resourceNames?.includes(accessSecretName(place))))
     return [`the Role ${place.name} does not allow the Secret yet`];
   const isCurrent = ({ spec: { initContainers = [], containers, volumes = [] } }: PodObject): boolean => {
-    const sidecar = initContainers.find(({ name }) => name === "plugin-barman-cloud");
+    const sidecar = initContainers.find(({ name }) => name === sidecarName);
     const variables = (isPlugin ? sidecar : containers[0])?.env?.map(({ name }) => name) ?? [];
     const wanted = [...(spec.env ?? []), ...(isPlugin ? variablesFor(access) : [])].map(({ name }) => name);
     const hasAuthority = volumes.some(({ name }) => name === "barman-certificates");

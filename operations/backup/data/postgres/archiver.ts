@@ -10,7 +10,8 @@ import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
 import { failedWith } from "../../../clients/errors.ts";
 import type { Kubectl } from "../../../clients/kubectl.ts";
-import { findObject, putObject } from "../objects.ts";
+import type { PodObject } from "../../../clients/objects.ts";
+import { findObject, mergeInto, putObject } from "../objects.ts";
 import type { DataContext } from "../types.ts";
 import { checksumVariables, type ObjectStore, objectStore, variablesFor } from "./barman.ts";
 import {
@@ -20,12 +21,15 @@ import {
   databaseId,
   otherPlugins,
   type Place,
+  partsOf,
   patchDatabase,
   pluginName,
 } from "./cluster.ts";
 
 /** The values of `method` in a Backup. */
 export type Archiver = "plugin" | "barmanObjectStore";
+
+export const sidecarName = "plugin-barman-cloud";
 
 const storeType = "objectstores.barmancloud.cnpg.io";
 
@@ -37,6 +41,8 @@ const sidecarResources = { requests: { cpu: "10m", memory: "64Mi" }, limits: { c
 /** Time for Argo CD, Flux or Sveltos to install the plugin, in seconds. */
 const installSeconds = 600;
 
+const gitHint = "with delivery by Git, push the files of `render`";
+
 /** Returns the archiver that Orrery has set; undefined if there is none. */
 export function archiverOf(live: Database): Archiver | undefined {
   if (otherPlugins(live).length < (live.spec.plugins?.length ?? 0)) return "plugin";
@@ -47,17 +53,22 @@ export function archiverOf(live: Database): Archiver | undefined {
 /** Returns the archiver of the cluster. */
 export async function availableArchiver(context: DataContext): Promise<Archiver> {
   if (!context.barmanPlugin) return "barmanObjectStore";
+  let isWaiting = false;
   const missing = await waitUntil(async () => {
     try {
       await context.kubectl("get", storeType, "--output", "name");
       return [];
     } catch (error) {
-      if (failedWith(error, "missing-type")) return [storeType];
-      throw error;
+      if (!failedWith(error, "missing-type")) throw error;
+      if (!isWaiting) context.progress(`waiting for the Barman Cloud plugin; ${gitHint}`);
+      isWaiting = true;
+      return [storeType];
     }
   }, installSeconds);
   if (missing.length === 0) return "plugin";
-  (context.warn ?? context.progress)("using the built-in Barman, because its plugin is not installed yet");
+  (context.warn ?? context.progress)(
+    `using the built-in Barman, because its plugin is not installed yet; ${gitHint}, and then run \`backup\``,
+  );
   return "barmanObjectStore";
 }
 
@@ -108,6 +119,51 @@ export async function startArchiving(
   });
 }
 
+/** Reads the settings with which a database archives, and returns a function that sets them again. */
+export async function rememberArchiving(live: Database, kubectl: Kubectl): Promise<() => Promise<void>> {
+  const place = placeIn(live);
+  const own = [accessSecretName(place), "--namespace", place.namespace];
+  const [secret, store] = await Promise.all([
+    findObject(kubectl, "secrets", ...own),
+    findObject<{ spec: { configuration: object } }>(kubectl, storeType, ...own),
+  ]);
+  const { plugins = null, env = null, backup: { barmanObjectStore: builtIn, retentionPolicy = null } = {} } = live.spec;
+  // A merge patch keeps the fields that it does not name.
+  const whole = (fields?: object): object | null => (fields ? { endpointCA: null, ...fields } : null);
+  return async () => {
+    if (secret) await mergeInto(kubectl, ["secrets", ...own], { data: secret.data });
+    const spec = store && { ...store.spec, configuration: whole(store.spec.configuration) };
+    if (spec) await mergeInto(kubectl, [storeType, ...own], { spec });
+    const annotations = { [settingsAnnotation]: live.metadata.annotations?.[settingsAnnotation] ?? null };
+    await patchDatabase(place, kubectl, {
+      metadata: { uid: live.metadata.uid, annotations },
+      spec: { plugins, env, backup: { barmanObjectStore: whole(builtIn), retentionPolicy } },
+    });
+  };
+}
+
+/** Returns the pods that have not started, and have the plugin's sidecar. */
+export async function pendingPods(place: Place, kubectl: Kubectl): Promise<PodObject[]> {
+  const pods = await partsOf<PodObject>(place, kubectl, "pods", "cnpg.io/podRole=instance");
+  return pods.filter(
+    ({ spec, status }) => status?.phase === "Pending" && spec.initContainers?.some(({ name }) => name === sidecarName),
+  );
+}
+
+/** For a database that has left the plugin. The operator updates no pod while one is not ready, but creates a missing one. */
+export async function replacePendingPods(place: Place, kubectl: Kubectl): Promise<void> {
+  for (const { metadata } of await pendingPods(place, kubectl))
+    await kubectl(
+      "delete",
+      "pods",
+      metadata.name,
+      "--namespace",
+      place.namespace,
+      "--ignore-not-found",
+      "--wait=false",
+    );
+}
+
 /** Ends what Orrery has set. Keeps the variables, whose removal would restart the database. */
 export async function stopArchiving(place: Place, live: Database | undefined, kubectl: Kubectl): Promise<void> {
   const archiver = live && archiverOf(live);
@@ -115,6 +171,7 @@ export async function stopArchiving(place: Place, live: Database | undefined, ku
     const spec =
       archiver === "plugin" ? withoutPlugin(live) : { backup: { barmanObjectStore: null, retentionPolicy: null } };
     await patchDatabase(place, kubectl, { metadata: { annotations: { [settingsAnnotation]: null } }, spec });
+    if (archiver === "plugin" && otherPlugins(live).length === 0) await replacePendingPods(place, kubectl);
   }
   const own = [accessSecretName(place), "--namespace", place.namespace];
   if (await findObject(kubectl, storeType, ...own)) await kubectl("delete", storeType, ...own, "--ignore-not-found");
@@ -148,9 +205,10 @@ async function putStore(
   retentionPolicy?: string,
 ): Promise<object> {
   const metadata = { name: accessSecretName(database.metadata), namespace: database.metadata.namespace };
-  // A ResourceQuota can require the kinds of requests and limits that the database has.
+  // A ResourceQuota can require the kinds of requests and limits that the database has. A limit is the default request.
+  const has = (kind: string, name: string): unknown => valueAt(database.spec, ["resources", kind, name]);
   const resources = Object.entries(sidecarResources).map(([kind, amounts]) => {
-    const own = Object.entries(amounts).filter(([name]) => valueAt(database.spec, ["resources", kind, name]));
+    const own = Object.entries(amounts).filter(([name]) => has(kind, name) ?? has("limits", name));
     return [kind, Object.fromEntries(own)];
   });
   const sidecar = { env: variablesFor(access), resources: Object.fromEntries(resources) };

@@ -10,8 +10,17 @@ import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
 import type { NamespacedObject } from "../../../clients/objects.ts";
 import { putObject } from "../objects.ts";
 import type { DataContext } from "../types.ts";
-import { archiveFailure, failureIn, lastWal } from "./archive-check.ts";
-import { type Archiver, archiverFor, archiverOf, methodFields, startArchiving, stopArchiving } from "./archiver.ts";
+import { archiveFailure, failureIn, isBlocked, lastWal } from "./archive-check.ts";
+import {
+  type Archiver,
+  archiverFor,
+  archiverOf,
+  methodFields,
+  rememberArchiving,
+  replacePendingPods,
+  startArchiving,
+  stopArchiving,
+} from "./archiver.ts";
 import { pointsIn } from "./barman.ts";
 import { apiVersion, type Database, databaseId, type Place, readDatabase } from "./cluster.ts";
 import { waitForTransfer } from "./transfer.ts";
@@ -34,7 +43,7 @@ const target = "primary";
 
 /**
  * Starts the backups once the pods have archived a WAL file. Otherwise, it turns archiving off, unless that would break a
- * chain of WAL files which the bucket already has.
+ * chain of WAL files which the bucket already has, or the earlier settings have worked.
  */
 export async function schedule(
   place: Place,
@@ -47,12 +56,21 @@ export async function schedule(
   const [earlier, before] = await Promise.all([readObject<Schedule>(kubectl, ...own), lastWal(folder, context)]);
   const bucket = `${access.endpoint} s3://${access.bucket}`;
   const isMoved = earlier !== undefined && (bucketOf(earlier, live) ?? bucket) !== bucket;
-  const proven = earlier && !isMoved ? (earlier.spec.method ?? "barmanObjectStore") : undefined;
-  const archiver = await archiverFor(live, context);
+  const scheduled = earlier && (earlier.spec.method ?? "barmanObjectStore");
+  const ready = live.status?.readyInstances ?? 0;
+  // The operator restarts no pod while another one is down, so the primary would lack the plugin.
+  const staysBuiltIn =
+    scheduled === "barmanObjectStore" && archiverOf(live) === scheduled && ready < Number(live.spec.instances ?? 1);
+  const archiver = staysBuiltIn ? scheduled : await archiverFor(live, context);
+  const hasWorked = before !== undefined || isMoved;
+  const isWorking = hasWorked && scheduled === archiverOf(live) && !failureIn(live) && !isBlocked(live.status);
+  const isChanged = scheduled !== undefined && (isMoved || (scheduled === "plugin" && archiver !== scheduled));
+  const undo = isWorking && isChanged ? await rememberArchiving(live, kubectl) : undefined;
   if (archiver !== archiverOf(live)) context.progress(`waiting until ${databaseId(place)} archives its WAL`);
   await startArchiving(live, archiver, folder, context);
+  if (archiver !== "plugin" && archiverOf(live) === "plugin") await replacePendingPods(place, kubectl);
   // Its nodes can be lost, and a recovery must not wait for it.
-  if (proven === archiver && !live.status?.readyInstances)
+  if (scheduled === archiver && ready === 0)
     return { text: "is not ready, so its archiving was not tested", isNew: false };
   const failure = await archiveFailure(place, archiver, { folder, before }, context);
   if (!failure) {
@@ -72,23 +90,29 @@ export async function schedule(
         backupOwnerReference: "self",
       },
     });
-    return undefined;
+    const isLate = staysBuiltIn && context.barmanPlugin;
+    return isLate ? { text: "keeps the built-in Barman, because an instance is not ready", isNew: false } : undefined;
   }
   const program = archiver === "plugin" ? "the Barman Cloud plugin" : "the built-in Barman";
-  const causes = failure.isRunning ? `; ${causesFor(archiver, context)}` : "";
+  const causes = failure.cause === "archive" ? `; ${causesFor(archiver, context)}` : "";
   const text = `cannot archive its WAL with ${program}: ${failure.reason}${causes}`;
-  // The plugin can be about to be removed.
-  const isKept = proven === archiver || proven === "barmanObjectStore";
+  if (undo) {
+    await undo();
+    if (scheduled !== "plugin") await replacePendingPods(place, kubectl);
+    // The failed step also keeps `up` from removing the plugin.
+    return { text: `${text}; it keeps its earlier settings`, isNew: true };
+  }
+  // The plugin can be gone.
+  const isKept = scheduled === archiver || scheduled === "barmanObjectStore";
   if (!isKept || !before) {
     await unschedule(place, kubectl);
-    return {
-      text: `${text}; archiving is off, so that it cannot fill the volume`,
-      isNew: failure.isRunning && !isKept,
-    };
+    const isNew = (failure.cause !== "start" || ready > 0) && (!isKept || isMoved);
+    return { text: `${text}; archiving is off, so that it cannot fill the volume`, isNew };
   }
-  if (proven === archiver) return { text: `${text}; its volume fills until this is fixed`, isNew: false };
+  if (scheduled === archiver) return { text: `${text}; its volume fills until this is fixed`, isNew: isMoved };
   await startArchiving((await readDatabase(place, kubectl)) ?? live, "barmanObjectStore", folder, context);
-  return { text: `${text}; it keeps the built-in Barman`, isNew: false };
+  await replacePendingPods(place, kubectl);
+  return { text: `${text}; it keeps the built-in Barman`, isNew: isMoved };
 }
 
 export async function unschedule(place: Place, kubectl: Kubectl): Promise<void> {

@@ -85,6 +85,17 @@ describe("backups of a database", () => {
     return objects[0] ?? assert.fail();
   }
 
+  /** Leaves the objects of version 1.2, whose schedule has neither a method nor the bucket. */
+  async function deployEarlier(): Promise<void> {
+    await apply();
+    await method.protect(item, builtIn());
+    for (const { metadata, spec } of api().all("scheduledbackups.postgresql.cnpg.io")) {
+      delete metadata.annotations;
+      delete spec.method;
+    }
+    await settle();
+  }
+
   function test(title: string, work: () => Promise<void>): void {
     it(title, () =>
       new ClusterTools(rig.options.cluster).use(async (tools) => {
@@ -277,8 +288,7 @@ describe("backups of a database", () => {
   });
 
   test("move from the built-in Barman to the plugin and back, in one folder that both restore", async () => {
-    await apply();
-    await method.protect(item, builtIn());
+    await deployEarlier();
     const point = await insert("built-in");
     await method.protect(item, context);
     await apply();
@@ -306,17 +316,58 @@ describe("backups of a database", () => {
     assert.equal(await method.drill(item, await latest(), builtIn()), "databases app (1 kB)");
   });
 
-  test("need the plugin for an image without Barman, and are turned off without it", async () => {
+  test("of version 1.2 bring a lost database back with the plugin", async () => {
+    await deployEarlier();
+    await insert("row");
+    await lose();
+    await method.holdIfLost(item, context);
+    await method.recover(item, context);
+    await apply();
+    await method.backUp(item, context);
+    assert.deepEqual([rows(), archivers(), warnings], [["row"], [pluginName], []]);
+  });
+
+  test("replace a pod that cannot pull the image of the plugin", async () => {
+    await deployEarlier();
+    const labels = { "cnpg.io/cluster": item.name, "cnpg.io/podRole": "instance" };
+    const sidecar = { name: "plugin-barman-cloud", image: "sidecar:1" };
+    const state = { waiting: { reason: "ImagePullBackOff" } };
+    const pod = api().create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "orders-2", namespace: item.namespace, labels },
+      spec: { initContainers: [sidecar], containers: [{ name: "postgres" }] },
+      status: { phase: "Pending", initContainerStatuses: [{ ...sidecar, state }] },
+    });
+    await method.protect(item, context);
+    await settle();
+    assert.match(String(warnings), /cannot pull the image sidecar:1.*it keeps the built-in Barman/);
+    assert.deepEqual([archivers(), api().live(pod)], [["built-in"], undefined]);
+  });
+
+  test("need the plugin for an image without Barman, and are only turned off once it is gone", async () => {
     manifest.spec.imageName = "ghcr.io/cloudnative-pg/postgresql:18-standard-trixie";
     await deploy();
+    const withoutPlugin = () => method.protect(item, builtIn());
+    await assert.rejects(withoutPlugin(), /executable file not found.*image has Barman.*keeps its earlier settings/);
     await insert("row");
     assert.equal(await method.drill(item, await latest(), context), "databases app (1 kB)");
-    await assert.rejects(
-      method.protect(item, builtIn()),
-      /executable file not found.*image has Barman.*archiving is off/,
-    );
+    api().deleteObject(plugin);
+    await settle();
+    await assert.rejects(withoutPlugin(), /archiving is off/);
     assert.deepEqual([archivers(), api().all("scheduledbackups.postgresql.cnpg.io")], [[], []]);
     await assert.rejects(method.backUp(item, context), /does not archive its WAL/);
+  });
+
+  test("stay in their bucket if the pods cannot write to a new one", async () => {
+    rig.lab.world.state.parts.s3Server = { privateAuthority: true };
+    await apply();
+    const moved = withAccess({ bucket: "other" });
+    for (const barmanPlugin of [undefined, true] as const) {
+      await method.protect(item, { ...withAccess({ authority: "certificate" }), barmanPlugin });
+      await assert.rejects(method.protect(item, { ...moved, barmanPlugin }), /it keeps its earlier settings/);
+      await method.backUp(item, context);
+    }
   });
 
   test("only stay on if the pods trust the server and send its checksums, or have done so before", async () => {
