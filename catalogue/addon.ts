@@ -230,7 +230,7 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   dataTypes?: readonly string[];
   /** Workloads that the chart creates with these values. @default a Deployment with the name of the add-on */
   workloads?: (values: Values) => Workload[];
-  /** For a chart without workloads: the object that shows whether another tool has installed it. @default none */
+  /** The object that shows whether another tool has installed the software, if its workloads do not. @default none */
   mainObject?: KubernetesObject;
   /** For a chart that is ready long before its operator has started the software. @default nothing to wait for */
   start?: StartCheck;

@@ -10,12 +10,21 @@ export default defineAddon({
   chart: { repository: "https://cloudnative-pg.github.io/charts", name: "plugin-barman-cloud", version: "0.7.0" },
   namespace: { name: "cnpg-system", podSecurity: "restricted" },
   movable: true,
+  // The plugin's own manifest has another Deployment than its chart.
+  mainObject: { apiVersion: "v1", kind: "Service", metadata: { name: "barman-cloud" } },
   // Only the leader would become ready, so there is one replica.
   settings: noSettings,
   values: () => ({
     fullnameOverride: "cloudnative-pg-barman",
     // Without the plugin, the operator does not manage the databases that use it.
     priorityClassName: "system-cluster-critical",
+    // That includes failovers, so it must not wait for a lost node for the usual five minutes.
+    tolerations: ["not-ready", "unreachable"].map((state) => ({
+      key: `node.kubernetes.io/${state}`,
+      operator: "Exists",
+      effect: "NoExecute",
+      tolerationSeconds: 10,
+    })),
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } },
   }),
   needs: () => [{ capability: "crd:postgresql.cnpg.io" }, { capability: "crd:cert-manager.io" }],

@@ -121,7 +121,10 @@ function releaseOf({ name, namespace, chart, workloads, provides }: AddonPlan): 
       others: [
         ...classes("storage-class:", "storage.k8s.io/v1", "StorageClass"),
         ...classes("ingress-class:", "networking.k8s.io/v1", "IngressClass"),
-        ...catalogue().flatMap((addon) => (addon.name === name && addon.mainObject) || []),
+        ...catalogue().flatMap(({ mainObject: main, ...addon }) => {
+          if (addon.name !== name || !main) return [];
+          return addon.movable ? objectOf(main.apiVersion, main.kind, main.metadata.name, namespace.name) : main;
+        }),
       ],
     }
   );

@@ -1,4 +1,5 @@
 import { join, resolve } from "node:path";
+import { pluginCapability } from "../../catalogue/plan/restore-order.ts";
 import { withExistingImages } from "../../components/talos-image/late-digests.ts";
 import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
@@ -10,6 +11,7 @@ import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
@@ -114,6 +116,7 @@ export function renderStack(
   const charts = plannedCharts(plan);
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
+  warnings.push(...pluginWarnings(plan, again));
   return {
     stack,
     to: folder,
@@ -123,6 +126,15 @@ export function renderStack(
     secrets: rendered.flatMap(({ secrets }) => secrets.map(({ namespace, name }) => `${namespace}/${name}`)).sort(),
     ...(warnings.length > 0 ? { warnings } : {}),
   };
+}
+
+/** Only `up` can see another installation. @param earlier the files that existed before */
+function pluginWarnings({ config, addons, part }: RenderPlan, earlier: Record<string, string>): string[] {
+  const hasPlugin = (files: object): boolean =>
+    Object.keys(files).some((path) => path.endsWith(`/${pluginAddon}.yaml`));
+  const isNew = Object.keys(earlier).length > 0 && !hasPlugin(earlier) && hasPlugin(part.files);
+  const hint = `if another tool has installed the Barman Cloud plugin, add ${pluginCapability} to provided, and render again before you push`;
+  return isNew && addedForBarman(config, addons).length > 0 ? [`backups of databases add ${pluginAddon}; ${hint}`] : [];
 }
 
 export function renderedText({ stack, to, direct, secrets, kept, warnings = [], ...written }: Rendered): string {

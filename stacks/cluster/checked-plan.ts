@@ -24,6 +24,7 @@ import { withLocatedMachines } from "../read/located-machines.ts";
 import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
 import { readSharedSecrets } from "../read/shared-facts.ts";
+import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
 import { checkPlan, type RunKind } from "./plan-checks.ts";
 import type { ClusterRun } from "./run.ts";
@@ -65,8 +66,12 @@ export async function checkedPlan(
   const existing = { published, isHeld: held !== undefined, guests, groups: args.groups };
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
-  const compared = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
-  const wanted = planCluster(stack, files, compared);
+  const known = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
+  const first = planCluster(stack, files, known);
+  const noPlugin = kind === "up" ? await whyNoPlugin(first, deployed) : undefined;
+  if (noPlugin) hookLog("warn")(noPlugin);
+  const compared = { ...known, keepsBuiltInBarman: noPlugin !== undefined };
+  const wanted = noPlugin ? planCluster(stack, files, compared) : first;
   const changes = kind === "up" ? stagedChanges(wanted, deployed) : [];
   const releaseWait = held && { cause: "the cluster keeps its release" };
   const { heldCharts, warnings } = await holdCharts(wanted.config, changes, readCluster, releaseWait);

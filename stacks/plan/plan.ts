@@ -95,6 +95,8 @@ export interface Existing extends WithGroups {
   /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
   isHeld?: boolean;
   heldCharts?: ClusterFacts["heldCharts"];
+  /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
+  keepsBuiltInBarman?: boolean;
   /** Installers with digests for downstream clusters. @default those that were published */
   installers?: readonly string[];
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
@@ -272,7 +274,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { addons: chosen, problems: addonProblems } = planWithBarman(
     config,
     (each) => planAddons(each, facts, undefined, target),
-    (addons) => planItems(config, shared, addons).backups,
+    (addons) => (existing.keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups),
   );
   const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   if (addonProblems.length === 0) problems.push(...backupProblems);

@@ -17,7 +17,10 @@ interface Planned {
   problems: Problem[];
 }
 
-const [operatorAddon, pluginAddon] = ["cloudnative-pg", "cloudnative-pg-barman"];
+type Version = Pick<AddonPlan, "name" | "version">;
+
+const operatorAddon = "cloudnative-pg";
+export const pluginAddon = "cloudnative-pg-barman";
 
 /** Minor version of the chart 0.29, which has the operator 1.30. */
 const firstOperator = 29;
@@ -67,6 +70,18 @@ export function usesPlugin(config: ClusterConfig, addons: readonly AddonPlan[], 
   return hasDatabases(backups) && provided.includes(pluginCapability) && !isEarly(named(addons, operatorAddon));
 }
 
+/** Returns the add-ons that {@link planWithBarman} has added. */
+export function addedForBarman(config: ClusterConfig, addons: readonly AddonPlan[]): string[] {
+  const added = [pluginAddon, "cert-manager"].filter((name) => named(addons, name) && !(name in config.addons));
+  return added.includes(pluginAddon) ? added : [];
+}
+
+/** Returns whether the outputs of a stack show databases with the built-in Barman, although they could have had the plugin. */
+export function hasKeptBuiltIn({ addons = [], backups }: { addons?: Version[]; backups?: DataBackups }): boolean {
+  const canHavePlugin = named(addons, "cert-manager") !== undefined && !isEarly(named(addons, operatorAddon));
+  return canHavePlugin && hasDatabases(backups) && !backups?.barmanPlugin;
+}
+
 /** Warns about databases that depend on the built-in Barman, once the operator allows them to move. */
 export function withBarmanWarning(
   addons: AddonPlan[],
@@ -99,7 +114,7 @@ function lacksBarman({ objects, objectsBefore }: AddonPlan, backups: DataBackups
   );
 }
 
-function isEarly(operator: AddonPlan | undefined): boolean {
+function isEarly(operator: Version | undefined): boolean {
   return operator?.version.startsWith("0.") === true && minorNumber(operator.version) < firstOperator;
 }
 
@@ -109,6 +124,6 @@ function showsPlugin({ chart, provides, values, objects }: AddonPlan): boolean {
   return /plugin-barman-cloud|barmancloud\.cnpg\.io|barman-cloud\.cloudnative-pg\.io/.test(content);
 }
 
-function named(addons: readonly AddonPlan[], name: string): AddonPlan | undefined {
+function named<T extends Version>(addons: readonly T[], name: string): T | undefined {
   return addons.find((addon) => addon.name === name);
 }

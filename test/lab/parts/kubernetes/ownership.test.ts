@@ -11,12 +11,19 @@ import {
 import { newFootprints, objectOf } from "../../../../catalogue/ownership/footprints.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { levelLabel } from "../../../../catalogue/plan/namespaces.ts";
+import { siteBackup } from "../../../../config/backup.ts";
+import { clusterSchema, readStackFiles } from "../../../../config/index.ts";
+import type { Deployed } from "../../../../facts/facts.ts";
+import { types } from "../../../../facts/resource-types.ts";
 import { helmOwner } from "../../../../lab/kubernetes/helm.ts";
 import { recordOf } from "../../../../lab/kubernetes/helm-record.ts";
 import { noteProvider, providerManager, withManagers } from "../../../../lab/kubernetes/managers.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import { readInventory } from "../../../../operations/picture/owner-inventory.ts";
+import { whyNoPlugin } from "../../../../stacks/cluster/built-in-barman.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
 import { fluxBootstrap, installByHand } from "../../support/other-tools.ts";
 import { TestRepository } from "../../support/repository.ts";
@@ -80,6 +87,47 @@ describe("the owners of what an add-on would write", () => {
         assert.ok(JSON.stringify(canRunTwice ? warnings : refusals).includes(expected), expected);
       }
     }
+  });
+
+  describe("for backups of databases", () => {
+    const plugin = "cloudnative-pg-barman";
+    const planWith = (more: object = {}, keepsBuiltInBarman = false): ClusterPlan => {
+      const { shared } = readStackFiles("examples/fleet");
+      const x = clusterSchema.parse({
+        ...{ id: 50, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} },
+        addons: { "cert-manager": true, "cloudnative-pg": true, ...more },
+        backup: { databases: ["shop/orders"] },
+      });
+      const site = { shared: { ...shared, backup: siteBackup.parse(ownBackupSettings) }, clusters: { x } };
+      return planCluster("x", site, { keepsBuiltInBarman });
+    };
+    const why = (plan: ClusterPlan, deployed: object = { isBootstrapped: true }): Promise<string | undefined> =>
+      whyNoPlugin(plan, deployed as Deployed, (request) => readInventory(kubectl, request));
+
+    it("leaves the plugin out if another tool has installed it, and the stack file does not name it", async () => {
+      assert.equal(await why(planWith()), undefined);
+      installByHand(rig.api, planned(plugin), { release: "mine" });
+      assert.match(String(await why(planWith())), /left out, because .* Helm release cnpg-system\/mine/);
+      assert.equal(await why(planWith({ [plugin]: true })), undefined);
+      const { addons, backups } = planWith({}, true);
+      assert.deepEqual([addons.some(({ name }) => name === plugin), backups?.barmanPlugin], [false, undefined]);
+    });
+
+    it("finds the plugin's own manifest in the namespace of the operator", async () => {
+      rig.api.apply(objectOf("v1", "Namespace", "databases"));
+      rig.api.apply({ ...objectOf("v1", "Service", "barman-cloud", "databases"), spec: { ports: [{ port: 9090 }] } });
+      const plan = planWith({ "cloudnative-pg": { namespace: "databases" } });
+      assert.match(String(await why(plan)), /Service databases\/barman-cloud/);
+    });
+
+    it("rebuilds a cluster with the Barman that it had", async () => {
+      const lost = ({ addons, backups }: ClusterPlan): object => ({
+        isRebuilt: true,
+        resources: () => [{ urn: "guard", type: types.deletionGuard, outputs: { nodes: [], addons, backups } }],
+      });
+      assert.match(String(await why(planWith(), lost(planWith({}, true)))), /the lost cluster did not have it/);
+      assert.equal(await why(planWith(), lost(planWith())), undefined);
+    });
   });
 
   it("lets coredns replace the Deployment of Talos", async () => {

@@ -62,6 +62,20 @@ describe("fleet render", () => {
     assert.deepEqual(render().changed, []);
   });
 
+  it("warns once if backups add the Barman Cloud plugin to an existing repository", () => {
+    const file = join(folder, "Pulumi.shared.yaml");
+    const shared = parse(readFileSync(file, "utf8"));
+    shared.config["orrery:shared"].backup = ownBackupSettings;
+    writeFileSync(file, stringify(shared));
+    const warningsWith = (more: object): string => {
+      say("argocd", { ...platform, "cloudnative-pg": true, ...more }, [], { backup: { databases: ["shop/orders"] } });
+      return String(render().warnings);
+    };
+    warningsWith({ "cloudnative-pg-barman": false });
+    assert.match(warningsWith({}), /if another tool has installed the Barman Cloud plugin/);
+    assert.doesNotMatch(warningsWith({}), /Barman/);
+  });
+
   it("writes one file per add-on for Argo CD, with its additional objects", () => {
     say("argocd", platform);
     assert.deepEqual(render().added, [

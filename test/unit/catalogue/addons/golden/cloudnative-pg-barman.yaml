@@ -9,6 +9,15 @@ sol:
   values:
     fullnameOverride: cloudnative-pg-barman
     priorityClassName: system-cluster-critical
+    tolerations:
+      - key: node.kubernetes.io/not-ready
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
     resources:
       requests:
         cpu: 10m
