@@ -43,19 +43,27 @@ export async function readVerdicts(folder: string, access: BucketAccess): Promis
   );
 }
 
-/** Returns the IDs of the incomplete snapshots. @param snapshots oldest first */
-export function incompleteAmong(snapshots: readonly SnapshotFacts[], verdicts: Verdicts): Set<string> {
+/**
+ * Returns the IDs of the incomplete snapshots.
+ * @param snapshots oldest first
+ * @param lockedMs time of the oldest lock. @default the repository has none
+ */
+export function incompleteAmong(
+  snapshots: readonly SnapshotFacts[],
+  verdicts: Verdicts,
+  lockedMs: number = Number.POSITIVE_INFINITY,
+): Set<string> {
   const runs: SnapshotFacts[][] = [];
   const shrunk = new Set<string>();
   for (const [index, snapshot] of snapshots.entries()) {
     const before = snapshots[index - 1];
-    if (before && snapshot.continued < before.files) shrunk.add(snapshot.id);
+    // A stale lock also makes the jobs fail. The files that their snapshots lose were deleted.
+    if (before && snapshot.continued < before.files && snapshot.startMs <= lockedMs) shrunk.add(snapshot.id);
     const isRepeated =
       before && verdicts.get(before.id) !== "complete" && snapshot.startMs - before.endMs <= repetition.maxPauseMs;
     if (isRepeated) runs.at(-1)?.push(snapshot);
     else runs.push([snapshot]);
   }
-  // A stale lock also makes the jobs fail, but their snapshots lose no file.
   const isFailing = (run: SnapshotFacts[]): boolean =>
     run.some(({ id }) => verdicts.get(id) === "incomplete") || (isLong(run) && run.some(({ id }) => shrunk.has(id)));
   return new Set(

@@ -34,8 +34,9 @@ const staleLockMs = 1_800_000;
 /** Returns the snapshots, oldest first. One that cannot be read has the time of its upload. */
 export async function snapshotsIn(item: BackupItem, folder: string, context: DataContext): Promise<Snapshot[]> {
   const prefix = `${folder}/snapshots/`;
-  const [files, verdicts] = await Promise.all([
+  const [files, locks, verdicts] = await Promise.all([
     filesIn<SnapshotFile>(item, folder, "snapshots", context),
+    locksIn(item, folder, context),
     readVerdicts(folder, context.access),
   ]);
   const facts = files
@@ -55,7 +56,7 @@ export async function snapshotsIn(item: BackupItem, folder: string, context: Dat
     })
     .filter(({ id }) => /^[0-9a-f]{8}$/.test(id))
     .sort((a, b) => a.startMs - b.startMs);
-  const incomplete = incompleteAmong(facts, verdicts);
+  const incomplete = incompleteAmong(facts, verdicts, Math.min(...locks.map(({ timeMs }) => timeMs)));
   return facts.map(({ id, startMs, endMs }) => ({
     folder,
     id,
@@ -67,9 +68,18 @@ export async function snapshotsIn(item: BackupItem, folder: string, context: Dat
 
 /** Deletes the locks of killed movers. They make later jobs fail, and VolSync cannot unlock before a restore. */
 export async function removeStaleLocks(item: BackupItem, folder: string, context: DataContext): Promise<void> {
-  for (const { key, time, content } of await filesIn<{ time: string }>(item, folder, "locks", context)) {
-    if (Date.now() - Date.parse(content?.time ?? time) > staleLockMs) await new Bucket(context.access).delete(key);
+  for (const { key, timeMs } of await locksIn(item, folder, context)) {
+    if (Date.now() - timeMs > staleLockMs) await new Bucket(context.access).delete(key);
   }
+}
+
+async function locksIn(
+  item: BackupItem,
+  folder: string,
+  context: DataContext,
+): Promise<{ key: string; timeMs: number }[]> {
+  const files = await filesIn<{ time: string }>(item, folder, "locks", context);
+  return files.map(({ key, time, content }) => ({ key, timeMs: Date.parse(content?.time ?? time) }));
 }
 
 async function filesIn<Content>(

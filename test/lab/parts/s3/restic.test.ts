@@ -35,9 +35,11 @@ describe("the snapshots of Restic", () => {
   });
 
   const failedPods = [86_400, 10, 20, 40, 80, 160];
-  for (const [situation, pauses, continued, expected] of [
+  for (const [situation, pauses, continued, expected, lockedMs] of [
     ["a job that keeps failing at a file", failedPods, 8, 6],
     ["a job that keeps failing at a lock", failedPods, 9, 0],
+    ["a job that keeps failing at a lock after files were deleted", failedPods, 8, 0, 1000],
+    ["a job that keeps failing at a file, and has a lock now", failedPods, 8, 6, 90_000_000],
     ["hourly jobs", Array(8).fill(3600), 8, 0],
     ["a few manual backups", [86_400, 200, 200, 200], 8, 0],
   ] as const) {
@@ -47,7 +49,7 @@ describe("the snapshots of Restic", () => {
         atMs += pause * 1000;
         return { id: String(index), startMs: atMs, endMs: atMs, files: 9, continued };
       });
-      assert.equal(incompleteAmong(snapshots, new Map()).size, expected);
+      assert.equal(incompleteAmong(snapshots, new Map(), lockedMs).size, expected);
     });
   }
 });
