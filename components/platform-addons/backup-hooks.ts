@@ -7,7 +7,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { release } from "../../operations/backup/data/hold.ts";
-import { holdIfDue, requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
+import { holdIfDue, holdIfLost, requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
 import { type DataBackups, dataOwner, itemId } from "../../operations/backup/data/record.ts";
@@ -109,10 +109,9 @@ function holdStep(again: string): Step {
 }
 
 function restoreStep(addons: readonly AddonPlan[], again: string): Step {
-  const restore = async (item: BackupItem, context: DataContext): Promise<void> => {
-    const method = methodOf(item);
+  const restore = async (item: BackupItem, last: StepRecord, context: DataContext): Promise<void> => {
     // An earlier run can have ended in the middle of the release.
-    if (!(await method.holdIfLost(item, context))) return release(item, context);
+    if (!(await holdIfLost(item, last, context))) return release(item, context);
     const needed = neededFor(item, addons);
     const deployments = addons
       .filter(({ name, fromGit }) => fromGit && needed.includes(name))
@@ -121,7 +120,7 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
     if (deployments.length > 0)
       context.progress(`waiting for Git to install ${deployments.map(({ name }) => name).join(", ")}`);
     await waitForOperator(item, deployments, context.kubectl);
-    const point = await method.recover(item, { ...context, addons });
+    const point = await methodOf(item).recover(item, { ...context, addons });
     if (point) context.warn?.(`${itemId(item)} was restored from its backup of ${point.time}`);
   };
   return {
@@ -132,7 +131,7 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
           ? `allows ${itemId(item)} to start without the data of its backups`
           : `restores ${itemId(item)} if it has backups and does not exist`,
       ),
-    run: ({ items }, _, context) => forEach(items, orEmpty(again), (item) => restore(item, context)),
+    run: ({ items }, last, context) => forEach(items, orEmpty(again), (item) => restore(item, last, context)),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Decides which items `up` holds for a restore, so that none starts empty unnoticed. */
 import { isDeepStrictEqual } from "node:util";
+import { BucketError } from "../bucket.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";
 import type { StepRecord } from "./step-record.ts";
@@ -25,7 +26,7 @@ export async function holdIfDue(
 ): Promise<void> {
   if (next.clusterUid === last.clusterUid && isIn(last, item)) return;
   const { warn = context.progress, access } = context;
-  if (await methodOf(item).holdIfLost(item, context)) return;
+  if (await holdIfLost(item, last, context)) return;
   if (item.startEmpty && item.kind !== "secret")
     warn(`when ${itemId(item)} has a new backup, remove it from backup.startEmpty`);
   if (item.startEmpty || !isIn(last, item)) return;
@@ -35,6 +36,16 @@ export async function holdIfDue(
     .catch(() => undefined);
   if (points?.length === 0)
     warn(`${itemId(item)} is not restored: s3://${access.bucket} at ${access.endpoint} has no backup of it`);
+}
+
+/** Returns whether an item is held. An optional one only needs the bucket if an earlier run can have saved it. */
+export async function holdIfLost(item: BackupItem, last: StepRecord, context: DataContext): Promise<boolean> {
+  try {
+    return await methodOf(item).holdIfLost(item, context);
+  } catch (error) {
+    if (item.isOptional && error instanceof BucketError && !last.items.map(itemId).includes(itemId(item))) return false;
+    throw error;
+  }
 }
 
 function isIn({ items }: StepRecord, item: BackupItem): boolean {

@@ -5,10 +5,12 @@
  */
 import { basename } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
+import { orrery } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
 import { annotated } from "../../../facts/annotated.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { readObject } from "../../clients/kubectl.ts";
-import { Bucket } from "../bucket.ts";
+import { Bucket, BucketError } from "../bucket.ts";
 import {
   creationOf,
   folderOf,
@@ -28,11 +30,7 @@ import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
 
 export const secretMethod: BackupMethod = {
-  async protect(item, context) {
-    const folder = await save(item, context);
-    if (folder) await warnIfUnrelated(item, folder, await list(item, context), context);
-    return folder !== undefined;
-  },
+  protect,
   async unprotect() {},
   async backUp(item, context) {
     if (!(await save(item, context))) throw new Error(`${itemId(item)} does not exist`);
@@ -54,6 +52,21 @@ export const secretMethod: BackupMethod = {
     await putObject(context.kubectl, secret);
   },
 };
+
+async function protect(item: BackupItem, context: DataContext): Promise<boolean> {
+  try {
+    const folder = await save(item, context);
+    if (folder) await warnIfUnrelated(item, folder, await list(item, context), context);
+    return folder !== undefined;
+  } catch (error) {
+    if (!item.isOptional || !(error instanceof BucketError)) throw error;
+    const command = orrery(`backup ${hintedStack(context.cluster)}`);
+    (context.warn ?? context.progress)(
+      `${itemId(item)} has no new backup: ${error.message}; run \`${command}\` on a machine that reaches the bucket`,
+    );
+    return true;
+  }
+}
 
 function read({ name, namespace }: BackupItem, { kubectl }: DataContext): Promise<KubernetesObject | undefined> {
   return readObject(kubectl, "secret", name, "--namespace", namespace);

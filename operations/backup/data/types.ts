@@ -12,6 +12,8 @@ export interface BackupItem {
   addon?: string;
   /** True if it may start without the data of its backups. @default false */
   startEmpty?: true;
+  /** True if the user has not asked for its backups, so `up` does not need the bucket for it. @default false */
+  isOptional?: true;
 }
 
 export type Line = "earlier" | "later";

@@ -24,6 +24,7 @@ export function planItems(
     ...listed("database", databases),
     ...listed("secret", secrets),
     ...addons.flatMap(itemsOf),
+    ...addons.flatMap((addon) => authorityOf(addon, secrets)),
   ];
   const unique = [...new Map(all.map((item) => [itemId(item), item])).values()];
   // The order of the add-ons changes with their delivery.
@@ -74,13 +75,7 @@ function listed(kind: BackupItem["kind"], places: readonly string[]): BackupItem
   });
 }
 
-function itemsOf({
-  name: addon,
-  namespace: { name: namespace },
-  objectsBefore,
-  objects,
-  provides,
-}: AddonPlan): BackupItem[] {
+function itemsOf({ name: addon, namespace: { name: namespace }, objectsBefore, objects }: AddonPlan): BackupItem[] {
   const items = [...objectsBefore, ...objects].filter(isDatabaseWithoutBackup).map(
     ({ metadata }): BackupItem => ({
       kind: "database",
@@ -92,9 +87,14 @@ function itemsOf({
   if (addon === "openbao") items.push({ kind: "openbao", namespace, name: addon, addon });
   // Zitadel only creates these credentials when its database is empty.
   const secrets = addon === "zitadel" ? ["login-client", "iam-admin", "iam-admin-pat"] : [];
-  // Clients outside the cluster trust this authority.
-  if (addon === "cert-manager" && provides.includes("cluster-issuer:cluster-ca")) secrets.push("cluster-ca");
   return [...items, ...secrets.map((name): BackupItem => ({ kind: "secret", namespace, name, addon }))];
+}
+
+/** Clients outside the cluster trust this authority. @param listed places in `backup.secrets` */
+function authorityOf({ name: addon, namespace, provides }: AddonPlan, listed: readonly string[]): BackupItem[] {
+  if (addon !== "cert-manager" || !provides.includes("cluster-issuer:cluster-ca")) return [];
+  const item: BackupItem = { kind: "secret", namespace: namespace.name, name: "cluster-ca", addon };
+  return [listed.includes(placeOf(item)) ? item : { ...item, isOptional: true }];
 }
 
 function isDatabaseWithoutBackup({ apiVersion, kind, spec }: KubernetesObject): boolean {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { serveHttp } from "../../../../lab/loopback.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
+import { holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
 import { secretMethod as method } from "../../../../operations/backup/data/secret.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
 import { openVolumeRig } from "./volume-rig.ts";
@@ -41,6 +43,24 @@ describe("backups of Secrets", () => {
     assert.match(rig.warnings.join(), /secret default\/token was created again without its data/);
     await method.rollBack(item, latestOf(await method.list(item, rig.context)) ?? assert.fail(), rig.context);
     assert.deepEqual(live()?.data, data);
+  });
+
+  it("that the user has not asked for only need the bucket in a rebuilt cluster", async () => {
+    const optional: BackupItem = { ...item, isOptional: true };
+    const refusing = await serveHttp(async (_, response) => void response.writeHead(403).end());
+    const context = { ...rig.context, access: { ...rig.context.access, endpoint: refusing.url } };
+    try {
+      assert.equal(await holdIfLost(optional, { items: [] }, context), false);
+      await assert.rejects(holdIfLost(optional, { items: [optional] }, context), /cannot list/);
+      await assert.rejects(holdIfLost(item, { items: [] }, context), /cannot list/);
+      await generate("first");
+      assert.equal(await method.protect(optional, context), true);
+      assert.match(rig.warnings.join(), /secret default\/token has no new backup: cannot list.* backup luna/);
+      await assert.rejects(method.protect(item, context), /cannot list/);
+      await assert.rejects(method.backUp(optional, context), /cannot list/);
+    } finally {
+      await refusing.close();
+    }
   });
 
   it("of a destroyed cluster stop a listed Secret, but not one that its add-on generates", async () => {

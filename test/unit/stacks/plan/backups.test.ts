@@ -118,6 +118,12 @@ describe("the setting backup", () => {
     );
   });
 
+  it("only needs the bucket for the cluster's authority if the user lists it", () => {
+    const isOptional = (secrets: string[]) =>
+      planOf({ addons: { "cert-manager": true }, backup: { secrets } }).backups?.items.map((item) => item.isOptional);
+    assert.deepEqual([isOptional([]), isOptional(["cert-manager/cluster-ca"])], [[true], [undefined]]);
+  });
+
   it("only starts a listed Secret empty by its own name, and has no item for an authority that is disabled", () => {
     const addons = { "cert-manager": { settings: { clusterCa: false } } };
     const { backups } = planOf({ addons, backup: { volumes, secrets: ["photos/token"], startEmpty: volumes } });
