@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Problem } from "../config/problems.ts";
+import { describe, type Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret } from "../facts/facts.ts";
 
 /** A name of the issuer, such as a group. Line breaks would start another setting. */
@@ -7,7 +7,7 @@ export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
 
 /** Common OpenID Connect settings of web interfaces; add-ons extend them. */
 export const loginSettings = z.strictObject({
-  /** Issuer exactly as its tokens name it, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
+  /** Issuer of the tokens, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
   issuer: z.url({ protocol: /^https$/ }).optional(),
   /** Client ID at the issuer; the client secret is a secret of the stack. Until the client exists, use an ID that begins with `pending-`. */
   clientId: z
@@ -23,9 +23,29 @@ export function secretOfClient(secret: ExpectedSecret, { clientId }: LoginSettin
   return clientId.startsWith("pending-") ? { ...secret, random: "placeholder" } : secret;
 }
 
-/** Clients compare it with the text in each token, so a slash at its end matters. */
+/** Returns the issuer without a slash at its end, so that a path can follow. */
 export function issuerOf({ oidcIssuer = "" }: ClusterFacts, { issuer }: LoginSettings): string {
-  return issuer ?? oidcIssuer;
+  return (issuer ?? oidcIssuer).replace(/\/$/, "");
+}
+
+/** Issuers of Authentik, Auth0 and Entra ID. */
+const endsWithSlash = /\/application\/o\/[^/]+\/$|\.auth0\.com\/$|^https:\/\/sts\.windows\.net\//;
+
+/**
+ * Returns the issuer for a client that compares it with the text in each token. Stack files that work can have a slash
+ * too many, so it only stays if it is known to belong to the issuer. The API server needs the exact text too.
+ */
+export function exactIssuerOf(facts: ClusterFacts, login: LoginSettings & { exactIssuer?: boolean }): string {
+  const { issuer = facts.oidcIssuer ?? "", exactIssuer } = login;
+  const isExact = exactIssuer ?? (issuer === facts.oidcIssuer || endsWithSlash.test(issuer));
+  return isExact ? issuer : issuerOf(facts, login);
+}
+
+export function removedSlashWarnings(facts: ClusterFacts, login: Parameters<typeof exactIssuerOf>[1]): string[] {
+  const { issuer, exactIssuer } = login;
+  if (!issuer || exactIssuer === false || exactIssuerOf(facts, login) === issuer) return [];
+  const hint = "remove it, or set login.exactIssuer to true if the tokens have it";
+  return [describe({ path: "settings.login.issuer", value: issuer, message: "is used without its last slash", hint })];
 }
 
 export function issuerProblems(facts: ClusterFacts, { issuer }: LoginSettings): Problem[] {

@@ -7,6 +7,7 @@ import { listAt } from "../../machines/config/stack-patches.ts";
 import { cephShortage } from "../../operations/addons/ceph-start.ts";
 import type { CephCluster } from "../../operations/clients/custom-objects.ts";
 import type { StorageLayout } from "../../operations/guards/storage-fit.ts";
+import { keyTypeWarnings } from "../../operations/picture/ceph-report.ts";
 import { cephDriver, cephSubjects, cephTolerations } from "../../operations/picture/volume-ceph.ts";
 import { type ClusterFacts, defineAddon, type NodePlan, type Problem, type Values } from "../addon.ts";
 import { daemonRequests } from "../ceph-requests.ts";
@@ -32,6 +33,8 @@ const settings = z.strictObject({
       devices: z.record(z.string(), z.array(z.string().regex(/^\/dev\//, "a device path")).min(1)),
     }),
   ]),
+  /** Also runs Ceph on the control planes in `disks.devices` that accept no other pods. @default false */
+  onControlPlanes: z.boolean().default(false),
   /** Pools of block devices, each with a storage class of the same name. @default ceph-block, three copies, default class */
   blockPools: z
     .array(
@@ -79,6 +82,7 @@ export default defineAddon({
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },
   hazards: (_, { disks }) => (disks.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
   check,
+  warnings: unusedDiskWarnings,
   values: (facts, chosen) => ({
     operatorNamespace: namespace,
     cephClusterSpec: { ...clusterSpec(facts, chosen), ...withoutLastingWarnings(facts, chosen) },
@@ -150,6 +154,23 @@ function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: S
   ];
 }
 
+function unusedDiskWarnings(facts: ClusterFacts, { disks, onControlPlanes }: Settings): string[] {
+  const unused = namedNodes(facts, disks).flatMap((node) => (isReserved(facts, node) ? node.name : []));
+  if (onControlPlanes || unused.length === 0) return [];
+  return [
+    `by default, Ceph does not start on ${unused.join(", ")}, because the control planes only run system pods; to use their disks, set \`settings.onControlPlanes: true\``,
+  ];
+}
+
+function namedNodes({ nodes }: ClusterFacts, disks: Settings["disks"]): NodePlan[] {
+  return nodes.filter(({ name }) => disks.by === "node" && name in disks.devices);
+}
+
+/** Returns whether a node has the taint of control planes. */
+function isReserved(facts: ClusterFacts, node: NodePlan): boolean {
+  return !acceptsPods(facts, { ...node, settings: {} });
+}
+
 function layout(values: Values): StorageLayout {
   const spec: CephCluster["spec"] = Object(values.cephClusterSpec);
   const pools = listAt<Values>(values, "cephBlockPools").flatMap((pool): [string, number][] => {
@@ -166,9 +187,6 @@ function nodesWithDisks(facts: ClusterFacts, disks: Settings["disks"]): number {
   return disks.by === "node" ? Object.keys(disks.devices).length : nodesForPods(facts);
 }
 
-/** The chart gives the CSI drivers keys of the type `aes`, because kernels before 7.0 know no other. */
-const keyTypeWarnings = ["ROTATING_SERVICE_KEY_TYPE", "CLIENT_KEY_TYPE", "KEYS_ALLOWED", "KEYS_CREATABLE"];
-
 /** Ends the warnings that a complete cluster would always have. They raise an alert, and Argo CD counts them as a failure. */
 function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Settings): Values {
   const places = Math.max(1, nodesWithDisks(facts, disks));
@@ -177,7 +195,7 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
     ...(places < 3 && { osd_pool_default_size: String(places) }),
     ...((places === 1 || blockPools.some(({ copies }) => copies === 1)) && { mon_warn_on_pool_no_redundancy: "false" }),
   };
-  const muted = keyTypeWarnings.map((code) => [`AUTH_INSECURE_${code}`, { policy: "mute" }]);
+  const muted = keyTypeWarnings.map((code) => [code, { policy: "mute" }]);
   const version = namedVersion("rook-ceph-cluster", facts)?.version ?? chart.version;
   const canMute = [">=1.19.10 <1.20", ">=1.20.2"].some((range) => inRange(version, range));
   return {
@@ -189,13 +207,13 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
 /**
  * The chart sets budgets, priorities and requests for the daemons; Rook adjusts the budget to the state of the data.
  */
-function clusterSpec(facts: ClusterFacts, { disks, encrypted }: Settings): Values {
-  // Daemons run on the named nodes regardless of their taints.
-  const hasDisks = ({ name }: NodePlan) => disks.by === "node" && name in disks.devices;
-  const named = facts.nodes.filter(hasDisks);
-  const isReserved = named.some((node) => !acceptsPods(facts, { ...node, settings: {} }));
-  const tolerations = [...tolerationsOf(named), ...(isReserved ? [controlPlaneToleration] : [])];
-  const places = facts.nodes.filter((node) => hasDisks(node) || acceptsPods(facts, node)).length;
+function clusterSpec(facts: ClusterFacts, { disks, encrypted, onControlPlanes }: Settings): Values {
+  // Daemons run on the named nodes regardless of the taints in their settings.
+  const named = namedNodes(facts, disks);
+  const used = named.filter((node) => onControlPlanes || !isReserved(facts, node));
+  const ofRole = used.some((node) => isReserved(facts, node)) ? [controlPlaneToleration] : [];
+  const tolerations = [...tolerationsOf(named), ...ofRole];
+  const places = facts.nodes.filter((node) => used.includes(node) || acceptsPods(facts, node)).length;
   const { podSubnets } = facts.addresses;
   return {
     // Three monitors keep a majority if one fails, which needs three nodes.

@@ -1,5 +1,6 @@
 /** Decides whether the copies of data fit a set of nodes: the planned ones, or those that run. Pure functions. */
 
+import { isDeepStrictEqual } from "node:util";
 import { controlPlaneTaint } from "../../facts/scheduling.ts";
 import type { Harm, Holding, Spread, StorageNode, Toleration } from "../picture/volume-types.ts";
 
@@ -105,10 +106,11 @@ export function describeFindings(findings: readonly Omit<Finding, "isRefused">[]
 
 function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): Finding[] {
   const { spread, volumes, driver } = holding;
-  const layout = storages.find((each) => each.driver === driver);
   const holders = nodes.filter((node) => !node.isOffline && hasCopy(node, holding));
   if (!spread) return holders.flatMap((node) => pinnedFindings(node, volumes));
-  const tolerations = layout?.tolerations ?? spread.tolerations;
+  const planned = storages.find((each) => each.driver === driver);
+  const tolerations = tolerationsAfter(spread, planned);
+  const layout = planned && { ...planned, tolerations };
   const closed = holders.filter(({ taints }) => untolerated(taints, tolerations).length > 0);
   const closing = closed.filter((node) => isClosing(node, spread, layout));
   const shortage = shortageOf(holding, nodes, layout);
@@ -130,6 +132,12 @@ function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): Fi
       ? "no node reboots until you "
       : "";
   return [{ isRefused, before: shortage.before, volumes, after: effect + shortage.after }];
+}
+
+/** The pods can have other tolerations than the values. These stay while the run does not change those of the values. */
+function tolerationsAfter(running: Spread, planned?: FitPlan["storages"][number]): readonly Toleration[] {
+  if (!planned || isDeepStrictEqual(planned.tolerations, planned.before?.tolerations)) return running.tolerations;
+  return planned.tolerations;
 }
 
 /** The tolerations of the pods are unknown. */

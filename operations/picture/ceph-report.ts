@@ -12,6 +12,14 @@ import { type Kubectl, listType } from "../clients/kubectl.ts";
 const graceMs = 300_000;
 const unitMs: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 
+/** Rook's chart gives the CSI drivers keys of the type `aes`, because kernels before 7.0 know no other. */
+export const keyTypeWarnings: readonly string[] = [
+  "AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE",
+  "AUTH_INSECURE_CLIENT_KEY_TYPE",
+  "AUTH_INSECURE_KEYS_ALLOWED",
+  "AUTH_INSECURE_KEYS_CREATABLE",
+];
+
 export function isReportDisabled({ spec }: CephCluster): boolean {
   return spec?.healthCheck?.daemonHealth?.status?.disabled === true;
 }

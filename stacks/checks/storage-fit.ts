@@ -32,10 +32,13 @@ export async function checkStorageFit(
 }
 
 function storagesOf({ addons }: ClusterPlan, deployed: Deployed): FitPlan["storages"] {
-  return addons.flatMap(({ name, values }) => {
+  return addons.flatMap(({ name, values, fromGit }) => {
     const { layout } = catalogue().find((each) => each.name === name) ?? {};
-    const stored = layout && deployed.chartOf?.(name)?.values;
-    return layout ? { addon: name, ...layout(values), before: stored && layout(stored) } : [];
+    if (!layout) return [];
+    const chart = deployed.chartOf?.(name);
+    // This run does not apply the values that Git has, and it cannot compare values that the state lacks.
+    const before = chart?.values ?? (chart || fromGit ? values : undefined);
+    return { addon: name, ...layout(values), before: before && layout(before) };
   });
 }
 

@@ -60,7 +60,7 @@ describe("login with Dex", () => {
     await servers.startKubernetes(Object.entries(oidcArguments(oidc())).map(([name, value]) => `--${name}=${value}`));
     servers.apply(...named(sol.addons, "login-roles").objects);
 
-    const login = { issuer: issuerUrl, clientId: clients.argocd };
+    const login = { issuer: issuerUrl, exactIssuer: true, clientId: clients.argocd };
     const release = named(addonsWith({ argocd: { settings: { host: "argocd.test", login } } }), "argocd");
     install(servers, replaced(await render(servers, release), { "https://argocd.test": argo }), "argocd");
     const { name, namespace, labels, keys } = named(release.secrets, "argocd-login");

@@ -144,6 +144,7 @@ const assertData = () => inOperator(forEachObject('test "$(rados -p $pool get ob
     await cluster.succeed("up luna --only");
     await cluster.assertComplete();
     await installReleases(cluster);
+    assert.equal((await cluster.get(`cephcluster rook-ceph ${namespace}`)).spec.mon.count, 1);
     await untilClean(2);
     await assertData();
   });

@@ -30,8 +30,13 @@ const bucket = {
 
 export const variations: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   argocd: [
-    { repository: { ...repository, layout: "folders", revision: "main" }, host, login, ...one },
-    { repository: { url: repository.url, path: "apps", takesOver: true } },
+    {
+      repository: { ...repository, layout: "folders", revision: "main" },
+      host,
+      login: { ...login, exactIssuer: true },
+      ...one,
+    },
+    { repository: { url: repository.url, path: "apps", takesOver: true }, login: { ...login, exactIssuer: false } },
     { repository: { url: repository.url, layout: "downstream" } },
   ],
   "argocd-agent": [{ principal: host, mode: "autonomous", issuer: "cluster-ca" }],
@@ -174,6 +179,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
       fileSystem: true,
       snapshots: true,
       encrypted: true,
+      onControlPlanes: true,
     },
   ],
   "snapshot-controller": [

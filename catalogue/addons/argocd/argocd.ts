@@ -14,7 +14,15 @@ import {
 import { serverSideDiff } from "../../delivery/argocd.ts";
 import { embeddedYaml } from "../../embedded-yaml.ts";
 import { sshProblems } from "../../git-access.ts";
-import { discoveryPath, issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../../login.ts";
+import {
+  discoveryPath,
+  exactIssuerOf,
+  issuerName,
+  issuerProblems,
+  loginSettings,
+  removedSlashWarnings,
+  secretOfClient,
+} from "../../login.ts";
 import { budgetValues, replicasOf } from "../../placement.ts";
 import { extraPathWarnings, missingPathWarnings } from "../../url-paths.ts";
 import { clusterApps } from "./cluster-apps.ts";
@@ -22,6 +30,11 @@ import { clusterApps } from "./cluster-apps.ts";
 const login = loginSettings.extend({
   /** Group with full access; all other users have read-only access. @default argocd-admins */
   adminGroup: issuerName.default("argocd-admins"),
+  /**
+   * Keeps a slash at the end of `issuer`. Argo CD needs the same text as the tokens have.
+   * @default true for the API server's issuer, and for the usual URLs of Authentik, Auth0 and Entra ID
+   */
+  exactIssuer: z.boolean().optional(),
 });
 
 const settings = z.strictObject({
@@ -84,9 +97,10 @@ export default defineAddon({
   namespaceReason: "Orrery creates its objects there",
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },
-  warnings: (_, { repository, login: wanted }) => [
+  warnings: (facts, { repository, login: wanted }) => [
     ...missingPathWarnings("repository.url", repository.url, "/clusters.git"),
     ...extraPathWarnings("login.issuer", wanted?.issuer, discoveryPath),
+    ...(wanted ? removedSlashWarnings(facts, wanted) : []),
   ],
   check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
     ...problemIf(layout === "downstream" && !facts.clusterApi, {
@@ -115,7 +129,7 @@ export default defineAddon({
         params: { "server.insecure": true },
         cm: {
           "resource.customizations.health.argoproj.io_Application": applicationHealth,
-          ...(wanted ? { "oidc.config": oidcConfig(issuerOf(facts, wanted), wanted.clientId) } : {}),
+          ...(wanted ? { "oidc.config": oidcConfig(exactIssuerOf(facts, wanted), wanted.clientId) } : {}),
         },
         ...(wanted ? { rbac: rbac(wanted) } : {}),
       },

@@ -97,7 +97,7 @@ function jsonText(text: string): string {
 }
 
 function loginValues(facts: ClusterFacts, wanted: LoginSettings): Values {
-  const issuer = issuerOf(facts, wanted).replace(/\/$/, "");
+  const issuer = issuerOf(facts, wanted);
   const { clientId, adminGroup, groupsClaim, endpoints } = wanted;
   // JMESPath requires quotes around names such as `cognito:groups`.
   const groups = /^\w+$/.test(groupsClaim) ? groupsClaim : jsonText(groupsClaim);

@@ -4,7 +4,16 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { factsOf } from "./facts.ts";
 
 /** Texts that YAML reads as something else unless they are quoted. */
-const traps = ["352719048837267459", "1e3", "no", "null", "a: b", "a #b", 'a"b', "https://a.example.net/b/"];
+const traps = [
+  "352719048837267459",
+  "1e3",
+  "no",
+  "null",
+  "a: b",
+  "a #b",
+  'a"b',
+  "https://a.example.net/application/o/b/",
+];
 const fillers = ["a", "a.example.net", "https://a.example.net", "a@example.net", "10.0.0.1", "/dev/a"];
 
 /** Returns the smallest value that a schema accepts, or undefined. */

@@ -110,6 +110,23 @@ describe("catalogue: login with OpenID Connect", () => {
     );
   });
 
+  it("only keeps the last slash of an issuer that is known to have it", () => {
+    const result = (issuer: string, exactIssuer?: boolean, ofApiServer?: string) => {
+      const { addons } = plan(argocd({ clientId: "argo", issuer, exactIssuer }), ofApiServer);
+      const { values, warnings = [] } = addons.find(({ name }) => name === "argocd") ?? assert.fail();
+      const [, used] = /^issuer: (.*)/m.exec(String(at(values, "configs", "cm", "oidc.config"))) ?? [];
+      return [used, warnings.some((text) => text.includes("login.exactIssuer"))];
+    };
+    const [plain, slash] = ["https://auth.example.net", "https://auth.example.net/"];
+    assert.deepEqual(result(plain), [plain, false]);
+    assert.deepEqual(result(slash), [plain, true]);
+    assert.deepEqual(result(slash, false), [plain, false]);
+    assert.deepEqual(result(slash, true), [slash, false]);
+    assert.deepEqual(result(slash, undefined, slash), [slash, false]);
+    for (const known of [`${slash}application/o/argo/`, "https://shop.eu.auth0.com/"])
+      assert.deepEqual(result(known), [known, false]);
+  });
+
   it("requires an issuer", () => {
     const stack = { "kube-prometheus-stack": { settings: { login: { clientId: "grafana" } } } };
     assert.deepEqual(

@@ -79,6 +79,17 @@ describe("catalogue: rook-ceph and its cluster", () => {
     assert.equal(at(spec(["solwk02", "solwk03"]), "mon", "count"), 3);
   });
 
+  it("only starts on reserved control planes if the stack file allows it", () => {
+    const devices = Object.fromEntries(["solcp01", "solwk01", "solwk02"].map((name) => [name, ["/dev/sdb"]]));
+    const plan = (more: object) =>
+      planned("sol", "rook-ceph-cluster", { settings: { disks: { by: "node", devices }, ...more } }, operator);
+    const [usual, allowed] = [plan({}), plan({ onControlPlanes: true })];
+    assert.equal(at(usual.values, "cephClusterSpec", "placement"), undefined);
+    assert.match(String(usual.warnings), /does not start on solcp01, .*onControlPlanes: true/);
+    const [tolerated] = at(allowed.values, "cephClusterSpec", "placement", "all", "tolerations") as Values[];
+    assert.deepEqual([tolerated?.key, allowed.warnings], ["node-role.kubernetes.io/control-plane", undefined]);
+  });
+
   const families: [Cluster, string][] = [
     ["sol", "IPv6"],
     ["terra", "IPv4"],

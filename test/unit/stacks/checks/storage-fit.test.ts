@@ -100,8 +100,8 @@ describe("the fit of the storage to the planned nodes", () => {
   const offline = { overrides: { xwk03: { offline: true } } };
   const reserved = { machine: { scheduleOnControlPlanes: false } };
   const withLonghorn = { addons: { longhorn: true } };
-  const withCeph = (disks: object = { by: "path", filter: "scsi" }) => ({
-    addons: { "rook-ceph": true, "rook-ceph-cluster": { settings: { disks } } },
+  const withCeph = (disks: object = { by: "path", filter: "scsi" }, more = {}) => ({
+    addons: { "rook-ceph": true, "rook-ceph-cluster": { settings: { disks, ...more } } },
   });
   const three = { controlPlanes: { count: 3 } };
 
@@ -144,6 +144,14 @@ describe("the fit of the storage to the planned nodes", () => {
       /^refused: .*remove or tolerate the taint disks/,
     );
     assert.equal(await findings(before, pool(1), on({})), "");
+  });
+
+  it("accepts a toleration that was added by hand", async () => {
+    const objects = {
+      ...withWorkers(workers, { xwk01: "disks" }),
+      ...longhorn(workers, { tolerations: [{ key: "disks" }] }),
+    };
+    assert.doesNotMatch(await findings({ ...withLonghorn, ...pool(3) }, {}, objects), /refused|start on/);
   });
 
   it("only warns about nodes that are already closed", async () => {
@@ -195,10 +203,13 @@ describe("the fit of the storage to the planned nodes", () => {
     assert.equal(await upgrade(pool(3), longhorn(pair, { wanted: 1 })), "");
   });
 
-  it("keeps Ceph on control planes whose disks the stack file names, and refuses to close others", async () => {
+  it("refuses to close the control planes to Ceph, unless the stack file keeps it there", async () => {
     const objects = { ...nodesOf(planes), ...ceph(planes) };
     const devices = Object.fromEntries(planes.map((name) => [name, ["/dev/sdb"]]));
-    assert.equal(await findings({ ...three, ...withCeph({ by: "node", devices }) }, pool(1), objects), "");
+    const named = { ...three, ...withCeph({ by: "node", devices }) };
+    assert.match(await findings(named, pool(1), objects), /^refused: Ceph could no longer start on xcp01/);
+    const kept = withCeph({ by: "node", devices }, { onControlPlanes: true });
+    assert.equal(await findings(named, { ...pool(1), ...kept }, objects), "");
     assert.match(
       await findings({ ...three, ...withCeph() }, pool(3), objects),
       /^refused: Ceph could no longer start on xcp01/,
