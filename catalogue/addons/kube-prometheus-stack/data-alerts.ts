@@ -11,6 +11,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { listAt } from "../../../machines/config/stack-patches.ts";
 import { type DataBackups, itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
+import { keyTypeWarnings } from "../../../operations/picture/ceph-report.ts";
 import type { AddonPlan, Values } from "../../addon.ts";
 import { mergeValues } from "../../merge.ts";
 import { withContent } from "../../plan/addon-content.ts";
@@ -24,6 +25,8 @@ interface Source {
   metrics: Record<string, Values>;
   rules: Values[];
 }
+
+const sameObject = "on (cluster, namespace, name)";
 
 const time = (path: string): Values => ({ type: "Gauge", gauge: { path: path.split("."), nilIsZero: true } });
 const state = (path: string, ...list: string[]): Values => ({
@@ -97,14 +100,26 @@ const backupSources: readonly Source[] = [
   },
 ];
 
+/**
+ * Ceph clusters whose only warnings are about key types. Some versions of Rook cannot mute them, and another tool can
+ * have installed Ceph. A cluster that reports no codes is not among them.
+ */
+function withOnlyKeyTypeWarnings(): string {
+  const codes = (operator: string): string => `orrery_ceph_check_info{code${operator}"${keyTypeWarnings.join("|")}"}`;
+  return `${codes("=~")} unless ${sameObject} ${codes("!~")}`;
+}
+
 const storageSources: readonly Source[] = [
   {
     groupVersionKind: { group: "ceph.rook.io", version: "v1", kind: "CephCluster" },
-    metrics: { ceph_health: state("status.ceph.health", "HEALTH_WARN", "HEALTH_ERR") },
+    metrics: {
+      ceph_health: state("status.ceph.health", "HEALTH_WARN", "HEALTH_ERR"),
+      ceph_check_info: { type: "Info", info: { path: ["status", "ceph", "details"], labelFromKey: "code" } },
+    },
     rules: [
       rule(
         "CephDegraded",
-        'orrery_ceph_health{state="HEALTH_WARN"} == 1',
+        `orrery_ceph_health{state="HEALTH_WARN"} == 1 unless ${sameObject} (${withOnlyKeyTypeWarnings()})`,
         "30m",
         "warning",
         "Ceph reports a warning, and can lack copies. Check the status of the CephCluster.",

@@ -220,6 +220,17 @@ describe("the setting backup", () => {
     assert.deepEqual(monitoring("crd:longhorn.io"), [...alerts, "Volume"]);
   });
 
+  it("has no alert for a Ceph that only warns about key types", () => {
+    const { addons } = planOf(
+      { addons: { ...services, "kube-prometheus-stack": true }, provided: ["crd:ceph.rook.io"] },
+      false,
+    );
+    const { values } = addons.find(({ name }) => name === "kube-prometheus-stack") ?? assert.fail();
+    const leaves = leavesOf(values).map(({ leaf }) => String(leaf));
+    const exception = /HEALTH_WARN.* unless .*\(orrery_ceph_check_info\{code=~("AUTH_\S+")\} unless .*\{code!~\1\}\)$/;
+    assert.ok(leaves.includes("ceph_check_info") && leaves.some((text) => exception.test(text)));
+  });
+
   it("keeps the user's list of alerts, which the chart ignores beside a map", () => {
     const shop = { name: "shop", groups: [{ name: "shop", rules: [{ alert: "ShopDown", expr: "up == 0" }] }] };
     const addons = { ...services, "kube-prometheus-stack": { values: { additionalPrometheusRules: [shop] } } };
