@@ -3,7 +3,7 @@ import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { certificateName, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
-import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject } from "../addon.ts";
+import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject, type Values } from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { namedVersion } from "../versions/chart-version.ts";
@@ -113,6 +113,7 @@ export default defineAddon({
     },
     podDisruptionBudget: { minAvailable: canMoveReplicas(facts, replicasOf(facts, replicas)) ? 1 : 0 },
   }),
+  valuesOfOthers: withoutWildcardRecords,
   objects: (facts, chosen, platform) => {
     // The proxies' default is `Local`.
     const service = trafficPolicy(facts, platform) === "Cluster" ? { externalTrafficPolicy: "Cluster" } : undefined;
@@ -204,6 +205,15 @@ const gatewayClass: KubernetesObject = {
 
 function hostnamesOf({ name, domain }: ClusterFacts, { hostnames }: { hostnames?: string[] | undefined }): string[] {
   return hostnames ?? [`*.${domain ?? `${name}.internal`}`];
+}
+
+/** Pi-hole has no wildcards, and external-dns aborts each update at the first one. Its add-on only knows the usual one. */
+function withoutWildcardRecords(facts: ClusterFacts, { gateway: wanted }: Settings): Record<string, Values> {
+  const usual = facts.domain ? [`*.${facts.domain}`] : [];
+  const others = (wanted ? hostnamesOf(facts, wanted) : []).filter(
+    (host) => host.startsWith("*") && !usual.includes(host),
+  );
+  return others.length > 0 ? { "external-dns-pihole": { excludeDomains: [...usual, ...others] } } : {};
 }
 
 /** Gateway with HTTP for redirects and challenges, and HTTPS with a separate certificate for each host name. */

@@ -37,6 +37,13 @@ describe("catalogue: envoy-gateway", () => {
     assert.equal(planned("sol", "gateway-api").version, "1.3.0");
   });
 
+  it("keeps the gateway's own wildcards away from Pi-hole", () => {
+    const gateway = { hostnames: ["*.apps.example.net", "www.example.net"] };
+    const others = { "cert-manager": true, "envoy-gateway": { settings: { gateway } } };
+    const { values } = planned("luna", "external-dns-pihole", { settings: { url: "http://10.0.0.2" } }, others);
+    assert.deepEqual(values.excludeDomains, [`*.${factsOf("luna").domain}`, "*.apps.example.net"]);
+  });
+
   it("creates a gateway with a certificate for the cluster's host names", () => {
     const selection = { settings: { gateway: {} } };
     const { objects, after } = planned("luna", "envoy-gateway", selection, { "cert-manager": true });

@@ -32,7 +32,8 @@ sol:
           secretKeyRef:
             name: external-dns-pihole
             key: password
-    excludeDomains: []
+    excludeDomains:
+      - "*.sol.internal"
     extraArgs:
       pihole-server: http://pihole.example.net
       pihole-api-version: "6"
@@ -44,11 +45,14 @@ sol:
       namespace: external-dns
       keys:
         password: "{value}"
-luna: {}
-terra: {}
+luna:
+  values/excludeDomains/0: null
+terra:
+  values/excludeDomains/0: null
 home:
   namespace/name: network
   values/domainFilters/0: home.example.net
   values/excludeDomains/0: "*.home.example.net"
+  values/excludeDomains/1: "*.example.net"
   values/extraArgs/pihole-server: http://10.0.60.2
   secrets/0/namespace: network
