@@ -2,6 +2,7 @@
  * Settings that no stack file and no example uses, but that affect values or objects. The check runs with each of them,
  * once per Kubernetes version.
  */
+import { rootCertificates } from "node:tls";
 
 const gateway = { name: "public", namespace: "envoy-gateway-system", sectionName: "https" };
 const host = "app.example.net";
@@ -196,6 +197,14 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   "talos-backup": [
     ...[2, 3, 4, 6, 8, 12].map((everyHours) => ({ ...bucket, everyHours })),
     { ...bucket, everyHours: 24, databases: { generation: 2, restoreFrom: 1 } },
+    { ...bucket, objectLock: false, allowRetiredKeys: false, publicKey: [bucket.publicKey] },
+    {
+      ...bucket,
+      objectLock: true,
+      allowRetiredKeys: true,
+      endpoint: "https://s3.example.net",
+      authority: rootCertificates[0],
+    },
   ],
   tinkerbell: [
     { address: "10.10.40.2", artifactsAddress: "10.10.40.3", dhcp: "reservation" },
