@@ -18,7 +18,9 @@ export async function prepare(request: HintRequest, tools?: Command["tools"], wi
   const project = projectFolder(request);
   useLocalBackend(project);
   useSavedAccess(project);
-  const hasSettings = Object.entries(process.env).some(([name, value]) => shell[name] !== value);
+  // `recover --rehearsal` sets its backend later, and plain Pulumi would use that of production.
+  const isRehearsal = "rehearsal" in request && request.rehearsal === true;
+  const hasSettings = isRehearsal || Object.entries(process.env).some(([name, value]) => shell[name] !== value);
   await installTools(request, tools, withPlugins);
   const worksInShell = (tool: string) => {
     const file = findOnPath(tool, shell);

@@ -55,7 +55,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   for (const name of request.clusters) requireCluster(project, name);
   const wishes = wishesIn(request);
   const files = readStackFiles(project);
-  if (request.rehearsal) beginRehearsal(request, files);
+  if (request.rehearsal || isRehearsal()) beginRehearsal(request, files);
   const identities = readIdentities(request.key && resolve(request.key));
   const source = { from: request.from ?? "latest", cwd: process.cwd(), identities };
   const session: Session = {
@@ -67,7 +67,9 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
 
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
     const file = await openRecoveryFile(engine, source);
-    return { file, saveCredentials: useCredentials(engine, file), recovery: await plan(session, engine, file, wishes) };
+    // The saved tokens open production's hosts.
+    const saveCredentials = useCredentials(engine, isRehearsal() ? { ...file, tokens: undefined } : file);
+    return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
   });
   for (const line of planLines(recovery)) terminal.log(line);
   if (request.dryRun) return recovery;
@@ -142,7 +144,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     if (staleStack) warnings.push(`${reason}, but has changed since; ${removalHint(staleStack)}`);
   }
   const backend = backendName(engine);
-  if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:")) {
+  if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:") && !isRehearsal()) {
     warnings.push(`the states were in ${file.backend}; if that backend still has them, log in to it instead`);
   }
   const clusters: ClusterRecovery[] = [];
@@ -168,7 +170,8 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
       warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
     }
   }
-  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, written, wishes));
+  const current = states.flatMap(({ stack, action }) => (action === "current" ? stack : []));
+  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, [...written, ...current], wishes));
   const about = { file: file.location, time: file.time, backend };
   return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
 }

@@ -2,7 +2,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { aboutStack } from "../../config/hint-context.ts";
+import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import type { StackFiles } from "../../config/load.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { Variables } from "../../machines/proxmox/credentials.ts";
+import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
+import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { noEtcdText } from "../../operations/backup/rehearsal.ts";
 import { rehearsalProblem } from "../../stacks/checks/rehearsal.ts";
 import { enterRehearsal, isRehearsalClone } from "../backend/rehearsal-backend.ts";
@@ -14,6 +19,7 @@ import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { OpenedFile } from "../recovery-file/open.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { lookAt, type Wishes } from "./look.ts";
 import type { RecoverRequest } from "./session.ts";
 
@@ -29,18 +35,21 @@ export function beginRehearsal(request: RecoverRequest, { clusters }: StackFiles
 
 /**
  * Looks at all clusters, because later commands in this clone can name any of them. Returns the warning of the plan.
- * @param written stacks whose states the rehearsal does not have yet
+ * @param unchanged stacks that still get or have production's states
  * @throws Error if it can reach production
  */
 export async function checkRehearsal(
   engine: Engine,
   file: OpenedFile,
   files: StackFiles,
-  written: readonly string[],
+  unchanged: readonly string[],
   wishes: Wishes,
 ): Promise<string> {
   for (const [name, saved] of Object.entries(file.stacks)) {
-    if (!written.includes(name) || deployedOf(saved.state).clusterNames.length === 0) continue;
+    if (!unchanged.includes(name)) continue;
+    requireOwnSecrets(name, saved.state);
+    await requireUnreachable(saved.state, files.shared.proxmox);
+    if (deployedOf(saved.state).clusterNames.length === 0) continue;
     const picture = new ClusterPicture(
       new EngineStack(engine, name, saved.state),
       await revealedState(saved.state, file),
@@ -62,4 +71,31 @@ export async function checkRehearsal(
     "this is a rehearsal: it has its own states, and takes no backups. Your own applications, alerts and backup jobs " +
     "run as in production, so keep them away from its NAS and other services"
   );
+}
+
+/** @throws Error if only Pulumi Cloud can decrypt the secrets of a stack file */
+export function requireOwnSecrets(stack: string, { deployment }: ExportedState): void {
+  if ((deployment?.secrets_providers as { type?: string } | undefined)?.type !== "service") return;
+  throw new Error(
+    `Pulumi Cloud encrypts the secrets of stack ${stack}, so the backend of a rehearsal cannot open them; ` +
+      "first give production's stacks a passphrase: docs/state.md#change-the-passphrase",
+  );
+}
+
+/** `up` deletes the images and the firewall of hosts that have left the stack file, at their endpoints in the state. */
+export async function requireUnreachable(
+  state: ExportedState,
+  server: ProxmoxServer,
+  env: Variables = process.env,
+): Promise<void> {
+  const stored = storedGroups(resourcesOf(state));
+  const kept = nameGroups(hostGroups(server), stored).map(({ name }) => name);
+  for (const old of stored.filter(({ name, endpoint }) => endpoint && !kept.includes(name))) {
+    const { members } = await checkEndpoints(new ProxmoxApi({ insecure: old.insecure }, env, [old]));
+    if (![...members.values()].flat().some((host) => old.hosts.includes(host))) continue;
+    throw new Error(
+      `a rehearsal would change ${old.hosts.join(", ")}, because ${old.endpoint} answers; ` +
+        "run it in a network without a route to production",
+    );
+  }
 }

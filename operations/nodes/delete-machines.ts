@@ -45,6 +45,18 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   return found;
 }
 
+/** @throws Error if all VMs still run. Their data is then newer than the backups of an interrupted command */
+export async function requireBegunDeletion(machines: Machines): Promise<void> {
+  const vms = await requireDeletableVms(machines);
+  if (vms.length === 0 || vms.length < machines.vms.length) return;
+  const control = new VmControl(await machines.api());
+  if ((await Promise.all(vms.map((vm) => control.isRunning(vm)))).includes(false)) return;
+  throw new Error(
+    "nothing was deleted, because all its VMs still run, and new backups need all nodes; make them answer, " +
+      "or to lose the changes since the last backups, stop the VMs in Proxmox VE",
+  );
+}
+
 /** Stops all machines before it deletes the first VM, so that no storage copies data between the remaining ones. */
 export async function deleteMachines(machines: Machines): Promise<void> {
   const { cluster, log } = machines;

@@ -3,7 +3,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RunError } from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/addons/index.ts";
+import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { isRehearsal, rehearsalFolder } from "../../operations/backup/rehearsal.ts";
+import { entryOf } from "../plan/backups/settings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 /** @throws RunError if plain Pulumi would apply a rehearsal's stack files to production's states, or write to its bucket */
@@ -15,7 +17,7 @@ export function requireRehearsalBackend(site: string): void {
 }
 
 /** Returns why add-ons of a rehearsal would disturb production; undefined if they would not, or without a rehearsal. */
-export function rehearsalProblem({ addons, downstream }: ClusterPlan): string | undefined {
+export function rehearsalProblem({ addons, downstream, config }: ClusterPlan): string | undefined {
   if (!isRehearsal()) return undefined;
   const effects = [addons, ...Object.values(downstream?.addons ?? {})].flat().flatMap(({ name, values }) => {
     const effect = catalogue()
@@ -23,6 +25,9 @@ export function rehearsalProblem({ addons, downstream }: ClusterPlan): string | 
       ?.actsOutside?.(values);
     return effect ? `${name} ${effect}` : [];
   });
+  // A rehearsal can only withhold the bucket's key if it creates the Secret itself.
+  if (addons.some(({ name }) => name === backupAddon) && entryOf(config).existingSecrets)
+    effects.push(`${backupAddon} gets the bucket's key from another tool`);
   if (effects.length === 0) return undefined;
   return `a rehearsal would disturb production: ${[...new Set(effects)].join(", and ")}; disable these add-ons in the stack files of this clone`;
 }

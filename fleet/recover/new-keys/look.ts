@@ -8,6 +8,7 @@ import { withClusterAccess } from "../../../operations/backup/data/context.ts";
 import { readDataPlaces } from "../../../operations/backup/data/places.ts";
 import { backupsIn, itemId } from "../../../operations/backup/data/record.ts";
 import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
+import { isRehearsal } from "../../../operations/backup/rehearsal.ts";
 import type { StoreAccess } from "../../../operations/backup/store.ts";
 import { readClusters } from "../../../operations/downstream/pause.ts";
 import { returnProblem } from "../../../operations/nodes/metal-replacement.ts";
@@ -47,7 +48,8 @@ export async function withNewKeys(look: Look, picture: ClusterPicture, { request
     const note = `this finishes the run of ${time}, and keeps its new keys`;
     return { ...look, newKeys: "build", warnings: [...look.warnings, note] };
   }
-  if (!request.newKeys) return step ? refused("it is getting new keys; add --new-keys") : look;
+  if (!request.newKeys)
+    return step ? refused(`it is getting new keys; run ${orrery(`recover ${name} --new-keys --key <file>`)}`) : look;
   const nodes = picture.stored?.nodes.map((node) => node.name) ?? [];
   const { loss } = look.findings ?? {};
   const startsEmpty = look.step.action === "rebuild" && look.step.etcd === noSnapshot;
@@ -57,15 +59,16 @@ export async function withNewKeys(look: Look, picture: ClusterPicture, { request
   if (look.step.action === "blocked" && !step) return look;
   if (!isRunning && !step)
     return refused(`new keys need all of its nodes, or none; first run ${orrery(`recover ${name} --key <file>`)}`);
-  if (request.rehearsal) return refused("a rehearsal deletes no machine");
+  if (isRehearsal()) return refused("a rehearsal deletes no machine");
   if (isRunning && look.warnings.length > 0) return refused(look.warnings.join("; "));
   const deletion = { action: "rebuild" as const, lostNodes: nodes, etcd: noSnapshot };
   try {
     const site = withSettings(picture, files);
     const { plan, problems } = checkCluster(name, site);
     if (!plan) throw new ConfigError(problems);
-    const left = look.step.action === "blocked" ? look.step.reason : `changes since its backups of ${time} are lost`;
-    if (!isRunning) return { step: deletion, newKeys: "delete", warnings: [left], running: { plan } };
+    const doubts = look.step.action === "blocked" ? [look.step.reason] : [];
+    const left = [...doubts, `changes since its backups of ${time} are lost`];
+    if (!isRunning) return { step: deletion, newKeys: "delete", warnings: left, running: { plan } };
     const problem = request.at
       ? "it runs, so remove --at, and use restore --at afterwards"
       : await deletionProblem(picture, plan);
@@ -76,6 +79,7 @@ export async function withNewKeys(look: Look, picture: ClusterPicture, { request
     const warnings = [
       ...discarded.map((item) => `${item} is deleted without a backup`),
       "changes after the backups are lost, and so are objects that are in neither Git nor the stack file",
+      "the bucket, Git and Pulumi's backend must work without this cluster, which Orrery cannot check",
     ];
     return { step: deletion, newKeys: "verify", warnings, running: { plan, data } };
   } catch (error) {

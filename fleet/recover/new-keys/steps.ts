@@ -7,7 +7,12 @@ import { messageOf } from "../../../facts/message.ts";
 import { Backup } from "../../../operations/backup/backup.ts";
 import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
 import { ClusterLock } from "../../../operations/guards/cluster-lock.ts";
-import { deleteMachines, type Machines, requireDeletableVms } from "../../../operations/nodes/delete-machines.ts";
+import {
+  deleteMachines,
+  type Machines,
+  requireBegunDeletion,
+  requireDeletableVms,
+} from "../../../operations/nodes/delete-machines.ts";
 import { gateNodesOf, once } from "../../../operations/nodes/node-operations.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { proxmoxOf } from "../../access/proxmox.ts";
@@ -42,14 +47,17 @@ export async function takeDown(
         const { stack } = found.picture;
         await requireDeletableVms(machinesOf(found));
         found.log(`saved a snapshot of etcd as ${await new Backup(found).run()}`);
-        await verifyBackups(found, request.discard ?? []);
+        await verifyBackups(found, running.data?.items ?? [], request.discard ?? []);
         terminal.options.stop.run.throwIfAborted();
         writeRecord(stack.engine.folders, cluster, "data", running.data);
         await editSecrets(stack, withDeletion);
       }),
     );
   }
-  await withStoredCluster(cluster, request, terminal, (found) => deleteMachines(machinesOf(found)));
+  await withStoredCluster(cluster, request, terminal, async (found) => {
+    if (newKeys === "delete") await requireBegunDeletion(machinesOf(found));
+    await deleteMachines(machinesOf(found));
+  });
 }
 
 /** Saves the first snapshot with the new keys, and ends the renewal. Returns warnings. */

@@ -1,11 +1,14 @@
 /** Proves that the data of a running cluster returns from the bucket, before its machines are deleted. */
 import { messageOf } from "../../../facts/message.ts";
+import { latestOf, unrelatedWarning } from "../../../operations/backup/data/folders.ts";
 import { methodOf } from "../../../operations/backup/data/methods.ts";
 import { itemId } from "../../../operations/backup/data/record.ts";
-import type { BackupItem } from "../../../operations/backup/data/types.ts";
+import type { BackupItem, DataContext } from "../../../operations/backup/data/types.ts";
 import { withDataContext } from "../../backup/data-context.ts";
 import { drillData, drilledText } from "../../backup/drill-data.ts";
 import type { ClusterCommand } from "../../picture/with-cluster.ts";
+import type { DataList } from "../../recovery-file/records.ts";
+import { isPlaceOf } from "../losses.ts";
 
 export function nameOfItem({ namespace, name }: Pick<BackupItem, "namespace" | "name">): string {
   return `${namespace}/${name}`;
@@ -15,30 +18,66 @@ export function discardHint(items: readonly Pick<BackupItem, "namespace" | "name
   return [...new Set(items.map((item) => `--discard ${nameOfItem(item)}`))].join(" ");
 }
 
+interface Failure {
+  item: BackupItem;
+  text: string;
+}
+
 /** Takes a backup of each item, and restores it beside the original. @throws Error with the items that have failed */
-export async function verifyBackups(found: ClusterCommand, discarded: readonly string[]): Promise<void> {
-  const [saved, failed, problems] = [[] as BackupItem[], [] as BackupItem[], [] as string[]];
-  await withDataContext(found, async (context) => {
-    for (const item of context.items.filter((each) => !discarded.includes(nameOfItem(each)))) {
-      try {
-        if (!(await methodOf(item).protect(item, context))) continue;
-        found.log(`backing up ${itemId(item)}`);
-        await methodOf(item).backUp(item, context);
-        saved.push(item);
-      } catch (error) {
-        failed.push(item);
-        problems.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);
-      }
-    }
-  });
-  const drilled = saved.length > 0 && failed.length === 0 ? await drillData(found, saved.map(nameOfItem)) : [];
+export async function verifyBackups(
+  found: ClusterCommand,
+  places: DataList["items"],
+  discarded: readonly string[],
+): Promise<void> {
+  const { saved = [], failures = [] } =
+    (await withDataContext(found, (context) => takeBackups(context.items, places, discarded, context))) ?? {};
+  const drilled = saved.length > 0 && failures.length === 0 ? await drillData(found, saved.map(nameOfItem)) : [];
   for (const item of drilled) {
-    if ("error" in item) {
-      failed.push(item);
-      problems.push(drilledText(item));
-    } else found.log(`tested ${drilledText(item)}`);
+    if ("error" in item) failures.push({ item, text: drilledText(item) });
+    else found.log(`tested ${drilledText(item)}`);
   }
-  if (failed.length === 0) return;
-  const hint = `nothing was deleted; fix the cause, or to continue without a tested backup, add ${discardHint(failed)}`;
-  throw new Error([...problems, hint].join("\n"));
+  if (failures.length === 0) return;
+  const discard = discardHint(failures.map(({ item }) => item));
+  const hint = `nothing was deleted; fix the cause, or to continue without a tested backup, add ${discard}`;
+  throw new Error([...failures.map(({ text }) => text), hint].join("\n"));
+}
+
+/**
+ * Returns the items whose backups need a test. A discarded one still gets a backup if it can: the recovery restores it,
+ * and the user can have meant another kind of item with the same name.
+ */
+export async function takeBackups(
+  items: readonly BackupItem[],
+  places: DataList["items"],
+  discarded: readonly string[],
+  context: DataContext,
+): Promise<{ saved: BackupItem[]; failures: Failure[] }> {
+  const [saved, failures] = [[] as BackupItem[], [] as Failure[]];
+  for (const item of items) {
+    const isNeeded = !discarded.includes(nameOfItem(item));
+    try {
+      if ((await takeBackup(item, places, context)) && isNeeded) saved.push(item);
+    } catch (error) {
+      const text = `cannot back up ${itemId(item)}: ${messageOf(error)}`;
+      if (isNeeded) failures.push({ item, text });
+      else (context.warn ?? context.progress)(text);
+    }
+  }
+  return { saved, failures };
+}
+
+/** Returns false if the item has no data. */
+async function takeBackup(item: BackupItem, places: DataList["items"], context: DataContext): Promise<boolean> {
+  const method = methodOf(item);
+  if (!(await method.protect(item, context))) {
+    if (item.kind !== "openbao" || !places.some((place) => isPlaceOf(place, item))) return false;
+    throw new Error("it has volumes, but its StatefulSet is missing, or its restore has not finished");
+  }
+  context.progress(`backing up ${itemId(item)}`);
+  await method.backUp(item, context);
+  // For the other kinds, the drill notices that a recovery would not use the new backup.
+  const points = item.kind === "secret" ? await method.list(item, context) : [];
+  const latest = latestOf(points);
+  if (latest && points.some(({ time }) => time > latest.time)) throw new Error(unrelatedWarning(item, latest));
+  return true;
 }

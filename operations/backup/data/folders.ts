@@ -131,6 +131,22 @@ export function latestOf(points: readonly RestorePoint[]): RestorePoint | undefi
   return points.findLast(({ isUnrelated, isIncomplete }) => !isUnrelated && !isIncomplete);
 }
 
+/** Notes which backups the last successor replaces. Returns whether the user has accepted the live object as that one. */
+export async function noteReplaced(
+  item: BackupItem,
+  folder: string,
+  points: readonly RestorePoint[],
+  context: Context,
+): Promise<boolean> {
+  const entries = await entriesIn(rootOf(item, context), context);
+  const last = entries.findLast(({ isSuccessor }) => isSuccessor);
+  if (!last || entries.length < 2) return false;
+  const isAccepted = item.startEmpty === true && last.folder === folder;
+  if (isAccepted || !(await readSeen(last.key, context)))
+    await writeSeen(last.key, pointsBefore(last, entries, points), context);
+  return isAccepted;
+}
+
 /** Notes what the latest incarnation replaces, and reports if a recovery would not use the backups of the live object. */
 export async function warnIfUnrelated(
   item: BackupItem,
@@ -142,11 +158,7 @@ export async function warnIfUnrelated(
   const entries = await entriesIn(rootOf(item, context), context);
   if (!latest || entries.length < 2) return;
   const { warn = context.progress } = context;
-  const last = entries.findLast(({ isSuccessor }) => isSuccessor);
-  const isAccepted = item.startEmpty && last?.folder === folder;
-  if (last && (isAccepted || !(await readSeen(last.key, context))))
-    await writeSeen(last.key, pointsBefore(last, entries, points), context);
-  if (isAccepted) return;
+  if (await noteReplaced(item, folder, points, context)) return;
   if (lines) warn(`${linesText(item, lines)}; ${twoWritersHint(context.cluster)}`);
   else if (latest.folder === folder) return;
   else if (entriesAfter(folder, entries).some((later) => later.folder === latest.folder)) {

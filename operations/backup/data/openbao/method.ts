@@ -5,6 +5,7 @@
 import { messageOf } from "../../../../facts/message.ts";
 import { requireWithin } from "../../../../machines/wait.ts";
 import { readObject } from "../../../clients/kubectl.ts";
+import { isRehearsal } from "../../rehearsal.ts";
 import { loadObjects, restoredAnnotation } from "../folders.ts";
 import { type Hold, hold, readHold, release, stopPods } from "../hold.ts";
 import { createMissing, mergeInto, placeOf } from "../objects.ts";
@@ -107,7 +108,7 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
     spec: claims[0]?.spec,
   });
   await recover(item, context);
-  await protect(item, context);
+  if (!isRehearsal()) await protect(item, context);
 }
 
 /** Creates the namespace if it is missing, and returns what was saved with a backup. */

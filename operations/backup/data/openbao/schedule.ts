@@ -1,7 +1,7 @@
 /** Takes snapshots of OpenBAO, on a schedule and on request. */
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { readObject } from "../../../clients/kubectl.ts";
-import { latestOf, manifestOf, restoredAnnotation, saveObjects, unrelatedWarning } from "../folders.ts";
+import { latestOf, manifestOf, noteReplaced, restoredAnnotation, saveObjects, unrelatedWarning } from "../folders.ts";
 import { readHold } from "../hold.ts";
 import { putObject } from "../objects.ts";
 import { itemId } from "../record.ts";
@@ -44,6 +44,8 @@ export async function protect(item: BackupItem, context: DataContext): Promise<b
     metadata: { name: backupName(item), namespace, annotations: { [folderAnnotation]: folder } },
     spec: { schedule, timeZone: "Etc/UTC", concurrencyPolicy: "Forbid", jobTemplate: { spec } },
   });
+  // Until now, the CronJob has written to the folder of the replaced servers.
+  if (found.isSuccessor) await noteReplaced(item, folder, await listSnapshots(item, context), context);
   const latest = latestOf(points);
   const isAccepted = isNew && found.isSuccessor;
   if (latest && latest !== points.at(-1) && !isAccepted) warn(unrelatedWarning(item, latest));

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { takeBackups } from "../../../../fleet/recover/new-keys/verify.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
 import { holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
@@ -61,6 +62,23 @@ describe("backups of Secrets", () => {
     } finally {
       await refusing.close();
     }
+  });
+
+  it("stop new keys if the recovery would bring back other values, unless the user discards them", async () => {
+    const take = (...discarded: string[]) => takeBackups([item], [], discarded, rig.context);
+    await generate("first");
+    assert.deepEqual(await take(), { saved: [item], failures: [] });
+    await generate("second");
+    assert.match((await take()).failures[0]?.text ?? "", /was created again without its data/);
+    assert.deepEqual(await take("default/token"), { saved: [], failures: [] });
+    await method.protect({ ...item, startEmpty: true }, rig.context);
+    assert.deepEqual(await take(), { saved: [item], failures: [] });
+  });
+
+  it("are taken before new keys, even if the user discards an item of that name", async () => {
+    rig.api.create({ apiVersion: "v1", kind: "Secret", metadata });
+    await takeBackups([item], [], ["default/token"], rig.context);
+    assert.equal((await method.list(item, rig.context)).length, 1);
   });
 
   it("of a destroyed cluster stop a listed Secret, but not one that its add-on generates", async () => {

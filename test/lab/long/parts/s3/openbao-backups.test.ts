@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { takeBackups } from "../../../../../fleet/recover/new-keys/verify.ts";
 import { openbaoData } from "../../../../../lab/vault/snapshots.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { readHold } from "../../../../../operations/backup/data/hold.ts";
+import { linesOf } from "../../../../../operations/backup/data/lines.ts";
 import { openbaoMethod as method } from "../../../../../operations/backup/data/openbao/method.ts";
 import { clusterIdOf } from "../../../../../operations/backup/data/openbao/snapshots.ts";
+import { pointFor } from "../../../../../operations/backup/data/point-for.ts";
 import { secretMethod } from "../../../../../operations/backup/data/secret.ts";
 import type { BackupItem, DataContext } from "../../../../../operations/backup/data/types.ts";
 import { ClusterTools } from "../../../../../operations/clients/cluster-tools.ts";
@@ -130,6 +133,34 @@ describe("backups of OpenBAO and of Secrets", () => {
         assert.deepEqual([openbaoData(api()), await readHold(item, context)], [data, undefined]);
       }
       assert.equal(clusterIdOf(await latest(context)), data);
+    }),
+  );
+
+  it(
+    "form two lines if the replaced servers continue",
+    withContext(async (context) => {
+      await method.protect(item, context);
+      const first = await latest(context);
+      await method.rollBack(item, first, context);
+      await method.backUp(item, context);
+      assert.equal(linesOf(await method.list(item, context)), undefined);
+      const id = `2100-01-01T00:00:00Z_${clusterIdOf(first)}.snap`;
+      s3.files.write(`${first.folder}/${id}`, "");
+      const points = await method.list(item, context);
+      assert.throws(() => pointFor(item, points, {}), /has two lines/);
+      assert.equal(pointFor(item, points, { line: "earlier" })?.id, id);
+      await method.protect({ ...item, startEmpty: true }, context);
+      assert.equal(linesOf(await method.list(item, context)), undefined);
+    }),
+  );
+
+  it(
+    "stop new keys if volumes exist that cannot be saved",
+    withContext(async (context) => {
+      api().delete("apps/v1", "StatefulSet", "openbao", namespace);
+      const place = { kind: "volume" as const, namespace, name: "data-openbao-0", hasBackup: false, nodes: [] };
+      assert.match((await takeBackups([item], [place], [], context)).failures[0]?.text ?? "", /it has volumes/);
+      assert.deepEqual(await takeBackups([item], [], [], context), { saved: [], failures: [] });
     }),
   );
 
