@@ -1,6 +1,6 @@
 /** Asks the clusters which data has come back. An `up` that succeeds does not show that: other tools can create an item first. */
 import { orrery } from "../../config/command-name.ts";
-import { type ItemSight, sightsOf } from "../../operations/backup/data/after-loss.ts";
+import { type ItemSight, isSameObject, sightsOf } from "../../operations/backup/data/after-loss.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
 import { managementOf } from "../../operations/downstream/running-cluster.ts";
@@ -36,8 +36,7 @@ export function compare(
   const sights = new Map(seen);
   // A lost object can have the mark of an earlier restore.
   for (const [id, sight] of seen)
-    if ("identity" in sight && id in identities && sight.identity === identities[id])
-      sights.set(id, { state: "unrestored" });
+    if ("identity" in sight && isSameObject(sight.identity, identities[id])) sights.set(id, { state: "unrestored" });
   const { restored, kept, missing }: Omit<Confirmed, "isComplete"> = { restored: [], kept: [], missing: [] };
   const fail = (item: string, reason: string): void => void missing.unshift({ item, reason, isFailure: true });
   for (const entry of [...planned.restored, ...(planned.kept ?? [])]) {

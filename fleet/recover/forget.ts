@@ -50,9 +50,13 @@ export function withoutLost(state: ExportedState, { vms, nodes, isEmpty }: Loss)
 
 /** Makes the next `up` look for lost data, which it otherwise only does for a new etcd. */
 export function withoutRestoreSteps(state: ExportedState): ExportedState {
-  const isStep = ({ type, urn }: DeploymentResource): boolean =>
-    type === types.localCommand && /-backups-(hold$|restore-)/.test(nameOf(urn));
-  return withoutAll(state, childrenOf(state, types.platformAddons).filter(isStep));
+  return withoutAll(state, restoreStepsIn(state));
+}
+
+export function restoreStepsIn(state: ExportedState): DeploymentResource[] {
+  return childrenOf(state, types.platformAddons).filter(
+    ({ type, urn }) => type === types.localCommand && /-backups-(hold$|restore-)/.test(nameOf(urn)),
+  );
 }
 
 /**

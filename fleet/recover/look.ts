@@ -124,7 +124,15 @@ export async function lookAt(
   try {
     if (plan) requireFit(picture, files, plan, { loss, nodes: remains.nodes });
     const store = await storeFor(picture, plan);
-    const begun = journalFor(step, { earlier, wishes, loss, remains, stored });
+    const begun = journalFor(step, {
+      earlier,
+      wishes,
+      loss,
+      remains,
+      stored,
+      state: picture.state,
+      planned: plan?.facts.nodes,
+    });
     const isLatest = step.action === "rebuild" && step.etcd === "latest";
     const snapshot = isLatest ? await newestSnapshot(name, store, begun.until) : undefined;
     const etcd = begun.until ? snapshot && { etcd: snapshot.name } : undefined;

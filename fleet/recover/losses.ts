@@ -68,6 +68,12 @@ export function fateOf(item: BackupItem, places: readonly Place[] = [], { lostNo
   return isOnlyOn(wipedNodes) ? "erased" : isOnlyOn(lostNodes) ? "doubtful" : "kept";
 }
 
+/** Returns a journal that permits no deletion. */
+export function inDoubt({ wipedNodes: _, fates, ...journal }: Journal): Journal {
+  const entries = Object.entries(fates ?? {}).map(([id, fate]) => [id, fate === "erased" ? "doubtful" : fate]);
+  return { ...journal, ...(fates && { fates: Object.fromEntries(entries) }) };
+}
+
 /** Returns the fate of an item: as it was observed, or else as the list in the recovery file predicts it. */
 export function fateIn(
   { journal, data }: Pick<Before, "journal" | "data">,

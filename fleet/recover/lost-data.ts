@@ -1,5 +1,5 @@
 /** Restores the items whose objects are in etcd, but whose volumes were on lost nodes. */
-import { discardLost, type ErasedItem, sightsOf } from "../../operations/backup/data/after-loss.ts";
+import { discardLost, type ErasedItem, isStillLost, sightsOf } from "../../operations/backup/data/after-loss.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
@@ -44,9 +44,9 @@ export async function restoreErased(session: Session, running: Running): Promise
   const { cluster, note } = running;
   for (const { item, point, identity } of erasedItems(running)) {
     const [sight] = await withKubernetes(session, cluster, (kubeconfig) => sightsOf([item], kubeconfig));
-    const isDone = sight?.state === "restored" && sight.identity !== identity;
     const named = item.kind === "openbao" ? {} : { [item.kind]: `${item.namespace}/${item.name}` };
-    if (!isDone) await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
+    if (sight && isStillLost(sight, identity))
+      await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
     note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
   }
 }

@@ -1,5 +1,6 @@
 /** Chooses the snapshot of etcd and the backup of each item, before a recovery changes anything. */
 import { orrery } from "../../config/command-name.ts";
+import type { NodePlan } from "../../facts/facts.ts";
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import type { Store, StoredSnapshot } from "../../operations/backup/store.ts";
 import { observe } from "../../operations/picture/observation.ts";
@@ -7,9 +8,10 @@ import type { Remains } from "../../operations/picture/remains.ts";
 import type { StoredCluster } from "../../operations/picture/stored.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import type { Journal } from "../recovery-file/records.ts";
+import type { ExportedState } from "../state/format.ts";
 import { backupOf } from "./bucket.ts";
 import type { ClusterStep } from "./decide.ts";
-import type { Loss } from "./forget.ts";
+import { type Loss, restoreStepsIn } from "./forget.ts";
 import { type Before, fateIn, listItems, scheduledIn } from "./losses.ts";
 
 interface Situation {
@@ -19,41 +21,54 @@ interface Situation {
   loss: Loss;
   remains: Remains;
   stored: StoredCluster;
+  state: ExportedState;
+  /** @default the stack file is not readable */
+  planned?: readonly Pick<NodePlan, "name" | "settings">[];
 }
 
 /**
  * Continues the journal of an interrupted recovery. A further loss, or another restore of etcd, needs a new look at the data.
  * @throws Error if the time differs from that of data that can be restored already
  */
-export function journalFor(
-  step: Extract<ClusterStep, { lostNodes: string[] }>,
-  { earlier, wishes, loss, remains, stored }: Situation,
-): Journal {
+export function journalFor(step: Extract<ClusterStep, { lostNodes: string[] }>, situation: Situation): Journal {
+  const { earlier, wishes, state } = situation;
   const { lostNodes } = step;
+  const wiped = wipedNodesOf(situation);
+  // Once the cluster has run again, a reinstalled node can have new data. Any `up` brings the steps back.
+  const isOutdated = (name: string): boolean => restoreStepsIn(state).length > 0 && !wiped.includes(name);
+  const stillWiped = earlier?.fates ? [] : (earlier?.wipedNodes ?? []).filter((name) => !isOutdated(name));
+  const wipedNodes = [...new Set([...stillWiped, ...wiped])];
   const etcd = step.action === "rebuild" ? step.etcd : undefined;
   if (earlier && !etcd && lostNodes.length === earlier.lostNodes.length) {
-    if ((wishes.until ?? earlier.until) === earlier.until) return { line: wishes.line, ...earlier };
+    // The journal of an earlier release has no backups with which to replace a volume.
+    const current = earlier.points && !earlier.fates && { wipedNodes };
+    if ((wishes.until ?? earlier.until) === earlier.until) return { line: wishes.line, ...earlier, ...current };
     throw new Error(
       `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`,
     );
   }
-  const hasOneDisk = (name: string): boolean => stored.nodes.find((node) => node.name === name)?.disks?.length === 1;
-  const wiped = remains.nodes.filter(({ name, state }) => {
-    const isVm = stored.nodes.some((node) => node.name === name && (node.vmId ?? node.formerVm) !== undefined);
-    return state === "lost" && isVm && (loss.vms.includes(name) || hasOneDisk(name));
-  });
-  // Once the cluster has run again, a reinstalled node can have new data.
-  const stillWiped = earlier?.fates ? [] : (earlier?.wipedNodes ?? []);
   return {
     etcd: etcd ?? earlier?.etcd,
     hasEtcd: !etcd,
     lostNodes,
-    wipedNodes: [...new Set([...stillWiped, ...wiped.map(({ name }) => name)])],
+    wipedNodes,
     until: wishes.until ?? earlier?.until,
     line: wishes.line ?? earlier?.line,
     backups: {},
     ...(earlier?.scheduled && { scheduled: earlier.scheduled }),
   };
+}
+
+/** Returns the lost nodes of which no disk with data is left. A device of the host can be a disk, and outlives its VM. */
+function wipedNodesOf({ loss, remains, stored, planned = [] }: Situation): string[] {
+  const withDevices = planned.flatMap(({ name, settings: { pciDevices = [], usbDevices = [] } }) =>
+    pciDevices.length + usbDevices.length > 0 ? name : [],
+  );
+  return stored.nodes
+    .filter(({ name }) => remains.nodes.some((node) => node.name === name && node.state === "lost"))
+    .filter(({ name, vmId, formerVm }) => (vmId ?? formerVm) !== undefined && !withDevices.includes(name))
+    .filter(({ name, disks }) => loss.vms.includes(name) || disks?.length === 1)
+    .map(({ name }) => name);
 }
 
 /**

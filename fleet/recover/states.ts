@@ -19,6 +19,7 @@ import { readRecord, textIfAny, writePrivate, writeRecord } from "../recovery-fi
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { writeNotes } from "../state-repair/pending-creations.ts";
 import { stateStep } from "./decide.ts";
+import { inDoubt } from "./losses.ts";
 
 /** Returns the folder of a file backend if this machine does not have it. */
 function missingFolder({ folders: { project } }: Engine): string | undefined {
@@ -105,8 +106,10 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   if (step === "replace" || !readRecord(folders, name, "data")) writeRecord(folders, name, "data", saved.data);
   if (step === "newer") return;
   if (saved.stackFile) writeRecord(folders, name, "deployed", { text: saved.stackFile, timeMs: Date.now() });
-  if (step !== "current" || !readRecord(folders, name, "recovering"))
-    writeRecord(folders, name, "recovering", saved.journal);
+  const own = step === "current" ? readRecord(folders, name, "recovering") : undefined;
+  // If the file has this state without a journal, another machine can have finished the recovery.
+  if (own && !saved.journal) writeRecord(folders, name, "recovering", inDoubt(own));
+  if (!own) writeRecord(folders, name, "recovering", saved.journal);
   if (step === "current") return;
 
   if (found && step === "replace")

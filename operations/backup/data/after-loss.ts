@@ -1,7 +1,7 @@
 /** What `recover` reads and deletes in a cluster that runs again after it has lost nodes. */
 import { withClusterAccess } from "./context.ts";
 import { readCoverage } from "./coverage.ts";
-import { hold } from "./hold.ts";
+import { hold, readHold } from "./hold.ts";
 import { isKept, isRestored, presentItems } from "./presence.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, RestorePoint } from "./types.ts";
@@ -12,6 +12,8 @@ export interface ItemSight {
   state: "restored" | "kept" | "unrestored" | "absent";
   /** Its entry in `presentItems`. @default it cannot be backed up yet */
   identity?: string;
+  /** Whether its restore has not finished. @default false */
+  isHeld?: boolean;
 }
 
 /** An item whose volumes were only on disks that are gone. */
@@ -34,8 +36,24 @@ export function sightsOf(items: readonly BackupItem[], kubeconfig: string): Prom
       if (await isKept(item, kubectl)) return "kept";
       return existing.includes(itemId(item)) ? "unrestored" : "absent";
     };
-    return Promise.all(items.map(async (item) => ({ state: await stateOf(item), identity: present[itemId(item)] })));
+    const sightOf = async (item: BackupItem): Promise<ItemSight> => ({
+      state: await stateOf(item),
+      identity: present[itemId(item)],
+      isHeld: (await readHold(item, { kubectl })) !== undefined,
+    });
+    return Promise.all(items.map(sightOf));
   });
+}
+
+/** Compares two identities. A new size does not make another object. */
+export function isSameObject(one: string | undefined, other: string | undefined): boolean {
+  return one !== undefined && one.split(" ")[0] === other?.split(" ")[0];
+}
+
+/** Returns whether a restore would only replace what is lost. Another object with that name can have new data. */
+export function isStillLost(sight: ItemSight, lost: string): boolean {
+  if (sight.isHeld || isSameObject(sight.identity, lost)) return true;
+  return sight.identity === undefined && sight.state !== "restored" && sight.state !== "kept";
 }
 
 /**
@@ -50,7 +68,7 @@ export function discardLost(
   return withClusterAccess(kubeconfig, {}, async ({ kubectl }) => {
     for (const { item, point, identity } of erased.filter(({ item }) => item.kind === "volume")) {
       const claim = await readClaim(item, kubectl);
-      if (!claim || claim.metadata.uid !== identity.split(" ")[0] || claim.metadata.deletionTimestamp) continue;
+      if (!claim || !isSameObject(claim.metadata.uid, identity) || claim.metadata.deletionTimestamp) continue;
       // Its PersistentVolume would not accept another PVC, so it gets its files in place.
       if (isStatic(claim)) continue;
       await hold(item, { kubectl }, { point });

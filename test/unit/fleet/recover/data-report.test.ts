@@ -50,10 +50,10 @@ describe("the data of a recovery", () => {
   for (const fate of ["erased", "doubtful"] as const) {
     it(`only counts another object than the ${fate} one as restored`, () => {
       const planned = planOf({ fates: { [id]: fate }, identities: { [id]: "old" } });
-      const verdicts = ["old", "new"].map((identity) =>
+      const verdicts = ["old", "old 2Gi", "new"].map((identity) =>
         verdictIn(compare("x", planned, new Map([[id, { state: "restored", identity }]]))),
       );
-      assert.deepEqual(verdicts, ["failed", fate === "erased" ? "restored" : "kept"]);
+      assert.deepEqual(verdicts, ["failed", "failed", fate === "erased" ? "restored" : "kept"]);
     });
   }
 
