@@ -2,7 +2,7 @@ import { defineAddon, noSettings } from "../addon.ts";
 
 export default defineAddon({
   description: "Barman Cloud plugin, with which CloudNativePG backs up databases",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/cloudnative-pg/charts, plugin-barman-cloud-v0.7.0 (0.13.0): charts/plugin-barman-cloud/values.yaml, templates/",
     "https://github.com/cloudnative-pg/plugin-barman-cloud, v0.13.0: web/docs/installation.mdx: needs cert-manager, and the namespace of the operator",
