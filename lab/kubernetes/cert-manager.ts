@@ -9,7 +9,8 @@ export function issueClusterCa(api: ClusterApi): void {
   const [name, namespace] = ["cluster-ca", "cert-manager"];
   if (!api.runs(`Deployment.apps/${namespace}/cert-manager`) || api.get("v1", "Secret", name, namespace)) return;
   if (!api.get("cert-manager.io/v1", "Certificate", name, namespace)) return;
-  const metadata = { name, namespace, annotations: { "cert-manager.io/certificate-name": name } };
+  const managedFields = [{ manager: "cert-manager-certificates-issuing", operation: "Apply" }];
+  const metadata = { name, namespace, annotations: { "cert-manager.io/certificate-name": name }, managedFields };
   const certificate = randomUUID();
   const stringData = { "ca.crt": certificate, "tls.crt": certificate, "tls.key": randomUUID() };
   api.create({ apiVersion: "v1", kind: "Secret", type: "kubernetes.io/tls", metadata, stringData });
