@@ -223,6 +223,7 @@ describe("set-up", () => {
       files.set("tool-linux", "binary").set("sums.txt", "");
       assert.deepEqual(await downloadAsset(asset, target, env, never), {
         failure: `cannot download ${env.ORRERY_GITHUB}/example/tool/releases/download/v1.0.0/sums.txt: it has no checksum for tool-linux`,
+        lacksChecksum: true,
       });
       assert.equal(existsSync(target), false);
     });
