@@ -42,7 +42,7 @@ import {
   writtenStates,
 } from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
-import { beginRehearsal, checkRehearsal } from "./rehearsal.ts";
+import { beginRehearsal, checkRehearsal, forRehearsal } from "./rehearsal.ts";
 import type { RecoverRequest, Session } from "./session.ts";
 import { existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
@@ -66,9 +66,9 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   };
 
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
-    const file = await openRecoveryFile(engine, source);
-    // The saved tokens open production's hosts.
-    const saveCredentials = useCredentials(engine, isRehearsal() ? { ...file, tokens: undefined } : file);
+    const opened = await openRecoveryFile(engine, source);
+    const file = isRehearsal() ? forRehearsal(opened, request.clusters) : opened;
+    const saveCredentials = useCredentials(engine, file);
     return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
   });
   for (const line of planLines(recovery)) terminal.log(line);

@@ -10,6 +10,7 @@ import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { noEtcdText } from "../../operations/backup/rehearsal.ts";
 import { rehearsalProblem } from "../../stacks/checks/rehearsal.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { enterRehearsal, isRehearsalClone } from "../backend/rehearsal-backend.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -33,8 +34,15 @@ export function beginRehearsal(request: RecoverRequest, { clusters }: StackFiles
   enterRehearsal(request);
 }
 
+/** Leaves out what would keep opening production: the tokens of its hosts, and the clusters that get no new keys. */
+export function forRehearsal(file: OpenedFile, clusters: readonly string[]): OpenedFile {
+  const isUsed = ([name]: [string, unknown]): boolean =>
+    clusters.length === 0 || name === sharedStack || clusters.includes(name);
+  return { ...file, tokens: undefined, stacks: Object.fromEntries(Object.entries(file.stacks).filter(isUsed)) };
+}
+
 /**
- * Looks at all clusters, because later commands in this clone can name any of them. Returns the warning of the plan.
+ * Returns the warning of the plan.
  * @param unchanged stacks that still get or have production's states
  * @throws Error if it can reach production
  */

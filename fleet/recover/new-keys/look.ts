@@ -48,12 +48,14 @@ export async function withNewKeys(look: Look, picture: ClusterPicture, { request
     const note = `this finishes the run of ${time}, and keeps its new keys`;
     return { ...look, newKeys: "build", warnings: [...look.warnings, note] };
   }
-  if (!request.newKeys)
-    return step ? refused(`it is getting new keys; run ${orrery(`recover ${name} --new-keys --key <file>`)}`) : look;
   const nodes = picture.stored?.nodes.map((node) => node.name) ?? [];
   const { loss } = look.findings ?? {};
   const startsEmpty = look.step.action === "rebuild" && look.step.etcd === noSnapshot;
-  if (startsEmpty && nodes.every((node) => loss?.nodes.includes(node))) return { ...look, newKeys: "drop" };
+  const isLost = startsEmpty && nodes.every((node) => loss?.nodes.includes(node));
+  // A rehearsal has production's addresses. With its keys too, a command in the wrong network would act on production.
+  if (isLost && (request.newKeys || isRehearsal())) return { ...look, newKeys: "drop" };
+  if (!request.newKeys)
+    return step ? refused(`it is getting new keys; run ${orrery(`recover ${name} --new-keys --key <file>`)}`) : look;
 
   const isRunning = look.step.action === "none";
   if (look.step.action === "blocked" && !step) return look;

@@ -6,6 +6,7 @@ import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { Backup } from "../../../operations/backup/backup.ts";
 import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
+import { isRehearsal } from "../../../operations/backup/rehearsal.ts";
 import { ClusterLock } from "../../../operations/guards/cluster-lock.ts";
 import {
   deleteMachines,
@@ -62,7 +63,7 @@ export async function takeDown(
 
 /** Saves the first snapshot with the new keys, and ends the renewal. Returns warnings. */
 export async function finishRenewal({ request, terminal, withEngine }: Session, cluster: string): Promise<string[]> {
-  const warnings = await backUp(cluster, request, terminal).then(
+  const warnings = await (isRehearsal() ? Promise.resolve() : backUp(cluster, request, terminal)).then(
     () => [],
     (error: unknown) => [`${messageOf(error)}; afterwards, run ${orrery(`backup ${cluster}`)}`],
   );

@@ -35,7 +35,7 @@ describe("a recovery on spare hosts", function () {
     const rehearse = ["recover", "--rehearsal", "--key", key];
     assert.match(await errorOf(production, 2, ...rehearse), /needs a new clone/);
     const site = spare();
-    const addon = { settings: { url: "http://pihole.example.net", domains: ["example.net"], sources: ["service"] } };
+    const addon = { settings: { url: "http://192.0.2.2", domains: ["example.net"], sources: ["service"] } };
     site.edit("luna", ({ addons }) => Object.assign(addons, { "external-dns-pihole": addon }));
     assert.match(await errorOf(site, 1, ...rehearse), /external-dns-pihole changes DNS records; disable/);
     const near = spare();
@@ -48,6 +48,10 @@ describe("a recovery on spare hosts", function () {
     const [site, before] = [spare(), bucket()];
     await runCommand(site, 0, "recover", "--rehearsal", "--key", key);
     assert.deepEqual(await readShop(site), both("old"));
+    const [own, real] = [site, production].map(
+      (each) => /ca: \S+/.exec(each.read(".orrery/lab/luna/talosconfig"))?.[0],
+    );
+    assert.ok(own && real && own !== real, "its credentials would open production");
     await writeShop(site, "rehearsed");
     await runCommand(site, 0, "up", "luna", "--refresh");
     await site.pass(2 * 86_400);
