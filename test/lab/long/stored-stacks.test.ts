@@ -21,6 +21,7 @@ const releases = [
   { commit: "009051c7", deleted: secondOwner },
   { commit: "28cedeac", deleted: [] },
   { commit: "f477332a", deleted: [] },
+  { commit: "7c8a3405", deleted: [] },
 ];
 
 function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {
