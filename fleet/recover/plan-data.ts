@@ -79,15 +79,17 @@ function wipedNodesOf({ loss, remains, stored, planned = [] }: Situation): strin
 export async function withBackups(before: Before, picture: ClusterPicture, store: Store | undefined): Promise<Journal> {
   const journal = { ...before.journal, backups: { ...before.journal.backups }, points: { ...before.journal.points } };
   const open = listItems(before).filter(({ id }) => !(id in journal.points || id in journal.backups));
+  const unknown = new Map<string, string>();
   await Promise.all(
     open.map(async (listed) => {
       const found = await observe(async () => store && backupOf(listed, picture, store, journal));
       if (found.isKnown) journal.points[listed.id] = found.value ?? null;
-      else if (fateIn(before, listed) !== "kept" && !listed.item.startEmpty)
-        throw new Error(`cannot choose a backup of ${listed.id}: ${found.reason}`);
+      else if (fateIn(before, listed) !== "kept" && !listed.item.startEmpty) unknown.set(listed.id, found.reason);
       if (found.isKnown && found.value) journal.backups[listed.id] = found.value.time;
     }),
   );
+  const ids = [...unknown.keys()].sort();
+  if (ids[0]) throw new Error(`cannot choose the backups of ${ids.join(", ")}: ${unknown.get(ids[0])}`);
   return { scheduled: scheduledIn(deployedSteps(picture.deployed)), ...journal };
 }
 

@@ -73,7 +73,7 @@ describe("a recovery on spare hosts", function () {
       assert.match(stacks.flatMap(({ warnings }) => warnings).join(), /shop\/files has two lines.*--accept-data/);
     }
     await loseEverything(production);
-    assert.match(await errorOf(production, 1, "recover", "--key", key), /shop\/files has two lines.*--line earlier/);
+    assert.match(await errorOf(production, 1, "recover", "--key", key), /shop\/files: .*two lines.*--line earlier/);
     assert.deepEqual(production.world().parts.proxmox?.vms ?? {}, {});
     await runCommand(production, 0, "recover", "--key", key, "--line", "earlier");
     assert.deepEqual(await readShop(production), both("new"));

@@ -1,7 +1,5 @@
 /** `recover` for sol on new hosts, with data. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Recovery } from "../../../fleet/recover/outcome.ts";
@@ -9,9 +7,8 @@ import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { dataOf } from "../../../lab/kubernetes/databases.ts";
 import { LabBucket } from "../../../lab/s3/buckets.ts";
 import { openbaoData } from "../../../lab/vault/snapshots.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
 import { byHand } from "../support/by-hand.ts";
-import { runCommand } from "../support/command-line.ts";
+import { runCommand, runUntil } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -35,19 +32,8 @@ describe("sol after the loss of its hosts and of the laptop", function () {
 
   /** Runs `recover`, and kills it with its engine as soon as it has reached a step. */
   async function killAt(isReached: () => boolean): Promise<void> {
-    const args = [join(projectFolder, "fleet/main.ts"), "recover", "--key", key, "--lab", "--folder", site.folder];
-    // Other tests save time without checkpoints, but users have them.
-    const env = { ...process.env, PULUMI_SKIP_CHECKPOINTS: "false" };
-    const child = spawn(process.execPath, args, { detached: true, env });
-    let output = "";
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
-    const watch = setInterval(() => {
-      if (!child.pid || !isReached()) return;
-      clearInterval(watch);
-      process.kill(-child.pid, "SIGKILL");
-    }, 100);
-    const [, signal] = await once(child, "exit").finally(() => clearInterval(watch));
-    assert.equal(signal, "SIGKILL", output);
+    const { code, output } = await runUntil(site, ["recover", "--key", key], isReached);
+    assert.equal(code, null, output);
   }
 
   before(async () => {
@@ -73,7 +59,7 @@ describe("sol after the loss of its hosts and of the laptop", function () {
     });
     await site.pass(86_400);
     await byHand(site, "sol", async ({ settle }) => settle());
-    assert.equal((await runCommand(site, 0, "backup", "sol")).data.length, 3);
+    assert.equal((await runCommand(site, 0, "backup", "sol")).data.length, 4);
     saved = { backups: backups(), openbao };
     await loseEverything(site);
   });
