@@ -77,9 +77,9 @@ export type PlannedAddons = readonly Pick<AddonPlan, "name" | "chart" | "values"
 export interface BreakingVersions {
   /** Range of versions of the chart: `>=1.20`. */
   versions: string;
-  /** What fails, without full stop: `pods cannot mount volumes`. */
+  /** The failure, without full stop: `pods cannot mount volumes`. */
   effect: string;
-  /** What to do about it. */
+  /** Steps that avoid it. */
   hint: string;
   /** Returns whether a cluster is affected. @default every cluster is */
   when?: (addons: PlannedAddons) => boolean;

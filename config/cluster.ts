@@ -225,7 +225,7 @@ export const clusterSchema = z.strictObject({
           usernameClaim: z.string().default("email"),
           /** Claim that holds the groups. @default groups */
           groupsClaim: z.string().default("groups"),
-          /** Scopes that kubectl requests besides `email` and `profile`. Dex needs `[groups]`. @default none */
+          /** Scopes that kubectl requests in addition to `email` and `profile`. Dex needs `[groups]`. @default none */
           scopes: z.array(z.string().regex(/^[!#-+\--[\]-~]+$/, "one scope, without spaces and commas")).optional(),
           /**
            * Prefix of every user name. It prevents an issuer from naming a user of the cluster itself.

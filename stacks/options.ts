@@ -15,7 +15,7 @@ export type Transform = (resource: {
 
 export type Outputs = Record<string, pulumi.Input<unknown>>;
 
-/** What `recover` asks of a run. */
+/** Options of a run that `recover` starts. */
 export interface RecoveryRun {
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;

@@ -1,4 +1,4 @@
-/** What an add-on knows about the versions of its chart. Pure functions. */
+/** Reads an add-on's limits for the versions of its chart. Pure functions. */
 import semver from "semver";
 import { z } from "zod";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";

@@ -26,7 +26,7 @@ export function enterRehearsal(place: Place): void {
   if (!place.lab) process.env.PULUMI_BACKEND_URL = pathToFileURL(folderOf(place)).href;
 }
 
-/** Makes the clone a rehearsal for all later commands. */
+/** Marks the clone as a rehearsal for all later commands. */
 export function markRehearsal(place: Place): void {
   mkdirSync(folderOf(place), { recursive: true, mode: 0o700 });
 }

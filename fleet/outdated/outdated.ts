@@ -35,7 +35,7 @@ export interface VersionRow {
   latest: string;
   /** Whether Orrery knows that `fits` fits. False if it only finds no reason against it. */
   known: boolean;
-  /** What Orrery does not know about `fits`. */
+  /** Doubt about `fits`. */
   caveat?: string;
   /** Why something is unknown, or why a newer version does not fit. */
   reason?: string;
@@ -48,7 +48,7 @@ export interface Change {
   to: string;
   /** All clusters that get it, including those that the command does not name. */
   clusters: string[];
-  /** What Orrery does not know about the new version. @default it is known to fit */
+  /** Doubt about the new version. @default it is known to fit */
   caveat?: string;
 }
 

@@ -34,7 +34,7 @@ export interface Look {
   findings?: Findings;
 }
 
-/** What a recovery rests on. */
+/** Observations on which a recovery rests. */
 export interface Findings {
   loss: Loss;
   journal: Journal;

@@ -11,7 +11,7 @@ interface Aged {
   ageSeconds: number;
 }
 
-/** What the plan expects. */
+/** Expected result. */
 interface PlannedData extends Pick<Confirmed, "kept" | "missing"> {
   /** @default etcd gets none, or the user has named it */
   snapshot?: Aged & { name: string };

@@ -1,4 +1,4 @@
-/** What the state keeps after `recover --new-keys`: the passwords of earlier backups, and the progress of that command. */
+/** The record in the state after `recover --new-keys`: the passwords of earlier backups, and the progress of that command. */
 import { types } from "../../facts/resource-types.ts";
 
 export interface EarlierKeys {

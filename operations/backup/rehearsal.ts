@@ -1,6 +1,6 @@
 /**
  * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must
- * only read there. Its states are in a folder of its own clone, and a variable tells each process that it uses them.
+ * only read there. Its states are in a folder of its clone, and a variable tells each process that it uses them.
  */
 export const rehearsalFolder = "rehearsal";
 export const rehearsalVariable = "ORRERY_REHEARSAL";

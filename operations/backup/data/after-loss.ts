@@ -1,4 +1,4 @@
-/** What `recover` reads and deletes in a cluster that runs again after it has lost nodes. */
+/** Reads and deletes objects for `recover`, in a cluster that runs again after it has lost nodes. */
 import { withClusterAccess } from "./context.ts";
 import { readCoverage } from "./coverage.ts";
 import { hold, readHold } from "./hold.ts";

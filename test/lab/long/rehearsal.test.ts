@@ -31,7 +31,7 @@ describe("a recovery on spare hosts", function () {
     for (const site of sites) site.remove();
   });
 
-  it("is no rehearsal in production's clone, on its hosts, or with an add-on that changes its DNS", async () => {
+  it("is refused as a rehearsal in production's clone, on its hosts, or with an add-on that changes its DNS", async () => {
     const rehearse = ["recover", "--rehearsal", "--key", key];
     assert.match(await errorOf(production, 2, ...rehearse), /needs a new clone/);
     const site = spare();

@@ -22,7 +22,7 @@ const savedNode = "orrery/node";
 
 const deleteSeconds = 300;
 
-/** What a restore has done with a PVC. */
+/** Result of a restore for a PVC. */
 export type Result = "restored" | "kept";
 
 /** Its value has the PVC's UID, because tools and people copy annotations to other objects. */

@@ -1,7 +1,7 @@
 /**
  * Finds the snapshots that lack files. If Restic cannot read a file, it saves a snapshot of the others and fails. The
  * snapshot has no mark of that, so commands record what the logs of the jobs say. Between two commands, only VolSync's
- * repetitions show it: they go on until a job succeeds, and each saves a snapshot.
+ * repetitions show it: they continue until a job succeeds, and each saves a snapshot.
  * Source: github.com/restic/restic, v0.18.1: cmd/restic/cmd_backup.go; github.com/backube/volsync, v0.16.0:
  * internal/controller/mover/restic/mover.go; kubernetes.io/docs/concepts/workloads/controllers/job (back-off).
  */

@@ -46,7 +46,7 @@ export interface Restore extends Hold {
 
 const maxClaims = 4;
 
-/** Limits the wait for an attempt of Flux, which has a timeout of its own. In seconds. */
+/** Limits the wait for an attempt of Flux, which has its own timeout. In seconds. */
 const attemptSeconds = 1800;
 
 export class VolumeRestore {
