@@ -48,7 +48,7 @@ export function withoutLost(state: ExportedState, { vms, nodes, isEmpty }: Loss)
   return changed(listed, componentOf(state, types.talosCluster), (outputs) => omit(outputs, ["canaries"]));
 }
 
-/** Lets the next `up` look for lost data, which it otherwise only does for a new etcd. */
+/** Removes the steps for restores, so that the next `up` looks for lost data although etcd is not new. */
 export function withoutRestoreSteps(state: ExportedState): ExportedState {
   return withoutAll(state, restoreStepsIn(state));
 }

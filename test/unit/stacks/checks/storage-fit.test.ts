@@ -105,7 +105,7 @@ describe("the fit of the storage to the planned nodes", () => {
   });
   const three = { controlPlanes: { count: 3 } };
 
-  it("refuses to close the control planes to Longhorn, also if another tool has installed it", async () => {
+  it("refuses to close the control planes to Longhorn, even when another tool has installed it", async () => {
     const objects = { ...nodesOf(planes), ...longhorn(planes) };
     for (const before of [three, { ...three, ...withLonghorn }]) {
       for (const changes of [pool(1), pool(3), { ...pool(3), ...reserved }])

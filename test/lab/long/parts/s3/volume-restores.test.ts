@@ -156,7 +156,7 @@ describe("the restore of a lost volume", () => {
       assert.deepEqual([find("helmreleases")?.spec.suspend, policies()], [undefined, []]);
     });
 
-    it("takes the class that the chart wants now", async () => {
+    it("takes the class that the chart requires now", async () => {
       putClass("fast");
       const values = { persistence: { storageClass: "fast" }, redis: { persistence: { storageClass: "small" } } };
       const addons = [{ name, namespace: { name: namespace }, values, objects: [] }];
