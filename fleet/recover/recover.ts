@@ -42,7 +42,7 @@ import {
   writtenStates,
 } from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
-import { beginRehearsal, checkRehearsal, forRehearsal } from "./rehearsal.ts";
+import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
 import type { RecoverRequest, Session } from "./session.ts";
 import { existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
@@ -171,7 +171,11 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     }
   }
   const current = states.flatMap(({ stack, action }) => (action === "current" ? stack : []));
-  if (isRehearsal()) warnings.push(await checkRehearsal(engine, file, files, [...written, ...current], wishes));
+  if (isRehearsal()) {
+    const unchanged = [...written, ...current];
+    warnings.push(await checkRehearsal(engine, file, files, unchanged, wishes));
+    warnings.push(...keptKeysWarnings(file, unchanged, clusters));
+  }
   const about = { file: file.location, time: file.time, backend };
   return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
 }

@@ -22,6 +22,7 @@ import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { lookAt, type Wishes } from "./look.ts";
+import type { ClusterRecovery } from "./outcome.ts";
 import type { RecoverRequest } from "./session.ts";
 
 /** @throws UsageError in a clone that is used for production */
@@ -79,6 +80,22 @@ export async function checkRehearsal(
     "this is a rehearsal: it has its own states, and takes no backups. Your own applications, alerts and backup jobs " +
     "run as in production, so keep them away from its NAS and other services"
   );
+}
+
+/** A cluster only gets new keys if it is rebuilt and all its nodes are lost. An offline node never counts as lost. */
+export function keptKeysWarnings(
+  { stacks }: OpenedFile,
+  unchanged: readonly string[],
+  planned: readonly ClusterRecovery[],
+): string[] {
+  return unchanged
+    .filter((name) => deployedOf(stacks[name]?.state ?? {}).clusterNames.length > 0)
+    .filter((name) => !planned.some(({ cluster, newKeys }) => cluster === name && newKeys === "drop"))
+    .map(
+      (name) =>
+        `cluster ${name} keeps production's keys, so commands in this clone can change or erase production's nodes; ` +
+        "only use the clone in a network without a route to production",
+    );
 }
 
 /** @throws Error if only Pulumi Cloud can decrypt the secrets of a stack file */

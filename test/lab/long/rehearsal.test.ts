@@ -44,6 +44,13 @@ describe("a recovery on spare hosts", function () {
     for (const { folder } of sites) assert.ok(!existsSync(join(folder, ".orrery/lab/rehearsal")));
   });
 
+  it("warns if a rehearsal keeps production's keys", async () => {
+    const planOf = (...words: string[]) =>
+      errorOf(spare(), 0, "recover", "--rehearsal", "--dry-run", "--key", key, ...words);
+    assert.match(await planOf("--state-only"), /cluster luna keeps production's keys/);
+    assert.doesNotMatch(await planOf(), /keeps production's keys/);
+  });
+
   it("with --rehearsal gets the data, and neither it nor later commands and jobs change the bucket", async () => {
     const [site, before] = [spare(), bucket()];
     await runCommand(site, 0, "recover", "--rehearsal", "--key", key);
