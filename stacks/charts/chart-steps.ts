@@ -9,11 +9,11 @@ import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
-import { inventoryOf, inventoryWith } from "../../operations/picture/owner-inventory.ts";
+import { inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { sharedStack } from "../names.ts";
-import { type ChartsPlan, oneOfEachGroup, type PlannedChart, plannedCharts } from "./planned-charts.ts";
-import { isReconfigured, type RunningCharts, runningCharts } from "./running-charts.ts";
+import { type ChartsPlan, chartKey, oneOfEachGroup, type PlannedChart, plannedCharts } from "./planned-charts.ts";
+import { type ChartsByCluster, isReconfigured, observeCharts, runningCharts, valueDigests } from "./running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./stored-charts.ts";
 
 /** The versions that a chart can have. After a failed `up`, there are several. */
@@ -98,26 +98,31 @@ export async function chartStepRefusal(
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];
   const platform = deployed.resources?.().findLast(({ type }) => type === types.platformAddons);
   const started = (platform?.outputs.startedCharts ?? {}) as Record<string, string>;
-  const inState = (each: PlannedChart): Candidates =>
-    stored(each) ? [stored(each), finished(each), started[each.addon]] : [];
-  const planOf = ({ addon }: PlannedChart) => plan.addons.find(({ name }) => name === addon) as AddonPlan;
+  const inState = (each: PlannedChart): Candidates => {
+    if (!each.cluster) return stored(each) ? [stored(each), finished(each), started[each.addon]] : [];
+    const inGit = hasRenderedAddons(plan) ? each.chart.version : undefined;
+    return [deployed.downstream?.has(each.cluster) ? stored(each) : undefined, inGit];
+  };
+  const planOf = ({ addon, cluster }: PlannedChart): AddonPlan | undefined =>
+    (cluster ? plan.downstream?.addons[cluster] : plan.addons)?.find(({ name }) => name === addon);
+  const storedValues = valueDigests((deployed.resources?.() ?? []).map(({ outputs }) => outputs));
+  const plannedValues = valueDigests(plan.downstream?.platform ?? []);
   const isChanged = (each: PlannedChart): boolean => {
-    if (each.cluster) return false;
+    const addon = planOf(each);
+    if (!addon || (each.cluster && !deployed.downstream?.has(each.cluster))) return false;
     // Another tool can have installed a breaking version that this run adopts.
-    if (!stored(each)) return each.breaks.length > 0 && deployed.isBootstrapped === true;
-    const isOther = inState(each).some((version) => version && !isSameVersion(version, each.chart.version));
-    return isOther || isReconfigured(planOf(each), deployed);
+    if (!stored(each)) return !each.cluster && each.breaks.length > 0 && deployed.isBootstrapped === true;
+    if (inState(each).some((version) => version && !isSameVersion(version, each.chart.version))) return true;
+    return each.cluster ? storedValues(each) !== plannedValues(each) : isReconfigured(addon, deployed);
   };
   const changed = plannedCharts(plan).filter(isChanged);
 
-  const refusalWith = (running?: RunningCharts): string | undefined => {
-    const found = (each: PlannedChart) =>
-      isChanged(each) ? running?.(each.addon, planOf(each).namespace.name) : undefined;
+  const refusalWith = (running?: ChartsByCluster): string | undefined => {
+    const found = (each: PlannedChart) => {
+      const charts = running?.get(each.cluster);
+      return charts?.isKnown && isChanged(each) ? charts.value(each.addon, planOf(each)?.namespace.name) : undefined;
+    };
     const problems = chartStepProblems(stack, plan, (each) => {
-      if (each.cluster) {
-        const inGit = hasRenderedAddons(plan) ? each.chart.version : undefined;
-        return [deployed.downstream?.has(each.cluster) ? stored(each) : undefined, inGit];
-      }
       const { version, isDeployed } = found(each) ?? {};
       if (!version) return inState(each);
       return isDeployed ? [version] : [version, finished(each)];
@@ -128,25 +133,30 @@ export async function chartStepRefusal(
       if (!isDeployed || [...inState(each), each.chart.version].some((known) => isSameVersion(known, version)))
         continue;
       warn(
-        `add-on ${each.addon}: the cluster runs ${version} instead of ${stored(each)}, and \`up\` replaces it with ${each.chart.version}; to keep it, set ${each.clusterPath}.version to ${version}`,
+        `add-on ${chartKey(each)}: the cluster runs ${version} instead of ${stored(each)}, and \`up\` replaces it with ${each.chart.version}; to keep it, set ${each.clusterPath}.version to ${version}`,
       );
     }
     return undefined;
   };
 
   if (changed.length === 0) return refusalWith();
-  const live = await observe(() => runningCharts(inventoryOf(clusterInState(deployed, plan.facts.name), 30)));
-  if (live.isKnown) return refusalWith(live.value);
-  const refusal = refusalWith();
-  if (refusal)
-    return `${refusal}\nthese versions are from the state, because the cluster does not answer: ${live.reason}`;
-  if (!pulumi.runtime.isDryRun() && changed.some(({ addon }) => hasUpgradeRule(addon))) {
-    checkBeforeUpdate(plan.facts.name, refusalWith);
+  const live = await observeCharts(clusterInState(deployed, plan.facts.name), changed);
+  const refusal = refusalWith(live);
+  const silent = [...live].flatMap(([cluster = plan.facts.name, charts]) =>
+    charts.isKnown ? [] : `the versions of ${cluster} are from the state, because it does not answer: ${charts.reason}`,
+  );
+  if (refusal) return [refusal, ...silent].join("\n");
+  const unchecked = changed.filter(({ addon, cluster }) => hasUpgradeRule(addon) && !live.get(cluster)?.isKnown);
+  // Sveltos delivers the chart whenever the cluster returns, so there is no later step to check.
+  for (const each of unchecked.filter(({ cluster }) => cluster))
+    warn(`add-on ${chartKey(each)}: the running version is unknown, because ${each.cluster} does not answer`);
+  if (!pulumi.runtime.isDryRun() && unchecked.some(({ cluster }) => !cluster)) {
+    checkBeforeUpdate(plan.facts.name, (own) => refusalWith(new Map([...live, ...own])));
   }
   return undefined;
 }
 
-function checkBeforeUpdate(cluster: string, refusalWith: (running: RunningCharts) => string | undefined): void {
+function checkBeforeUpdate(cluster: string, refusalWith: (running: ChartsByCluster) => string | undefined): void {
   checkLater(cluster, {
     name: "chart-versions",
     event: "beforeUpdate",
@@ -155,7 +165,9 @@ function checkBeforeUpdate(cluster: string, refusalWith: (running: RunningCharts
       const live = await observe(() =>
         runningCharts(inventoryWith(kubeconfig, "cannot read the versions of the charts")),
       );
-      return live.isKnown ? refusalWith(live.value) : `${live.reason}; run \`up\` again when Kubernetes answers`;
+      return live.isKnown
+        ? refusalWith(new Map([[undefined, live]]))
+        : `${live.reason}; run \`up\` again when Kubernetes answers`;
     },
   });
 }

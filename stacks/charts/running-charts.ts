@@ -2,8 +2,18 @@
 import { isDeepStrictEqual } from "node:util";
 import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { chartsOf, type InventoryReader } from "../../operations/picture/owner-inventory.ts";
+import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
+import { managementOf, readCredentials } from "../../operations/downstream/running-cluster.ts";
+import { type Observation, observe } from "../../operations/picture/observation.ts";
+import {
+  chartsOf,
+  type InventoryReader,
+  inventoryOf,
+  inventoryWith,
+} from "../../operations/picture/owner-inventory.ts";
+import type { ChartId } from "./planned-charts.ts";
 
 export interface RunningChart {
   version: string;
@@ -23,6 +33,33 @@ export async function runningCharts(read: InventoryReader): Promise<RunningChart
     // Flux appends the digest of an OCI chart. Other suffixes, as in `1.2.3+up4`, belong to the version.
     const version = found?.version?.replace(/\+[0-9a-f]{12}$/, "");
     return version ? { version, isDeployed: found?.isDeployed } : undefined;
+  };
+}
+
+/** By the name of a downstream cluster; undefined for the stack's own cluster. */
+export type ChartsByCluster = ReadonlyMap<string | undefined, Observation<RunningCharts>>;
+
+const timeoutSeconds = 30;
+
+/** Asks each cluster that has one of the charts. @param own the stack's cluster */
+export async function observeCharts(own: RunningCluster, charts: readonly ChartId[]): Promise<ChartsByCluster> {
+  const read = async (cluster: string | undefined): Promise<RunningCharts> => {
+    if (cluster === undefined) return runningCharts(inventoryOf(own, timeoutSeconds));
+    const { kubectl } = managementOf(own, new ClusterTools(own, AbortSignal.timeout(timeoutSeconds * 1000)));
+    return runningCharts(inventoryWith(await readCredentials(kubectl, cluster, "kubeconfig"), cluster));
+  };
+  const clusters = [...new Set(charts.map(({ cluster }) => cluster))];
+  return new Map(await Promise.all(clusters.map(async (each) => [each, await observe(() => read(each))] as const)));
+}
+
+/** Returns the digest of the values that a profile of Sveltos has for a chart of a downstream cluster. */
+export function valueDigests(objects: readonly object[]): (chart: ChartId) => unknown {
+  const profiles = objects.filter((each) => valueAt(each, ["kind"]) === "ClusterProfile");
+  const charts = new Map(profiles.map((each) => [valueAt(each, ["metadata", "name"]), each]));
+  return ({ addon, cluster }) => {
+    const profile = charts.get(`${cluster}-${addon}`) ?? charts.get(`downstream-${addon}`);
+    const [chart] = [valueAt(profile, ["spec", "helmCharts"])].flat();
+    return valueAt(chart, ["options", "description"]);
   };
 }
 

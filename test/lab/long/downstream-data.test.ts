@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
+import { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
+import { World } from "../../../lab/world/world.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 
@@ -86,5 +89,18 @@ describe("a downstream cluster with a local volume", () => {
     await site.succeed("up sol --only");
     await site.pass(900);
     assert.ok(!machines().includes(worker));
+  });
+
+  it("keeps a chart that was upgraded by hand, if new values would take it back too far", async () => {
+    site.changeWorld((state) => {
+      const [, media] = Object.entries(state.parts.kubernetes.clusters).find(([key]) => key.endsWith("media"));
+      const api = new ClusterApi(new World(state, () => undefined), media);
+      const release = { name: "cilium", namespace: "kube-system", chart: "" };
+      const chart = { name: "cilium", version: "1.23.0", workloads: () => [], definitions: {} };
+      writeRevision(api, release, chart, newestRevision(api, release).revision + 1, "deployed");
+    });
+    await site.succeed("preview sol --only");
+    define({ writeAs: "tenant-cluster", addons: { cilium: { values: { debug: { enabled: true } } } } });
+    await assert.rejects(site.succeed("up sol --only"), /cluster media has cilium 1\.23\.0/);
   });
 });
