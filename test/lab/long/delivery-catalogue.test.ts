@@ -121,7 +121,8 @@ describe("the whole catalogue in the lab, under each delivery", () => {
       const sizes = bytes.get(name) ?? [];
       const what = `${name} under ${deliveryOf(name, "to")}: ${sizes} bytes`;
       if (chart) assert.ok(sizes.length > 0, what);
-      assert.ok(Math.max(0, ...sizes) <= 35_000, what);
+      // The values of Prometheus also have the alerts of other add-ons.
+      assert.ok(Math.max(0, ...sizes) <= (name === "kube-prometheus-stack" ? 32_500 : 30_000), what);
       assert.ok(sizes.reduce((sum, size) => sum + size, 0) <= 60_000, what);
     }
     const all = JSON.stringify(platform).length;

@@ -79,6 +79,13 @@ describe("catalogue: rook-ceph and its cluster", () => {
     assert.equal(at(spec(["solwk02", "solwk03"]), "mon", "count"), 3);
   });
 
+  it("asks for one monitor if two nodes remain", () => {
+    const devices = { solwk01: ["/dev/sdb"], solwk02: ["/dev/sdb"] };
+    const settings = { disks: { by: "node", devices }, blockPools: [{ name: "double", copies: 2 }] };
+    const values = valuesWithTaints("rook-ceph-cluster", ["solwk03"], { settings });
+    assert.equal(at(values, "cephClusterSpec", "mon", "count"), 1);
+  });
+
   it("only starts on reserved control planes if the stack file allows it", () => {
     const devices = Object.fromEntries(["solcp01", "solwk01", "solwk02"].map((name) => [name, ["/dev/sdb"]]));
     const plan = (more: object) =>
