@@ -318,13 +318,12 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   ): void {
     if (pulumi.runtime.isDryRun()) return;
     const log = progressLog();
-    // The SDK holds a message back until it has the URN, which the resource only gets after the wait.
-    const about = { urn: pulumi.createUrn(name, `kubernetes:${apiVersion}:${kind}`, this) } as pulumi.Resource;
+    const urn = pulumi.createUrn(name, `kubernetes:${apiVersion}:${kind}`, this);
     const cluster = String(metadata.namespace);
     const show = endsWithEngine(async () => {
       await whenRegistered(dependsOn);
       const kubeconfig = await whenKnown(this.args.kubeconfig);
-      await reportMachines(kubeconfig, cluster, whenRegistered([resource]), (text) => log(text, about));
+      await reportMachines(kubeconfig, cluster, whenRegistered([resource]), (text) => log(text, urn));
     });
     // The engine reports the failure of a dependency.
     show().catch(() => undefined);

@@ -52,11 +52,11 @@ export function backupHooks(
   const isPreview = pulumi.runtime.isDryRun();
   const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;
   const binding = (name: string, { purpose, describe, run }: Step): pulumi.ResourceHookBinding => {
-    const work = async ({ name: resource, newInputs, oldOutputs }: pulumi.ResourceHookArgs): Promise<void> => {
+    const work = async ({ name: resource, urn, newInputs, oldOutputs }: pulumi.ResourceHookArgs): Promise<void> => {
       const [next, stored] = [stepIn(newInputs), stepIn(oldOutputs)];
       // A step has done nothing if its downstream cluster did not exist yet.
       const last = downstream && stored.clusterUid === "" ? { items: [] } : stored;
-      const progress = (message: string): void => report(message, resourceOf(resource));
+      const progress = (message: string): void => report(message, urn);
       if (isPreview) {
         const lines = describe(next, last);
         if (lines.length > 0) reportChange({ what: lines.join("\n"), impact: "none" }, resourceOf(resource));

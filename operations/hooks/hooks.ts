@@ -51,11 +51,14 @@ export function deletionLog(): (change: PlannedChange, urn: string) => void {
     log(describeChange(change), { kind: "change", change }, { urn: pulumi.output(urn) } as pulumi.Resource);
 }
 
-/** Creates a log function for the progress of a step. */
-export function progressLog(): (message: string, about: pulumi.Resource | undefined) => void {
-  return AsyncResource.bind(
-    (message: string, about?: pulumi.Resource) => void pulumi.log.info(encodeProgress(message), about),
-  );
+/**
+ * Creates a log function for the progress of a step. A resource only gets its URN after its step, and until then the SDK
+ * would hold back this message and all later ones.
+ */
+export function progressLog(): (message: string, urn: pulumi.Input<string>) => void {
+  return AsyncResource.bind((message: string, urn: pulumi.Input<string>) => {
+    void pulumi.log.info(encodeProgress(message), { urn: pulumi.output(urn) } as pulumi.Resource);
+  });
 }
 
 export function upgradeLog(cluster: pulumi.Resource): (upgrade: PlannedUpgrade) => void {

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { parse, stringify } from "yaml";
+import { Tracker } from "../../../fleet/progress/tracker.ts";
 import { renderStack } from "../../../fleet/render/render-stack.ts";
 import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { dataOf } from "../../../lab/kubernetes/databases.ts";
@@ -188,7 +190,12 @@ describe("the data of a rebuilt cluster whose add-ons have all deliveries", () =
 
   it("returns with the next up, except what startEmpty names", async () => {
     site.edit("luna", (config) => Object.assign(config, { backup: { ...backup, startEmpty: ["notes/files"] } }));
-    await site.succeed("up luna --only");
+    const taken = mock.method(Tracker.prototype, "take");
+    await site.succeed("up luna --only").finally(() => taken.mock.restore());
+    const events = taken.mock.calls.map(({ arguments: [event] }) => event);
+    const shown = events.findIndex((each) => each.diagnosticEvent?.message.includes("restoring database shop/orders"));
+    const ended = events.findLastIndex((each) => each.resOutputsEvent?.metadata.urn.endsWith("database-shop.orders"));
+    assert.ok(shown >= 0 && shown < ended, "the progress of a restore must appear before its end");
     await site.look((api) => {
       assert.deepEqual(contentsOf(api), { ...data, files: [{}, data.files[1]] });
       assert.deepEqual(
