@@ -21,17 +21,30 @@ export function neededFor(item: BackupItem, addons: readonly AddonPlan[]): strin
     "dns",
     "storage-class",
   ];
-  return addons.filter(({ provides }) => provides.some((each) => capabilities.includes(each))).map(({ name }) => name);
+  return addons
+    .filter((addon) => addon.provides.some((each) => capabilities.includes(each)) || canStore(addon, item, addons))
+    .map(({ name }) => name);
+}
+
+/**
+ * Returns whether a user's add-on has a storage class for a volume, which would otherwise get the default class. OpenBAO
+ * does not wait for it, because a driver can get its credentials from there.
+ */
+function canStore({ name, provides }: AddonPlan, item: BackupItem, addons: readonly AddonPlan[]): boolean {
+  if (item.kind !== "volume" || !provides.some((each) => /^(default-)?storage-class/.test(each))) return false;
+  const before = withDependencies([name], addons);
+  return !addons.some((addon) => before.has(addon.name) && uses(addon, item));
+}
+
+function uses({ name, namespace, objects }: AddonPlan, item: BackupItem): boolean {
+  if (item.addon) return name === item.addon;
+  return [namespace.name, ...objects.map(({ metadata }) => metadata.namespace)].includes(item.namespace);
 }
 
 /** Returns the names of the add-ons that wait until an item is restored. The contents of charts are not known. */
 export function waitingFor(item: BackupItem, addons: readonly AddonPlan[]): string[] {
   const needed = withDependencies(neededFor(item, addons), addons);
-  const usesIt = ({ name, namespace, objects }: AddonPlan): boolean => {
-    if (item.addon) return name === item.addon;
-    return [namespace.name, ...objects.map(({ metadata }) => metadata.namespace)].includes(item.namespace);
-  };
-  return addons.filter((addon) => !needed.has(addon.name) && usesIt(addon)).map(({ name }) => name);
+  return addons.filter((addon) => !needed.has(addon.name) && uses(addon, item)).map(({ name }) => name);
 }
 
 /** Returns add-ons with all those that they depend on. */
