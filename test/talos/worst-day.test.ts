@@ -20,7 +20,7 @@ import { serveChart } from "./support/flux-release.ts";
 import { Laptop } from "./support/laptop.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { runScheduledJobs } from "./support/scheduled-jobs.ts";
-import { Shop, type ShopData, shopAddon, shopChart } from "./support/shop.ts";
+import { releasesAddon, Shop, type ShopData, shopAddon, shopChart } from "./support/shop.ts";
 import { ipv4Network, realCluster, removeAfterSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
@@ -38,11 +38,16 @@ const settings = {
     openbao: { settings: { replicas: 1, injector: false, selfSetUp: {} } },
     openebs: { settings: { defaultClass: true } },
     shop: shopAddon,
+    releases: releasesAddon,
   },
   backup: { volumes: ["shop/files"], databases: ["shop/orders"] },
 };
 const cluster = await realCluster(settings, "v1.13.9", ["addons"]);
-cluster.editRelease((release) => Object.assign(release, { kubernetes: cluster.driver.kubernetes[1] }));
+cluster.editRelease((release) => {
+  release.kubernetes = cluster.driver.kubernetes[1];
+  // A container has no extensions, so a refresh would plan its upgrade.
+  if (!cluster.driver.factory) release.extensions = [];
+});
 
 const [laptop, shop, node] = [new Laptop(cluster), new Shop(cluster), "lunacp01"];
 const credentials = ["talosconfig", "kubeconfig"];
@@ -67,6 +72,7 @@ async function saveCredentials(): Promise<void> {
 
 async function plannedChanges(): Promise<string[]> {
   const { stacks } = JSON.parse(await laptop.orrery("preview luna --only --refresh --json"));
+  for (const warning of stacks.at(-1).warnings) console.error(`warning: ${warning}`);
   return stacks
     .at(-1)
     .changes.map(({ operation, urn }: Record<"operation" | "urn", string>) => `${operation} ${urn.split("::").at(-1)}`);
@@ -157,6 +163,8 @@ describe("the worst day on real Talos", () => {
 
   it("pushes a change of an add-on without deploying it", async () => {
     laptop.edit("luna", (text) => text.replace("greeting: deployed", "greeting: undeployed"));
+    // Like a release from Git, it no longer waits for the add-on with the data, so Flux installs it during the restores.
+    laptop.edit("luna", (text) => text.replace(/^ +- shop\n/m, ""));
     await laptop.push();
     assert.equal(await shop.greeting(), "deployed");
   });
@@ -181,6 +189,11 @@ describe("the worst day on real Talos", () => {
     assert.deepEqual(await shop.read(), data);
     assert.deepEqual(await shop.foundAtStart(), { files: data.files, rows: data.rows });
     assert.deepEqual(await plannedChanges(), []);
+  });
+
+  it("has restored them although Flux has uninstalled the application in between", async () => {
+    const { items } = await cluster.get("events --namespace=releases --field-selector=reason=UninstallSucceeded");
+    assert.ok(items.length > 0);
   });
 
   it("has the password that the chart had generated", async () => {

@@ -8,18 +8,22 @@ import { ownAddress } from "./bucket.ts";
 const port = 18334;
 const version = "1.0.0";
 
+/** Pulumi waits until Flux has begun its first attempt. */
+const annotations = { "pulumi.com/waitFor": "jsonpath={.status.lastAttemptedRevision}" };
+
 /** Returns the objects for Flux. After each timeout, it uninstalls the chart and tries again. */
 export function fluxRelease(name: string, timeout: string): object[] {
   const sourceRef = { kind: "HelmRepository", name };
   const chart = { spec: { chart: name, version, sourceRef } };
+  const target = { releaseName: name, targetNamespace: name };
   return [
     {
       ...{ apiVersion: "source.toolkit.fluxcd.io/v1", kind: "HelmRepository", metadata: { name } },
       spec: { interval: "10m", url: `http://${ownAddress()}:${port}` },
     },
     {
-      ...{ apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata: { name } },
-      spec: { interval: "10m", timeout, chart, install: { remediation: { retries: -1 } } },
+      ...{ apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata: { name, annotations } },
+      spec: { ...target, interval: "10m", timeout, chart, install: { remediation: { retries: -1 } } },
     },
   ];
 }

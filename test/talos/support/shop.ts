@@ -63,7 +63,7 @@ export const shopChart: Record<string, string> = {
 
 /** An add-on for the stack file. */
 export const shopAddon = {
-  after: ["cloudnative-pg", "openebs", "flux"],
+  after: ["cloudnative-pg", "openebs"],
   podSecurity: "restricted",
   manifests: [
     { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "shop" }, data: { greeting: "deployed" } },
@@ -71,6 +71,19 @@ export const shopAddon = {
       ...{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", metadata: { name: "orders" } },
       spec: { instances: 1, storage: { size: "1Gi" }, bootstrap: { initdb: { database: "shop", owner: "shop" } } },
     },
+  ],
+};
+
+/**
+ * The add-on `releases`. Without `shop` in `after`, the restore of the volume waits for its storage class, so Flux begins
+ * an attempt before Orrery can suspend the release.
+ */
+export const releasesAddon = {
+  after: ["flux", "shop"],
+  podSecurity: "restricted",
+  provides: ["storage-class:spare"],
+  manifests: [
+    { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "spare" }, provisioner: "spare" },
     // A restore takes longer, as that of a large volume does with the default of five minutes.
     ...fluxRelease("shop", "45s"),
   ],
@@ -110,7 +123,7 @@ export class Shop {
   }
 
   async awaitRelease(): Promise<void> {
-    const wait = ["wait", "--namespace=shop", "helmrelease/shop", "--for=condition=Ready", "--timeout=9s"];
+    const wait = ["wait", "--namespace=releases", "helmrelease/shop", "--for=condition=Ready", "--timeout=9s"];
     await within(300, async () => void (await this.cluster.kubectl(...wait)));
   }
 
