@@ -28,7 +28,8 @@ export async function installReleases(cluster: RealCluster): Promise<void> {
     );
     writeFileSync(String(file), JSON.stringify(values));
     const options = [`--namespace=${namespace.name}`, `--values=${file}`, `--kubeconfig=${kubeconfig}`];
-    const args = ["upgrade", "--install", name, await chartFolder(chart), ...options];
+    // As in the program: `adopt` deletes a release's history, and without this flag Helm then skips existing custom resources.
+    const args = ["upgrade", "--install", "--take-ownership", name, await chartFolder(chart), ...options];
     const { code, stderr } = await run("helm", args, { timeoutSeconds: 900 });
     assert.equal(code, 0, stderr);
     if (objects.length > 0) await cluster.create([...objects], "apply");
