@@ -21,6 +21,7 @@ import { DataSteps, type DataStepsArgs } from "./downstream-clusters/data-steps.
 import type { RemovalHooks } from "./downstream-clusters/deletion-hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { awaited, awaitedTenant } from "./downstream-clusters/readiness.ts";
+import { deletedInBackground } from "./downstream-clusters/removed-pools.ts";
 import { SavedKeys, type SavedKeysArgs } from "./downstream-clusters/saved-keys.ts";
 import { servicesNamespace } from "./downstream-clusters/services/objects.ts";
 import { type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
@@ -239,8 +240,9 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     // `Cluster` and removes the other objects from its state.
     let last: pulumi.Resource[] = [cluster];
     let data: DataSteps | undefined;
+    const firstWorkers = steps.find((step) => step.some(({ kind }) => kind === "MachineDeployment"));
     for (const step of steps) {
-      const isWorkers = step.some(({ kind }) => kind === "MachineDeployment");
+      const isWorkers = step === firstWorkers;
       if (isWorkers) {
         this.keys.save(plan, this, last);
         data = this.createDataSteps(plan, last);
@@ -248,7 +250,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       // Without workers, no application can start before its lost data is held.
       const before = isWorkers && data ? [...last, data.hold] : last;
       last = step.map((each) =>
-        this.createObject(this.args.wait ? awaited(each) : each, before, {
+        this.createObject(deletedInBackground(this.args.wait ? awaited(each) : each), before, {
           deletedWith: cluster,
           hooks: this.args.removal.machines,
         }),

@@ -4,7 +4,7 @@ import { clusterBackup } from "./backup.ts";
 import { downstreamSchema } from "./downstream.ts";
 import { healthCheck } from "./health-check.ts";
 import { keptSchema } from "./kept.ts";
-import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "./node.ts";
+import { controlPlanes, metalNode, nodeOverride, nodeSettings, poolName, workerPool } from "./node.ts";
 import { referenceTo } from "./secret-text.ts";
 import {
   addressRange,
@@ -164,12 +164,7 @@ export const clusterSchema = z.strictObject({
   /** Control planes that are VMs. */
   controlPlanes: controlPlanes.default({ count: 3 }),
   /** Worker pools by name; the pool `wk` starts at suffix 21. */
-  workers: z
-    .record(
-      z.string().regex(/^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$/, "up to 32 lower-case letters, digits and dashes"),
-      workerPool,
-    )
-    .default({ wk: { count: 3 } }),
+  workers: z.record(poolName, workerPool).default({ wk: { count: 3 } }),
   /** Bare-metal nodes of both roles. */
   metal: z.array(metalNode).default([]),
   /** Settings of single VMs, by their derived names such as `lunawk02`. */

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { downstreamAddon, providedElsewhere } from "./addons.ts";
 import { clusterBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
+import { downstreamPlanes, downstreamWorkers, machineSizes, ownAddresses } from "./downstream-nodes.ts";
 import {
   apiUrl,
   bridgeName,
@@ -17,8 +18,8 @@ import {
 const downstreamNetwork = z.strictObject({
   /** Bridge on every Proxmox host. @default vmbr0 */
   bridge: bridgeName.default("vmbr0"),
-  /** 802.1Q tag of the network that the nodes of all downstream clusters share. @default 40 */
-  vlanId: z.number().int().min(1).max(4094).default(40),
+  /** 802.1Q tag of the network that the nodes of all downstream clusters share, or `false` for none. @default 40 */
+  vlanId: z.union([z.number().int().min(1).max(4094), z.literal(false)], { error: "1 to 4094, or false" }).default(40),
   /** Largest packet of the network. @default 1500 */
   mtu: z.number().int().min(1280).max(65_520).default(1500),
   /** Range of the nodes. Each cluster gets 16 addresses by its ID. @default 10.10.40.0/24 */
@@ -34,8 +35,8 @@ const downstreamNetwork = z.strictObject({
   /** ASN of the router. @default 4200001000 */
   routerAsn: z.number().int().min(1).max(4_294_967_294).default(4_200_001_000),
   /**
-   * How Cilium announces load-balancer addresses: to the gateway with BGP, or with ARP. For `l2`, `loadBalancerRange`
-   * must be in `nodeSubnet`, after its first 256 addresses.
+   * How Cilium announces load-balancer addresses: to the gateway with BGP, or with ARP. For `l2`, they must be in
+   * `nodeSubnet`.
    * @default bgp
    */
   announcements: z.enum(["bgp", "l2"]).default("bgp"),
@@ -55,8 +56,10 @@ const downstreamProxmox = z.strictObject({
     .default("capmox@pve!capi"),
   /** Storage of the disks. @default the shared `diskStorage` */
   storage: z.string().optional(),
-  /** Hosts of the VMs. With several hosts, disks and images must be on shared storage. @default all */
+  /** Hosts of the VMs. With [local disks](downstream-machines.md#hosts-with-local-disks), keep their order. @default all */
   hosts: z.array(z.string()).min(1).optional(),
+  /** Share of a host's memory that its VMs can have together. More than 100 overcommits it. @default 100 */
+  memoryPercent: z.number().int().min(10).max(1000).optional(),
   /**
    * Resource pool of the VMs, or `false` for none. A change replaces all machines.
    * @default the shared `pool`; none if the clusters were created without one
@@ -107,13 +110,6 @@ const downstreamVault = z.strictObject({
 
 const apps = z.enum(["none", "push", "agent"]);
 
-const scaledWorkers = z.strictObject({
-  /** Smallest number of workers. */
-  min: z.number().int().min(1),
-  /** Largest number of workers. */
-  max: z.number().int().min(1),
-});
-
 /** Infrastructures of downstream clusters. Each has its settings in `downstream.<name>`. */
 export const infrastructures = ["proxmox", "harvester"] as const;
 export type Infrastructure = (typeof infrastructures)[number];
@@ -136,16 +132,20 @@ const downstreamCluster = z.strictObject({
   infrastructure: z.enum(infrastructures).default("proxmox"),
   /** Name of a release in `orrery:shared`. @default the management cluster's */
   release: z.string().optional(),
-  /** Number of control planes. @default 1 */
-  controlPlanes: z.union([z.literal(1), z.literal(3), z.literal(5)], { error: "1, 3 or 5" }).default(1),
-  /** Number of workers, or the bounds for an autoscaler. @default 2 */
-  workers: z.union([z.number().int().min(0), scaledWorkers]).default(2),
+  /** Number of control planes, or their number and settings. @default 1 */
+  controlPlanes: downstreamPlanes.default(1),
+  /** Number of workers, the bounds for an autoscaler, or [pools](downstream-machines.md#roles-and-pools) by name. @default 2 */
+  workers: downstreamWorkers.default(2),
   /** CPU cores of a node. @default 4 */
-  cores: z.number().int().min(1).max(512).default(4),
+  cores: machineSizes.cores.default(4),
   /** Memory of a node, in MiB. @default 8192 */
-  memoryMiB: z.number().int().multipleOf(8).min(2048).max(4_194_304).default(8192),
+  memoryMiB: machineSizes.memoryMiB.default(8192),
   /** System disk of a node, in GiB. @default 40 */
-  diskGiB: z.number().int().min(10).max(9999).default(40),
+  diskGiB: machineSizes.diskGiB.default(40),
+  /** Its own addresses in `downstream.network`. @default derived from `id` */
+  network: ownAddresses.optional(),
+  /** Number of its VM IDs. More than 25 take those of the next cluster IDs. A change replaces all machines. @default 25 */
+  vmIdCount: z.number().int().min(25).max(500).optional(),
   /**
    * Time after which a worker that is not ready is replaced, in seconds. It must be longer than the first start of a
    * node.
@@ -268,6 +268,11 @@ export const downstreamSchema = z.strictObject({
    * @default false
    */
   crossplane: z.boolean().default(false),
+  /**
+   * IDs that tenants can use without an entry in `clusters`. Their addresses are reserved.
+   * @default all others; none on a network without a VLAN tag
+   */
+  tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
   /**
    * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the output of `orrery render`
    * from Git.

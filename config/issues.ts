@@ -36,10 +36,14 @@ export function problemsOf(
 /** Reports settings that are directly in an object of names: `workers.count` instead of `workers.wk.count`. */
 function unnamed({ path }: Issue, schema: z.core.$ZodType, value: unknown): Problem[] | undefined {
   const depth = path.findIndex((key, index) => {
-    const isEntry = schemasAt(schema, value, path.slice(0, index)).some((parent) => definitionOf(parent).valueType);
+    const parents = schemasAt(schema, value, path.slice(0, index));
+    const isEntry =
+      parents.some((parent) => definitionOf(parent).valueType) && !knownKeys(parents).includes(String(key));
     const known = knownKeys(schemasAt(schema, value, path.slice(0, index + 1)));
     // A pool can have the name of a setting, such as `storage`.
-    const isPool = path[0] === "workers" && known.some((name) => valueAt(value, ["workers", key, name]) !== undefined);
+    const isPool =
+      path[index - 1] === "workers" &&
+      known.some((name) => valueAt(value, [...path.slice(0, index + 1), name]) !== undefined);
     return isEntry && !isPool && known.includes(String(key));
   });
   if (depth < 0) return undefined;
@@ -160,6 +164,12 @@ function wrongUnion(
   );
   const [only] = fitting;
   if (only && fitting.length === 1) return translateInner(only);
+  // Of several options for keys and values, the first one that knows the keys is meant.
+  const objects = fitting.filter((branch) =>
+    branch.every(({ code, path }) => path.length > 0 || code === "unrecognized_keys"),
+  );
+  const meant = objects.find((branch) => branch.every(({ path }) => path.length > 0)) ?? objects[0];
+  if (meant) return translateInner(meant);
   const types = issue.errors.flatMap((branch) =>
     branch.flatMap((inner) => (inner.code === "invalid_type" ? [words[inner.expected] ?? inner.expected] : [])),
   );

@@ -1,5 +1,6 @@
 /** Returns hints for unknown keys. */
 import { z } from "zod";
+import { nodeOverride } from "./node.ts";
 import { definitionOf, knownKeys, placesOf, schemasAt, valueAt } from "./schema-tree.ts";
 import { sharedSchema } from "./shared.ts";
 import { either, suggestion } from "./suggest.ts";
@@ -62,6 +63,7 @@ export function keyHint(
   const known = knownKeys(schemas);
   const [start = ""] = key.split(":");
   if (start !== key && known.includes(start)) return `write a space after ${start}:`;
+  if (needsOwnStack(root, path, key)) return ownStackHint;
   const found = valueAt(value, [...path, key]);
   const plain = key.toLowerCase().replace(/[^a-z0-9]/g, "");
   const names = Object.keys(otherNames).filter((name) => otherNames[name]?.includes(plain));
@@ -74,6 +76,19 @@ export function keyHint(
     (known.includes("cpuType") && known.includes("ha") && vmOptions.test(plain) ? transformHint : undefined) ??
     generalHint(path, key)
   );
+}
+
+const ownStackHint =
+  "machines of Cluster API do not support it; use a cluster with its own stack: docs/clusters.md#add-a-cluster";
+
+/** Returns whether a key is one that only the nodes of other clusters have. */
+function needsOwnStack(root: z.core.$ZodType, path: readonly PropertyKey[], key: string): boolean {
+  const isOfMachines = /^downstream\.(network|clusters\.[^.]+(\.(network|controlPlanes|workers\.[^.]+))?)$/.test(
+    path.join("."),
+  );
+  if (!isOfMachines || ["name", "host", "addresses"].includes(key)) return false;
+  const isOfOthers = Object.hasOwn(nodeOverride.shape, key) || ["dhcp", "metal", "overrides"].includes(key);
+  return isOfOthers && !placesOf(root, key).some((place) => place.startsWith("downstream"));
 }
 
 /** An entry next to its object: the add-on `argocd` next to `addons`. */

@@ -238,6 +238,10 @@ export const nodeOverride = nodeSettings.extend({
   addresses: nodeAddresses.optional(),
 });
 
+export const poolName = z
+  .string()
+  .regex(/^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$/, "up to 32 lower-case letters, digits and dashes");
+
 /** A named pool of workers with its own suffix range. */
 export const workerPool = nodeSettings.extend({
   /** Number of nodes. Their suffixes start at `firstSuffix`. @default 3 in the pool `wk`, 1 in others */

@@ -64,7 +64,13 @@ function patchLists(cluster: unknown): { parent: Plain; path: PropertyKey[] }[] 
     ...["machine", "nodes", "controlPlanes"].map((key): [unknown, PropertyKey[]] => [cluster[key], [key]]),
     ...["workers", "overrides", "metal"].flatMap((key) => below(cluster[key], [key])),
     ...below(isObject(cluster.kept) && cluster.kept.nodes, ["kept", "nodes"]),
-    ...below(isObject(cluster.downstream) && cluster.downstream.clusters, ["downstream", "clusters"]),
+    ...below(isObject(cluster.downstream) && cluster.downstream.clusters, ["downstream", "clusters"]).flatMap(
+      ([each, path]): [unknown, PropertyKey[]][] => [
+        [each, path],
+        [isObject(each) && each.controlPlanes, [...path, "controlPlanes"]],
+        ...below(isObject(each) && each.workers, [...path, "workers"]),
+      ],
+    ),
   ];
   return parents.flatMap(([parent, path]) =>
     ["patches", "controlPlanePatches", "workerPatches"].flatMap((key) =>

@@ -7,6 +7,7 @@ import type {
   SharedConfig,
 } from "../config/index.ts";
 import type { AddressPlan, MachineRequirement } from "./facts.ts";
+import type { MachineGroups } from "./machine-groups.ts";
 
 export interface DownstreamAddresses extends AddressPlan {
   /** First and last address of its nodes. */
@@ -17,6 +18,8 @@ export interface DownstreamAddresses extends AddressPlan {
 export interface DownstreamCluster {
   name: string;
   config: DownstreamClusterConfig;
+  /** Its machines with their hosts. @default the pools of `config` */
+  groups?: MachineGroups;
   release: Release;
   /** Name of the release in `orrery:shared`. */
   releaseName: string;

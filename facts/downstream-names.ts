@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { KubernetesObject } from "./facts.ts";
+import type { MachineGroup } from "./machine-groups.ts";
 
 /** Label that Cluster API requires on all objects of a cluster. */
 export const clusterLabel = "cluster.x-k8s.io/cluster-name";
@@ -23,26 +24,22 @@ export function namedByContent(object: KubernetesObject): KubernetesObject {
 /**
  * Returns the objects of an infrastructure provider for a cluster.
  * @param prefix of their kinds
- * @param machineSpec returns the machines of a role
+ * @param machineSpec returns the machines of a group
  */
 export function providerObjects(
   cluster: string,
   apiVersion: string,
   prefix: string,
   clusterSpec: object,
-  machineSpec: (role: string) => object,
+  machineSpec: (group: MachineGroup) => object,
 ) {
   const object = (kind: string, name: string, spec: object) => {
     const metadata = { name, namespace: cluster, labels: { [clusterLabel]: cluster } };
     return { apiVersion, kind: `${prefix}${kind}`, metadata, spec };
   };
-  const template = (role: string) =>
-    namedByContent(object("MachineTemplate", `${cluster}-${role}`, { template: { spec: machineSpec(role) } }));
-  return {
-    cluster: object("Cluster", cluster, clusterSpec),
-    controlPlaneTemplate: template("control-plane"),
-    workerTemplate: template("workers"),
-  };
+  const templateOf = (group: MachineGroup) =>
+    namedByContent(object("MachineTemplate", `${cluster}-${group.name}`, { template: { spec: machineSpec(group) } }));
+  return { cluster: object("Cluster", cluster, clusterSpec), templateOf };
 }
 
 /**

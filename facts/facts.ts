@@ -301,8 +301,12 @@ export interface DeployedDownstream extends Versions {
   pods?: string;
   /** Infrastructure of its machines. */
   infrastructure?: string;
-  /** VLAN of its machines on Proxmox. */
-  vlanId?: number;
+  /** Range of its services. */
+  services?: string;
+  /** Addresses of its nodes, as `first-last`. */
+  nodes?: string;
+  /** VLAN of its machines on Proxmox; false if they have no tag. */
+  vlanId?: number | false;
   /** Gateway of its machines. */
   gateway?: string;
   /** Network of its machines on Harvester. */

@@ -2,11 +2,13 @@
  * Interfaces of infrastructures. Each infrastructure has a folder here, and provides machines for cluster stacks, for
  * Cluster API, or for both.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
 import type { DownstreamConfig, Release, SharedConfig } from "../config/index.ts";
 import type { Problem } from "../config/problems.ts";
 import type { DownstreamCluster } from "../facts/downstream-cluster.ts";
 import type { DeployedDownstream, ExpectedSecret, KubernetesObject, NodePlan, PublishedImage } from "../facts/facts.ts";
+import type { MachineGroup } from "../facts/machine-groups.ts";
 import type { PatchContext } from "./config/types.ts";
 import type { WithGroups } from "./proxmox/group-providers.ts";
 
@@ -64,7 +66,6 @@ export interface ReleaseOf {
 
 export interface ClusterApiObjects {
   cluster: KubernetesObject;
-  controlPlaneTemplate: KubernetesObject;
-  workerTemplate: KubernetesObject;
+  templateOf: (group: MachineGroup) => KubernetesObject;
   secret: ExpectedSecret;
 }

@@ -41,7 +41,8 @@ export function downstreamFacts(facts: ClusterFacts, hasTenants = false): Cluste
       ...addresses,
       clusterId: placeholders.id,
       ...(hasTenants ? { dnsServiceAddresses: [placeholders.dns] } : {}),
-      loadBalancerRanges: [placeholders.loadBalancers],
+      // Other forms need other objects, so the cluster does not share them.
+      ...(/[-,]/.test(addresses.loadBalancerRanges.join()) ? {} : { loadBalancerRanges: [placeholders.loadBalancers] }),
       ...(addresses.bgp ? { bgp: { ...addresses.bgp, ciliumAsn: placeholders.asn } } : {}),
     },
   };

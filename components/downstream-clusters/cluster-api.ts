@@ -10,6 +10,7 @@
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, reference } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { boundsOf, type MachineGroup } from "../../facts/machine-groups.ts";
 
 const apiVersion = "cluster.x-k8s.io/v1beta2";
 const deploymentLabel = "cluster.x-k8s.io/deployment-name";
@@ -43,13 +44,14 @@ export function clusterObject(
 
 /** Creates the workers: a fixed number, or a minimum and maximum for the autoscaler. */
 export function machineDeployment(
-  { name, config, release }: DownstreamCluster,
+  { name, release }: DownstreamCluster,
+  group: MachineGroup,
   bootstrap: KubernetesObject,
   machineTemplate: KubernetesObject,
 ): KubernetesObject {
-  const deployment = `${name}-workers`;
+  const deployment = `${name}-${group.name}`;
   const labels = { [clusterLabel]: name, [deploymentLabel]: deployment };
-  const { workers } = config;
+  const { replicas: workers } = group;
   const scaled = typeof workers === "number" ? undefined : workers;
   return {
     apiVersion,
@@ -86,9 +88,13 @@ export function machineDeployment(
  * Replaces workers that are not ready, unless too many are affected: then the cause is elsewhere, and replacing
  * machines would make it worse. Control planes are excluded, because Talos' provider does not support this.
  */
-export function healthCheck({ name, config }: DownstreamCluster, deployment: KubernetesObject): KubernetesObject {
-  const { workers, unhealthyAfterSeconds, startTimeoutSeconds } = config;
-  const most = typeof workers === "number" ? workers : workers.max;
+export function healthCheck(
+  { name, config }: DownstreamCluster,
+  group: MachineGroup,
+  deployment: KubernetesObject,
+): KubernetesObject {
+  const { unhealthyAfterSeconds, startTimeoutSeconds } = config;
+  const most = boundsOf(group).max;
   const timeoutSeconds = unhealthyAfterSeconds;
   return {
     apiVersion,

@@ -1,5 +1,6 @@
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
+import { groupsOf } from "../../facts/machine-groups.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import type { DataBackups } from "../../operations/backup/data/record.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
@@ -20,7 +21,7 @@ export interface DownstreamPlan {
   cluster: KubernetesObject;
   /**
    * Other objects in the order of their creation: referenced objects come first, and workers come after control planes,
-   * because a kubelet cannot be newer than its API server.
+   * because a kubelet cannot be newer than its API server. Each pool has its own step, so one worker is replaced at a time.
    */
   steps: KubernetesObject[][];
   /** Objects that register the cluster with its platform's engine; empty if those of Cluster API are enough. */
@@ -88,9 +89,17 @@ export function objectsFromGit({ name, autoscaler: scaler }: DownstreamPlan): Ku
 
 export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
   const infrastructure = clusterApiMachines[args.config.infrastructure].objects(args);
-  const planes = controlPlane(args, infrastructure.controlPlaneTemplate);
-  const bootstrap = workerConfig(args);
-  const deployment = machineDeployment(args, bootstrap, infrastructure.workerTemplate);
+  const [ofPlanes, ...ofWorkers] = groupsOf(args);
+  const planeTemplate = infrastructure.templateOf(ofPlanes);
+  const planes = controlPlane(args, planeTemplate);
+  // The pods of a pool that is emptied need the other pools.
+  const pools = ofWorkers
+    .toSorted((a, b) => Number(a.replicas === 0) - Number(b.replicas === 0))
+    .map((group) => {
+      const [template, bootstrap] = [infrastructure.templateOf(group), workerConfig(args, group)];
+      const deployment = machineDeployment(args, group, bootstrap, template);
+      return { templates: [template, bootstrap], deployment, check: healthCheck(args, group, deployment) };
+    });
   const scaler = autoscaler(args);
   const cluster = clusterObject(args, infrastructure.cluster, planes);
   const { name, registered, hasAgent, config } = args;
@@ -106,10 +115,10 @@ export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
     cluster,
     registration: registered ? registration(name, labels, registered) : [],
     steps: [
-      [infrastructure.cluster, infrastructure.controlPlaneTemplate, infrastructure.workerTemplate, bootstrap],
+      [infrastructure.cluster, planeTemplate, ...pools.flatMap(({ templates }) => templates)],
       [planes],
-      [deployment],
-      [healthCheck(args, deployment)],
+      ...pools.map(({ deployment }) => [deployment]),
+      pools.map(({ check }) => check),
     ],
   };
 }

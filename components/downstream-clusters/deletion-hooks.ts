@@ -59,7 +59,8 @@ export function removalHooks(
   );
   const inputs = new StepInputs();
   const { before, finish, snapshot } = controlPlaneHooks(name, args, inputs);
-  const beforeMachines = [machinesHook(name, args, inputs), before];
+  const guard = machinesHook(name, args, inputs);
+  const beforeMachines = [guard, before];
   const ofMachines = { beforeCreate: beforeMachines, beforeUpdate: beforeMachines };
   const hooks = clusterHooks(name, { planned: downstream ?? nothing, first: keep, kubeconfig, deployed, deletion });
   const takenBack = takenBackHook(name, {
@@ -86,7 +87,7 @@ export function removalHooks(
     tenant: guarded({ ...hooks.tenant, ...ofMachines, beforeCreate: [second, ...beforeMachines] }),
     definition: guarded(hooks.definition),
     object: guarded({ beforeDelete: [keep] }),
-    machines: guarded({ beforeDelete: [keep], ...ofMachines }),
+    machines: guarded({ beforeDelete: [keep, guard], ...ofMachines }),
     replace: ofMachines,
     finish: { beforeCreate: [finish], beforeUpdate: [finish, snapshot] },
     namespace: { beforeCreate: [whole, live.namespace], beforeDelete: [refuseFull] },

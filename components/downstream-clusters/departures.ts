@@ -31,8 +31,9 @@ export async function plannedDepartures(
   const read = async (type: string, wanted: unknown): Promise<Inputs | undefined> =>
     (await view.list<Inputs>(type)).find(({ metadata }) => metadata?.namespace === name && metadata.name === wanted);
   const found: Departure[] = [];
-  for (const { kind, type, setting } of groups) {
-    const next: Inputs = planned.find((object) => object.kind === kind) ?? {};
+  for (const next of planned as readonly Inputs[]) {
+    const { type, setting } = groups.find(({ kind }) => kind === next.kind) ?? {};
+    if (!type || !setting) continue;
     const live = await read(type, next.metadata?.name);
     if (!live) continue;
     const replaced = replacedBy({ ...live, spec: withoutDefaults(live.spec, next.spec) }, next);
@@ -42,7 +43,7 @@ export async function plannedDepartures(
     const [isReplaced, shrinks] = [setting in replaced && wanted !== 0, wanted < count];
     if (!isReplaced && !shrinks) continue;
     const all = await view.stayingMachines(name);
-    const machines = all.filter(({ controlPlane }) => controlPlane === (setting === "controlPlanes"));
+    const machines = all.filter(({ group }) => group === next.metadata?.name);
     if (isReplaced) {
       const cause = replaced.upgrade ?? (await causeOf(live, next, planned, read));
       const isRestarted = valueAt(live.spec, ["rollout", "after"]) !== undefined;

@@ -10,7 +10,10 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
     {},
     ...compositions.map((each) => each.releases),
   );
-  const blocks: Record<string, DeployedDownstream> = Object.assign({}, ...compositions.map((each) => each.blocks));
+  const blocks: Record<string, DeployedDownstream & { first: string; last: string }> = Object.assign(
+    {},
+    ...compositions.map((each) => each.blocks),
+  );
   const { vlanId, gateway } = compositions.find((each) => each.gateway) ?? {};
   const clusters: Record<string, Partial<DeployedDownstream>> = {};
   for (const { kind = "", metadata, spec } of objects) {
@@ -20,7 +23,9 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
     const byKind: Record<string, Partial<DeployedDownstream>> = {
       TenantCluster: {
         ...(release ? { talos: release.talos, kubernetes: release.kubernetes } : {}),
-        ...(block ? { vip: block.vip, pods: block.pods } : {}),
+        ...(block
+          ? { vip: block.vip, pods: block.pods, services: block.services, nodes: `${block.first}-${block.last}` }
+          : {}),
         infrastructure: at("infrastructure"),
         ...(vlanId !== undefined && at("infrastructure") === "proxmox"
           ? { vlanId, templateTag: release?.tags?.[0], image: release?.tags?.[1] }
@@ -31,7 +36,10 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
         talos: at("controlPlaneConfig", "controlplane", "talosVersion") ?? "",
         kubernetes: String(at("version")).replace(/^v/, ""),
       },
-      Cluster: { pods: at("clusterNetwork", "pods", "cidrBlocks", 0) },
+      Cluster: {
+        pods: at("clusterNetwork", "pods", "cidrBlocks", 0),
+        services: at("clusterNetwork", "services", "cidrBlocks", 0),
+      },
     };
     const name = metadata?.namespace ?? "";
     const machines = Object.values(clusterApiMachines).map(({ deployed }) => deployed(at)[kind]);

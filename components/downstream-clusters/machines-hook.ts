@@ -1,8 +1,11 @@
 /** Guards the steps that make Cluster API delete machines. Each step asks about its whole cluster, so none stops halfway. */
+
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
 import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import {
@@ -21,6 +24,7 @@ import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
+import { groupKeys } from "./crossplane/groups.ts";
 import { plannedDepartures } from "./departures.ts";
 import {
   type Inputs,
@@ -30,6 +34,7 @@ import {
   replacedOfTenants,
   withoutDefaults,
 } from "./new-machines.ts";
+import { isRemovedPool, removedPools } from "./removed-pools.ts";
 import type { StepInputs } from "./step-inputs.ts";
 
 /** Time for the API of a cluster to answer again after an earlier step has replaced its control plane. */
@@ -45,9 +50,13 @@ export function machinesHook(name: string, args: DeletionArgs & LossSettings, in
     inputs.note(step);
     // The inputs of this command are secret, so a hook only gets them as outputs.
     const request = plans.find((plan) => step.name === `${name}-${plan.name}-replace`)?.replace;
-    const kubeconfig = request || canDeleteMachines(step) ? await kubeconfigOf(step) : undefined;
+    const isDeletion = !request && !step.newInputs?.kind;
+    const isRemoved =
+      isDeletion && !args.deployed.isDestroyed && plans.some((plan) => isRemovedPool(plan, step.oldInputs ?? {}));
+    const kubeconfig = request || isRemoved || canDeleteMachines(step) ? await kubeconfigOf(step) : undefined;
     if (kubeconfig === undefined) return allowed;
-    const expected = step.early ? [] : replacedMachines(step.oldInputs ?? {}, step.newInputs ?? {}, tenants);
+    const expected =
+      step.early || isRemoved ? [] : replacedMachines(step.oldInputs ?? {}, step.newInputs ?? {}, tenants);
     const purpose = [...expected, "cannot check which downstream machines are deleted"].join("; ");
     return withManagementView(kubeconfig, purpose, async (view) => {
       const found = await (request ? requestedDepartures(view, request) : departuresAt(view, step, plans, inputs));
@@ -61,6 +70,9 @@ export function machinesHook(name: string, args: DeletionArgs & LossSettings, in
       return worstOf(await Promise.all(verdicts));
     });
   };
+  args.deployed.preflight?.beforeDeletions(async (step) =>
+    isPartOf(step.urn, types.downstreamClusters) ? guard(step) : allowed,
+  );
   return guardHook(`${name}-new-machines`, guard, "preflight");
 }
 
@@ -69,6 +81,8 @@ function canDeleteMachines({ oldInputs, newInputs, early }: Step): boolean {
   const { kind = "", spec, metadata }: Inputs = newInputs ?? {};
   const isOfTenants = kind === "Composition" && valueAt(spec, ["compositeTypeRef", "kind"]) === "TenantCluster";
   if (!isOfTenants && !["TalosControlPlane", "MachineDeployment", "TenantCluster"].includes(kind)) return false;
+  // A pool or a setting that is removed must not be taken for a default of the API server.
+  if (groupKeys.some((key) => !isDeepStrictEqual(valueAt(oldInputs, ["spec", key]), spec?.[key]))) return true;
   return !early || !isDeepStrictEqual(withoutDefaults(oldInputs, { spec, metadata }), { spec, metadata });
 }
 
@@ -85,13 +99,16 @@ export async function departuresAt(
   inputs: StepInputs,
 ): Promise<Map<string, Departure[]>> {
   const found = new Map<string, Departure[]>();
-  const next: Inputs = newInputs ?? {};
+  const next: Inputs = (newInputs?.kind ? newInputs : oldInputs) ?? {};
   const isComposition = next.kind === "Composition";
   for (const plan of plans) {
     const isConcerned = isComposition ? plan.tenant && !plan.isByTenant : plan.name === next.metadata?.namespace;
     const isUnplanned = inputs.hasUnplannedMachines(plan);
     if (!isConcerned || (isComposition && isUnplanned)) continue;
-    const planned = await plannedDepartures(view, plan.name, inputs.objectsOf(plan));
+    const planned = [
+      ...(await plannedDepartures(view, plan.name, inputs.objectsOf(plan))),
+      ...(await removedPools(view, plan)),
+    ];
     const shrinking = planned.filter(({ surplus }) => surplus !== undefined);
     const replaced = () =>
       replacedIn(view, plan.name, replacedBy(oldInputs ?? {}, next), "change of its TenantCluster");

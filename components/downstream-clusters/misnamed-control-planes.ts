@@ -66,6 +66,6 @@ export function getsControlPlane(
   const next: Inputs = tenant && old.kind === tenant.kind ? tenant : controlPlaneOf(cluster);
   const count = ({ spec }: Inputs) => Number(spec?.replicas ?? spec?.controlPlanes);
   if (count(next) > count(old)) return true;
-  const spec = { ...withoutDefaults(old.spec, next.spec), workers: old.spec?.workers };
+  const spec = old.kind === "TenantCluster" ? old.spec : withoutDefaults(old.spec, next.spec);
   return old.kind === next.kind && replacedBy({ ...old, spec }, next).controlPlanes !== undefined;
 }

@@ -1,8 +1,10 @@
 /** Cluster API never changes machines, but replaces them. Pulumi only shows changed objects. */
+
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { type TenantGroup, tenantPlanes, tenantPools } from "./crossplane/groups.ts";
 
 export interface Machines {
   controlPlanes?: number;
@@ -68,7 +70,7 @@ export function replacedOfTenants(
 }
 
 interface CompositionValues extends Record<"releases" | "blocks", Record<string, unknown>> {
-  vlanId?: number;
+  vlanId?: number | false;
   gateway?: string;
 }
 
@@ -78,7 +80,12 @@ export function compositionValues(object: Inputs): CompositionValues {
   const { releases, blocks, sections } = templateOf(object);
   const vlan = /\bvlan: (\d+)/.exec(sections.get("proxmox worker") ?? "")?.[1];
   const gateway = /\bgateway: ([\d.]+)/.exec([...sections.values()].join("\n"))?.[1];
-  return { releases, blocks, ...(vlan ? { vlanId: Number(vlan) } : {}), ...(gateway ? { gateway } : {}) };
+  return {
+    releases,
+    blocks,
+    ...(sections.has("proxmox worker") ? { vlanId: Number(vlan) || false } : {}),
+    ...(gateway ? { gateway } : {}),
+  };
 }
 
 /** Reads the values in the template of a composition by release, by ID and by the name of a definition. */
@@ -94,8 +101,15 @@ function templateOf({ spec }: Inputs) {
 }
 
 function machinesOf(tenant: Record<string, unknown> | undefined): Required<Omit<Machines, "upgrade">> {
-  const { count, min, max } = valueAt(tenant, ["workers"]) as { count?: number; min?: number; max?: number };
-  return { controlPlanes: valueAt(tenant, ["controlPlanes"]) as number, workers: count ?? between(min, max) };
+  return {
+    controlPlanes: valueAt(tenant, ["controlPlanes"]) as number,
+    workers: sizeOf(Object.values(tenantPools(tenant))),
+  };
+}
+
+function sizeOf(pools: readonly TenantGroup[]): string | number {
+  const sum = (bound: "min" | "max"): number => pools.reduce((all, pool) => all + (pool.count ?? pool[bound] ?? 0), 0);
+  return between(sum("min"), sum("max"));
 }
 
 function counted(count: string | number | undefined, what: string): string[] {
@@ -125,13 +139,18 @@ export function replacedBy(before: Inputs, after: Inputs): Machines {
     };
   }
   if (before.kind !== "TenantCluster") return {};
-  const all = any("release", "cores", "memoryMiB", "diskGiB");
+  const changes = (was: TenantGroup, is: TenantGroup = was): boolean =>
+    any("release") || !isDeepStrictEqual(was.machine, is.machine);
   const { controlPlanes, workers } = machinesOf(before.spec);
   // Without workers, pods run on control planes.
-  const moved = (workers === 0) !== (valueAt(after.spec, ["workers", "count"]) === 0);
+  const moved = (workers === 0) !== (machinesOf(after.spec).workers === 0);
+  const next = tenantPools(after.spec);
+  const pools = Object.entries(tenantPools(before.spec)).flatMap(([name, pool]) =>
+    changes(pool, next[name]) ? pool : [],
+  );
   return {
-    ...(all || moved || differ("patches", "controlPlanes") ? { controlPlanes } : {}),
-    ...(all || differ("patches", "workers") ? { workers } : {}),
+    ...(moved || changes(tenantPlanes(before.spec), tenantPlanes(after.spec)) ? { controlPlanes } : {}),
+    ...(pools.length > 0 ? { workers: sizeOf(pools) } : {}),
     ...upgradeOf("release", before.spec?.release, after.spec?.release),
   };
 }

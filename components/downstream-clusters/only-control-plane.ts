@@ -3,14 +3,16 @@
  * one of two members has no quorum.
  * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13: controllers/scale.go.
  */
+
 import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
+import { poolsOf } from "../../facts/machine-groups.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { controlPlaneOf, getsControlPlane } from "./misnamed-control-planes.ts";
 import type { Inputs } from "./new-machines.ts";
 
 export function onlyControlPlaneWarnings({ name, config }: DownstreamCluster): string[] {
-  if (config.controlPlanes > 1) return [];
+  if (poolsOf(config)[0].replicas !== 1) return [];
   return [
     `the cluster ${name} has one control plane, which Git cannot replace safely, so \`render\` refuses an upgrade; set controlPlanes: 3`,
   ];

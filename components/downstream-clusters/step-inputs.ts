@@ -1,8 +1,11 @@
 /** Remembers the inputs that hooks have seen. A transform can make them differ from the plan. */
+
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { groupName } from "../../facts/machine-groups.ts";
 import type { Step } from "../../operations/hooks/guard-hooks.ts";
 import { hasEngineTransforms } from "../../operations/sdk-patches/engine-transforms.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
+import { tenantPools } from "./crossplane/groups.ts";
 import { type Inputs, replacedBy } from "./new-machines.ts";
 
 export class StepInputs {
@@ -23,19 +26,14 @@ export class StepInputs {
         (object) => this.seen.get(keyOf(object)) ?? (object.kind.endsWith("Template") ? object : []),
       );
     }
-    const { controlPlanes, workers } = (this.seen.get(keyOf(plan.tenant)) ?? plan.tenant).spec as {
-      controlPlanes: number;
-      workers: { count?: number };
-    };
-    const counts: Record<string, number | undefined> = {
-      TalosControlPlane: controlPlanes,
-      MachineDeployment: workers.count,
-    };
-    return planned.map((object) =>
-      object.kind in counts
-        ? { ...object, spec: { ...(object.spec as object), replicas: counts[object.kind] } }
-        : object,
-    );
+    const { spec } = (this.seen.get(keyOf(plan.tenant)) ?? plan.tenant) as Inputs;
+    const counts = new Map([[`TalosControlPlane ${plan.name}-control-plane`, spec?.controlPlanes]]);
+    for (const [pool, { count }] of Object.entries(tenantPools(spec)))
+      counts.set(`MachineDeployment ${plan.name}-${groupName(pool)}`, count);
+    return planned.map((object) => {
+      const key = `${object.kind} ${object.metadata.name}`;
+      return counts.has(key) ? { ...object, spec: { ...(object.spec as object), replicas: counts.get(key) } } : object;
+    });
   }
 
   /** Returns whether a `TenantCluster` asks for other machines than the plan, so that only Crossplane knows them. */

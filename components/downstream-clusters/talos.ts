@@ -5,15 +5,18 @@
  * github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: api/v1alpha3/talosconfig_types.go, README.md
  * (Talos 1.12 does not support JSON patches), controllers/ (pod and service ranges are those of the Cluster).
  */
+
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, namedByContent } from "../../facts/downstream-names.ts";
-import type { KubernetesObject, NodePlan } from "../../facts/facts.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { groupsOf, type MachineGroup } from "../../facts/machine-groups.ts";
 import { clusterApiPatches } from "../../machines/config/cluster-api-patches.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 
 /** Control planes are replaced one at a time when their version, template or configuration changes. */
 export function controlPlane(args: DownstreamCluster, machineTemplate: KubernetesObject): KubernetesObject {
-  const { name, config, release } = args;
+  const { name, release } = args;
+  const [group] = groupsOf(args);
   const { apiVersion, kind, metadata } = machineTemplate;
   return {
     apiVersion: "controlplane.cluster.x-k8s.io/v1alpha3",
@@ -21,25 +24,26 @@ export function controlPlane(args: DownstreamCluster, machineTemplate: Kubernete
     metadata: { name: `${name}-control-plane`, namespace: name, labels: { [clusterLabel]: name } },
     spec: {
       version: `v${release.kubernetes}`,
-      replicas: config.controlPlanes,
+      replicas: group.replicas,
       infrastructureTemplate: { apiVersion, kind, name: metadata.name, namespace: name },
-      controlPlaneConfig: { controlplane: generated(args, "controlplane") },
+      controlPlaneConfig: { controlplane: generated(args, group) },
       rolloutStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } },
     },
   };
 }
 
-export function workerConfig(args: DownstreamCluster): KubernetesObject {
+export function workerConfig(args: DownstreamCluster, group: MachineGroup): KubernetesObject {
   const { name } = args;
   return namedByContent({
     apiVersion: "bootstrap.cluster.x-k8s.io/v1alpha3",
     kind: "TalosConfigTemplate",
-    metadata: { name: `${name}-workers`, namespace: name, labels: { [clusterLabel]: name } },
-    spec: { template: { spec: generated(args, "worker") } },
+    metadata: { name: `${name}-${group.name}`, namespace: name, labels: { [clusterLabel]: name } },
+    spec: { template: { spec: generated(args, group) } },
   });
 }
 
-function generated(cluster: DownstreamCluster, role: NodePlan["role"]) {
+function generated(cluster: DownstreamCluster, group: MachineGroup) {
+  const { role } = group;
   const machines = clusterApiMachines[cluster.config.infrastructure];
   const source = role === "controlplane" ? machines.controlPlaneHostname?.(cluster) : undefined;
   return {
@@ -47,6 +51,6 @@ function generated(cluster: DownstreamCluster, role: NodePlan["role"]) {
     // The patch version does not affect the generated configuration.
     talosVersion: cluster.release.talos.split(".").slice(0, 2).join("."),
     hostname: { source: source ?? "MachineName" },
-    strategicPatches: clusterApiPatches(cluster, role, machines),
+    strategicPatches: clusterApiPatches(cluster, group, machines),
   };
 }

@@ -152,7 +152,7 @@ export async function checkBridges(
     for (const plan of Object.values(plans)) {
       const { network } = plan.config.downstream ?? {};
       const hasMachines = plan.downstream?.templates.length && placeOf(plan).hosts.includes(host);
-      if (network && hasMachines) cards.push(network);
+      if (network && hasMachines) cards.push({ ...network, vlanId: network.vlanId || undefined });
     }
     if (cards.length === 0) return [];
     const own = files.shared.proxmox.hosts[host];

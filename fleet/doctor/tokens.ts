@@ -5,6 +5,7 @@ import { imageStorageOf } from "../../config/shared.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { machineStorages } from "../../machines/proxmox/cluster-api-hosts.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
@@ -99,7 +100,8 @@ function volumeNeeds(plan: ClusterPlan, storages: string[]): Need[] {
 
 /** The privileges of docs/privileges.md. */
 function clusterApiNeeds(plan: ClusterPlan): Need[] {
-  const { pool, hosts, storage } = placeOf(plan);
+  const { pool, hosts } = placeOf(plan);
+  const storages = plan.config.downstream ? machineStorages(plan.config.downstream, plan.shared) : [];
   const { proxmox } = plan.shared;
   const { bridge, vlanId } = plan.config.downstream?.network ?? {};
   const images = hosts.map((host) => imageStorageOf(proxmox, host));
@@ -114,8 +116,10 @@ function clusterApiNeeds(plan: ClusterPlan): Need[] {
     need(inPool(pool), "OrreryMachines", "create machines"),
     need(inPool(proxmox.pool), "PVETemplateUser", "clone templates", ["VM.Audit", "VM.Clone"]),
     { ...need("/nodes", "OrreryScheduler", "choose hosts"), paths: hosts.map((host) => `/nodes/${host}`) },
-    need(`/storage/${storage}`, "OrreryDisks", "create disks"),
+    ...storages.map((name) => need(`/storage/${name}`, "OrreryDisks", "create disks")),
     ...images.map((name) => need(`/storage/${name}`, "OrreryImages", "store machine configurations")),
-    need(`/sdn/zones/localnetwork/${bridge}/${vlanId}`, "OrreryNetworks", "connect machines", ["SDN.Use"]),
+    need(`/sdn/zones/localnetwork/${bridge}${vlanId ? `/${vlanId}` : ""}`, "OrreryNetworks", "connect machines", [
+      "SDN.Use",
+    ]),
   ];
 }

@@ -2,6 +2,7 @@
  * Checks files that are no longer rendered although their objects are still needed: the cluster would delete the
  * objects.
  */
+
 import { parseAllDocuments } from "yaml";
 import type { Addon, AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
@@ -17,6 +18,7 @@ import { checksumsFile, imagesFolder } from "../../machines/tools/checksums.ts";
 import { isPruneDisabled, unpruned } from "../../operations/addons/git-readers.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
+import { keepsNodes } from "../../stacks/plan/downstream/fixed-addresses.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -123,10 +125,10 @@ export function rejectVersions(before: Files, after: Files): void {
   );
   for (const [name, before] of old ?? []) {
     const wanted = next?.get(name);
-    const fixed = ["vip", "pods", "infrastructure", "vlanId", "gateway", "vmNetwork"] as const;
-    if (!wanted || fixed.every((key) => wanted[key] === before[key])) continue;
+    const fixed = ["vip", "pods", "services", "infrastructure", "vlanId", "gateway", "vmNetwork"] as const;
+    if (!wanted || (fixed.every((key) => wanted[key] === before[key]) && keepsNodes(before, wanted.nodes))) continue;
     reasons.push(
-      `the machines of ${name} cannot move: restore its id, its infrastructure, downstream.network and downstream.harvester.network`,
+      `the machines of ${name} cannot move: restore its id, its network, its infrastructure, downstream.network and downstream.harvester.network`,
     );
   }
   if (reasons.length > 0) throw new Error(`${reasons.join("; ")}. Nothing was written`);

@@ -104,7 +104,7 @@ function downstreamOf({ config: { id, downstream } }: ClusterPlan): ClusterDetai
     const network = { ...networkOf(plan), nodes: [`${plan.nodeRange.first}-${plan.nodeRange.last}`] };
     const cluster = downstream.clusters[name];
     if (cluster?.infrastructure !== "proxmox") return { name, network };
-    const { start, end } = vmIdRange(id, cluster.id);
+    const { start, end } = vmIdRange(id, cluster.id, cluster.vmIdCount);
     return { name, network, vmIds: [start, end] };
   });
 }

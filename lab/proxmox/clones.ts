@@ -39,10 +39,15 @@ export function proxmoxHypervisor(dataCenter: DataCenter, power?: MachinePower):
       const allowed = (spec.allowedNodes ?? cluster.allowedNodes) as string[];
       const silent = silenceOf(dataCenter, [...allowed, template.host]);
       if (silent) return { problem: silent };
-      const host = schedule(dataCenter, allowed, Number(memoryMiB), (spec.tags ?? []) as string[]);
+      const percent = isRecord(cluster.schedulerHints) ? Number(cluster.schedulerHints.memoryAdjustment) : 100;
+      const peerTags = ((spec.tags ?? []) as string[]).slice(0, 3);
+      const host = schedule(dataCenter, allowed, Number(memoryMiB), peerTags, percent);
       if (host === undefined) return { problem: `cannot reserve ${memoryMiB} MiB on any host`, isFinal: true };
       if (host !== template.host && !isShared(dataCenter, template)) {
         return { problem: `can't clone VM to node '${host}' (VM uses local storage)` };
+      }
+      if (host !== template.host && state.storages[String(spec.storage)]?.shared === false) {
+        return { problem: `can't clone to non-shared storage '${spec.storage}'` };
       }
       state.vms[vmId] = clone(template, vmId, host, name, spec);
       world.record("vm.clone", `vm/${vmId}`, { host, name, template: template.vmId, pool });
@@ -109,11 +114,15 @@ function schedule(
   hosts: readonly string[],
   memoryMiB: number,
   tags: string[],
+  percent: number,
 ): string | undefined {
   const fitting = hosts
     .map((host) => {
       const vms = Object.values(state.vms).filter((vm) => vm.host === host && !vm.config.template);
-      const freeMiB = vms.reduce((rest, vm) => rest - runningMemoryMiB(vm), state.hosts[host]?.memoryMiB ?? 0);
+      const freeMiB = vms.reduce(
+        (rest, vm) => rest - runningMemoryMiB(vm),
+        ((state.hosts[host]?.memoryMiB ?? 0) * percent) / 100,
+      );
       const peers = vms.filter(({ config }) => tags.every((tag) => config.tags?.includes(tag))).length;
       return { host, freeMiB, peers };
     })

@@ -2,13 +2,16 @@
  * Patches for machines that Cluster API creates. Its providers set addresses, names and ranges.
  * Source: github.com/siderolabs/talos-cloud-controller-manager, v1.12.0: docs/install.md.
  */
+
 import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
+import { defaultPool, type MachineGroup, mostMachines, poolsOf } from "../../facts/machine-groups.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
 import { commonPatches } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
+import { nodeMetadataPatch } from "./kubelet.ts";
 import { familyMasksSince, withFamilyMask } from "./node-masks.ts";
 import { leastMerged, patchTexts, requiredPatches } from "./patches.ts";
 import { type PlacedPatch, type Plain, placedPatches } from "./stack-patches.ts";
@@ -22,9 +25,10 @@ const renewalAnnotation = "orrery/renewal";
 
 export function clusterApiPatches(
   cluster: DownstreamCluster,
-  role: NodePlan["role"],
+  group: MachineGroup,
   machines: ClusterApiMachines,
 ): string[] {
+  const { role } = group;
   const { base, optional } = commonPatches({
     ...cluster,
     resolver: { nameservers: cluster.dnsServers },
@@ -42,20 +46,36 @@ export function clusterApiPatches(
         : []),
       ...optional,
     ]),
-    ...specificPatches(cluster, role),
+    ...specificPatches(cluster, group),
   ];
 }
 
 /** Returns patches that only some clusters have: for a renewal, for add-ons, and from the stack file. */
-export function specificPatches(cluster: DownstreamCluster, role: NodePlan["role"]): string[] {
+export function specificPatches(cluster: DownstreamCluster, group: MachineGroup): string[] {
+  const { role, settings } = group;
   const { config, requirements } = cluster;
-  const { renewal, patches } = config;
+  const { renewal } = config;
+  const patches = [...config.patches, ...(settings.patches ?? [])];
   // A changed configuration makes Cluster API replace the machine.
   const renewed: Patch[] =
     renewal === undefined ? [] : [{ machine: { nodeAnnotations: { [renewalAnnotation]: `${renewal}` } } }];
-  const own = [...renewed, ...requiredPatches(requirements, { role })].map((patch) => ({ content: patch as Plain }));
+  const own = [...renewed, ...groupPatches(group), ...requiredPatches(requirements, { role })].map((patch) => ({
+    content: patch as Plain,
+  }));
   const merged = mergedDownstreamPatches([...own, ...placedPatches("patches", patches)], cluster, role);
   return patchTexts(merged.map(({ content }) => content));
+}
+
+/** The default pool has no label with its name, because that would replace the machines of a cluster without pools. */
+function groupPatches(group: MachineGroup): Patch[] {
+  const { annotations = {}, taints = [], sysctls = {} } = group.settings;
+  const isNamed = group.role === "worker" && group.pool !== defaultPool;
+  const labels = { ...(isNamed ? { "orrery/pool": group.pool } : {}), ...group.settings.labels };
+  const hasAny = (...all: object[]): boolean => all.some((each) => Object.keys(each).length > 0);
+  return [
+    ...(hasAny(labels, annotations, taints) ? [nodeMetadataPatch(group, labels, annotations)] : []),
+    ...(hasAny(sysctls) ? [{ machine: { sysctls: sorted(sysctls) } }] : []),
+  ];
 }
 
 /** Returns the patches that Talos gets. A flag only changes with the Talos version that needs it, which replaces the machines anyway. */
@@ -77,7 +97,7 @@ function joined(patches: MachinePatch[]): MachinePatch {
 
 function controlPlanePatches({ config, addresses }: DownstreamCluster, machines: ClusterApiMachines): MachinePatch[] {
   // Without workers, pods must run on control planes.
-  const scheduling = { cluster: { allowSchedulingOnControlPlanes: config.workers === 0 } };
+  const scheduling = { cluster: { allowSchedulingOnControlPlanes: mostMachines(poolsOf(config).slice(1)) === 0 } };
   if (!machines.selfManaged) return [scheduling];
   return [
     scheduling,

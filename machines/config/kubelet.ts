@@ -27,7 +27,7 @@ export function nodeObjectPatch(facts: ClusterFacts, node: NodePlan, machine: Ma
 
 /** Sets the given labels and annotations, and the taints of the node's settings. */
 export function nodeMetadataPatch(
-  node: NodePlan,
+  node: Pick<NodePlan, "role" | "settings">,
   labels: Record<string, string>,
   annotations: Record<string, string>,
 ): MachinePatch {

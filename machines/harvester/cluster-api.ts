@@ -11,6 +11,7 @@ import type { Problem } from "../../config/problems.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../facts/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
+import type { MachineGroup } from "../../facts/machine-groups.ts";
 import type { ClusterApiMachines, ClusterApiObjects, ReleaseOf } from "../infrastructure.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1beta1";
@@ -26,6 +27,8 @@ export const harvester: ClusterApiMachines = {
     HarvesterCluster: {
       vip: at("loadBalancerConfig", "ipPool", "rangeStart"),
       gateway: at("vmNetworkConfig", "gateway"),
+      nodes:
+        ["rangeStart", "rangeEnd"].flatMap((end) => at("vmNetworkConfig", "ipPool", end) ?? []).join("-") || undefined,
       infrastructure: "harvester",
       vmNetwork: at("loadBalancerConfig", "ipPool", "vmNetwork"),
     },
@@ -36,7 +39,10 @@ export const harvester: ClusterApiMachines = {
 function objects(args: DownstreamCluster): ClusterApiObjects {
   const secret = credentials(args.name);
   const cluster = clusterSpec(args, secret);
-  return { ...providerObjects(args.name, apiVersion, "Harvester", cluster, () => machineSpec(args)), secret };
+  return {
+    ...providerObjects(args.name, apiVersion, "Harvester", cluster, (group) => machineSpec(args, group)),
+    secret,
+  };
 }
 
 function clusterSpec({ name, addresses, dnsServers, downstream }: DownstreamCluster, secret: ExpectedSecret) {
@@ -64,16 +70,16 @@ function clusterSpec({ name, addresses, dnsServers, downstream }: DownstreamClus
   };
 }
 
-function machineSpec({ config, releaseName, downstream }: DownstreamCluster) {
+function machineSpec({ releaseName, downstream }: DownstreamCluster, group: MachineGroup) {
   const { network = "", images = {}, sshKeyPair = "" } = downstream.harvester ?? {};
   return {
-    cpu: config.cores,
-    memory: `${config.memoryMiB}Mi`,
+    cpu: group.cores,
+    memory: `${group.memoryMiB}Mi`,
     // Required by the provider, but not used by Talos.
     sshUser: "talos",
     sshKeyPair,
     networks: [network],
-    volumes: [{ volumeType: "image", imageName: images[releaseName], volumeSize: `${config.diskGiB}Gi`, bootOrder: 1 }],
+    volumes: [{ volumeType: "image", imageName: images[releaseName], volumeSize: `${group.diskGiB}Gi`, bootOrder: 1 }],
     firmware: { efi: true },
   };
 }

@@ -1,6 +1,7 @@
 /** Labels and taints that a node cannot set on itself. */
 import { cli } from "../../config/command-name.ts";
 import type { ClusterConfig } from "../../config/index.ts";
+import type { NodeSettings } from "../../config/node.ts";
 import { joinPath, type Problem, pathOf } from "../../config/problems.ts";
 import type { Member } from "./node-members.ts";
 import { settingsLayers, settingsPlaces } from "./node-settings.ts";
@@ -46,16 +47,20 @@ export function taintProblems(config: ClusterConfig, members: readonly Member[])
     .filter(({ role }) => role === "controlplane")
     .flatMap((member) => {
       const { path, settings } = settingsLayers(config, member).findLast((layer) => layer.settings.taints) ?? {};
-      const keys = settings?.taints?.map(({ key }) => key) ?? [];
-      return keys.flatMap((key, index) =>
-        keys.indexOf(key) === index
-          ? []
-          : {
-              path: `${path}.taints[${index}].key`,
-              value: key,
-              message: "is used twice, but Talos sets one taint per key on a control plane",
-              hint: "remove one of the taints, or use another key",
-            },
-      );
+      return repeatedTaints(`${path}`, settings);
     });
+}
+
+export function repeatedTaints(path: string, settings: NodeSettings | undefined): Problem[] {
+  const keys = settings?.taints?.map(({ key }) => key) ?? [];
+  return keys.flatMap((key, index) =>
+    keys.indexOf(key) === index
+      ? []
+      : {
+          path: `${path}.taints[${index}].key`,
+          value: key,
+          message: "is used twice, but Talos sets one taint per key on a control plane",
+          hint: "remove one of the taints, or use another key",
+        },
+  );
 }

@@ -10,10 +10,10 @@
 import { separation } from "../../config/host-groups.ts";
 import { type DownstreamConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
-import { imageStorageOf } from "../../config/shared.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../facts/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
+import { defaultPool, type MachineGroup, poolKey, tagPrefixes } from "../../facts/machine-groups.ts";
 import type { ClusterApiObjects } from "../infrastructure.ts";
 import { accessFields } from "./cluster-api-access.ts";
 
@@ -23,9 +23,13 @@ const apiVersion = "infrastructure.cluster.x-k8s.io/v1alpha2";
 const vmIdsPerCluster = 25;
 const firstVmNumber = 501;
 
-export function vmIdRange(managementId: number, id: number): { start: number; end: number } {
+export function vmIdRange(
+  managementId: number,
+  id: number,
+  count: number = vmIdsPerCluster,
+): { start: number; end: number } {
   const start = managementId * 1000 + firstVmNumber + (id - 1) * vmIdsPerCluster;
-  return { start, end: start + vmIdsPerCluster - 1 };
+  return { start, end: start + count - 1 };
 }
 
 /** Returns the ID of the management cluster whose machines can have a VM ID; undefined if none can. */
@@ -37,10 +41,11 @@ export function managementIdOf(vmId: number): number | undefined {
 export function proxmoxObjects(args: DownstreamCluster): ClusterApiObjects {
   const secret = proxmoxCredentials(args.name, args.downstream);
   const cluster = clusterSpec(args, secret.name);
-  return { ...providerObjects(args.name, apiVersion, "Proxmox", cluster, (role) => machineSpec(args, role)), secret };
+  return { ...providerObjects(args.name, apiVersion, "Proxmox", cluster, (group) => machineSpec(args, group)), secret };
 }
 
-function clusterSpec({ addresses, hosts, dnsServers }: DownstreamCluster, credentialsName: string) {
+function clusterSpec({ addresses, hosts, dnsServers, downstream }: DownstreamCluster, credentialsName: string) {
+  const { memoryPercent } = downstream.proxmox ?? {};
   const [subnet] = addresses.nodeSubnets;
   const { first, last } = addresses.nodeRange;
   return {
@@ -52,30 +57,42 @@ function clusterSpec({ addresses, hosts, dnsServers }: DownstreamCluster, creden
     },
     dnsServers,
     allowedNodes: hosts,
+    ...(memoryPercent ? { schedulerHints: { memoryAdjustment: memoryPercent } } : {}),
     credentialsRef: { name: credentialsName },
   };
 }
 
-function machineSpec(args: DownstreamCluster, role: string) {
-  const { name, config, addresses, managementId, templateTags, storage } = args;
+/** The provider only clones a template that has exactly these tags. */
+export function tagsOnHost(tags: string[], host: string | undefined): string[] {
+  return host === undefined ? tags : [...tags, `${tagPrefixes.templateHost}${host.toLowerCase()}`];
+}
+
+/** crossplane/groups.ts in components/downstream-clusters applies the same settings of a group. */
+function machineSpec(args: DownstreamCluster, group: MachineGroup) {
+  const { name, config, addresses, managementId, templateTags } = args;
+  const { hosts, storage = args.storage } = group;
+  const poolTags = poolKey(group) === defaultPool ? [] : [`${tagPrefixes.pool}${poolKey(group)}`];
   const { bridge, mtu, vlanId: vlan } = addresses;
   const { pool } = args.downstream.proxmox ?? {};
   return {
-    templateSelector: { matchTags: templateTags },
+    templateSelector: { matchTags: tagsOnHost(templateTags, group.templateHost) },
+    ...(hosts ? { allowedNodes: hosts } : {}),
     ...(pool ? { pool } : {}),
     full: true,
     format: "raw",
     storage,
     numSockets: 1,
-    numCores: config.cores,
-    memoryMiB: config.memoryMiB,
-    disks: { bootVolume: { disk: "scsi0", sizeGb: config.diskGiB } },
-    network: { networkDevices: [{ name: "net0", bridge, model: "virtio", mtu, vlan, defaultIPv4: true }] },
-    vmIDRange: vmIdRange(managementId, config.id),
+    numCores: group.cores,
+    memoryMiB: group.memoryMiB,
+    disks: { bootVolume: { disk: "scsi0", sizeGb: group.diskGiB } },
+    network: {
+      networkDevices: [{ name: "net0", bridge, model: "virtio", mtu, ...(vlan ? { vlan } : {}), defaultIPv4: true }],
+    },
+    vmIDRange: vmIdRange(managementId, config.id, config.vmIdCount),
     // Talos does not support cloud-init's status, and not every image has the guest agent.
     checks: { skipCloudInitStatus: true, skipQemuGuestAgent: true },
     metadataSettings: { providerIDInjection: true },
-    tags: ["talos", name, role],
+    tags: ["talos", name, group.role === "worker" ? "workers" : "control-plane", ...poolTags],
   };
 }
 
@@ -103,11 +120,7 @@ export function proxmoxCredentials(name: string, downstream: DownstreamCluster["
   };
 }
 
-/**
- * Reports problems of hosts and storages. VMs are clones of a template on one host, and Proxmox can only clone it to
- * other hosts if its disks and its image are on shared storage.
- * Source: github.com/proxmox/qemu-server: src/PVE/API2/Qemu.pm (`check_storage_access_clone`, "VM uses local storage").
- */
+/** Reports problems of hosts and storages. */
 export function proxmoxProblems(downstream: DownstreamConfig, { proxmox }: SharedConfig): Problem[] {
   const { storage = proxmox.diskStorage, hosts = Object.keys(proxmox.hosts) } = downstream.proxmox ?? {};
   const unknown = [
@@ -118,19 +131,10 @@ export function proxmoxProblems(downstream: DownstreamConfig, { proxmox }: Share
   ];
   if (unknown.length > 0) return unknown;
   const separate = separation(proxmox, hosts);
-  if (separate) {
-    const message = `Cluster API uses one endpoint, but ${separate}`;
-    return [
-      { path: "downstream.proxmox.hosts", value: hosts, message, allowed: "one host, or hosts of one Proxmox cluster" },
-    ];
-  }
-  const [first = ""] = hosts;
-  const images = imageStorageOf(proxmox, first);
-  const local = [...new Set([storage, images])].filter((name) => proxmox.storages[name]?.shared === false);
-  return problemIf(hosts.length > 1 && local.length > 0, {
+  return problemIf(separate, {
     path: "downstream.proxmox.hosts",
     value: hosts,
-    message: `their VMs are clones of a template on ${first}, which Proxmox cannot clone to another host from local storage: ${local.join(" and ")}`,
-    allowed: "one host, or shared storage for disks and images",
+    message: `Cluster API uses one endpoint, but ${separate}`,
+    allowed: "one host, or hosts of one Proxmox cluster",
   });
 }

@@ -47,12 +47,13 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
     credentials: proxmoxCredentials,
     deployed: (at) => ({
       ProxmoxMachineTemplate: {
-        vlanId: Number(at("template", "spec", "network", "networkDevices", 0, "vlan")) || undefined,
+        vlanId: Number(at("template", "spec", "network", "networkDevices", 0, "vlan")) || false,
         templateTag: at("template", "spec", "templateSelector", "matchTags", 0),
         image: at("template", "spec", "templateSelector", "matchTags", 1),
       },
       ProxmoxCluster: {
         vip: at("controlPlaneEndpoint", "host"),
+        nodes: at("ipv4Config", "addresses", 0),
         gateway: at("ipv4Config", "gateway"),
         infrastructure: "proxmox",
       },

@@ -16,7 +16,7 @@ import {
 } from "./adopted-objects.ts";
 import { fieldManagers } from "./field-managers.ts";
 import { forgetOthers } from "./forget-machines.ts";
-import { resourceTypes } from "./machines.ts";
+import { isPool, machineOf, resourceTypes } from "./machines.ts";
 import { isControlPlane, type ProxmoxClusterObject, proxmoxTypes, type VmMatch } from "./vm-match.ts";
 
 const configTemplates = "talosconfigtemplates.bootstrap.cluster.x-k8s.io";
@@ -53,10 +53,14 @@ export class Adoption {
       if (type && !(await readObject(kubectl, ...this.place(type, object.metadata.name)))) await this.create(object);
     }
     const planes = await this.update<PlanesObject>(resourceTypes.controlPlane, `${cluster}-control-plane`, planeCount);
-    const workerCount = matched.length + vms.length - planeCount;
-    const deployment = await this.update<WorkersObject>(resourceTypes.deployment, `${cluster}-workers`, workerCount);
-    for (const { name, vmId, host, address, controlPlane } of vms) {
-      const group = controlPlane ? await this.planesGroup(planes) : await this.workersGroup(deployment);
+    const workers = [...matched.map(machineOf), ...vms].flatMap(({ controlPlane, group }) =>
+      controlPlane ? [] : group,
+    );
+    await this.fitPools(workers);
+    for (const { name, vmId, host, address, controlPlane, group: owner } of vms) {
+      const group = controlPlane
+        ? await this.planesGroup(planes)
+        : await this.workersGroup(await this.read(resourceTypes.deployment, owner));
       for (const object of machineObjects(group, name, vmId)) await this.create(object);
       const vm = await this.read<NamespacedObject>(proxmoxTypes.machine, name);
       const infrastructure = await this.read<ProxmoxClusterObject>(proxmoxTypes.cluster, cluster);
@@ -71,6 +75,30 @@ export class Adoption {
       );
     }
     await this.fitSets();
+  }
+
+  /**
+   * Pools can have been added and removed since the snapshot.
+   * @param workers the MachineDeployment of each VM
+   */
+  private async fitPools(workers: readonly string[]): Promise<void> {
+    const live = await this.list<WorkersObject>(resourceTypes.deployment);
+    const stored = this.deployed.filter(({ kind }) => kind === "MachineDeployment");
+    const named = (all: readonly KubernetesObject[], name: string) =>
+      all.find(({ metadata }) => metadata.name === name);
+    for (const name of new Set([...workers, ...live.map(({ metadata }) => metadata.name)])) {
+      const count = workers.filter((each) => each === name).length;
+      const [present, wanted] = [named(live, name), named(stored, name)];
+      if (!present && !wanted)
+        throw new Error(
+          `VMs of ${name} exist, but not its MachineDeployment; deploy or sync the cluster's objects, or delete these VMs, then run the same command again`,
+        );
+      if (!present && wanted)
+        await this.send(wanted, "apply", "--server-side", `--field-manager=${fieldManagers.pulumi}`);
+      if (present && !wanted && stored.length > 0 && count === 0 && isPool(present)) {
+        await this.kubectl("delete", ...this.place(resourceTypes.deployment, name), "--wait=false");
+      } else await this.update(resourceTypes.deployment, name, count);
+    }
   }
 
   /** Gives a group of machines its deployed specification, and room for all its VMs. Only `up` makes it smaller. */

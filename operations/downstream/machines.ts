@@ -4,7 +4,9 @@
  * Ready summarizes the others), common_types.go (label of control planes).
  */
 
+import { valueAt } from "../../config/schema-tree.ts";
 import { clusterLabel } from "../../facts/downstream-names.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { fieldManager, type Kubectl } from "../clients/kubectl.ts";
@@ -37,6 +39,8 @@ export interface Machine {
   name: string;
   cluster: string;
   controlPlane: boolean;
+  /** Name of its TalosControlPlane or MachineDeployment. */
+  group: string;
   /** Name of the MachineSet of a worker. There is one for each template. @default none */
   set?: string;
   /** Name of its node. @default it has never joined */
@@ -85,11 +89,17 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
   const condition = (type: string) => status?.conditions?.find((each) => each.type === type);
   const deleting = metadata.deletionTimestamp !== undefined;
   const shown = condition(deleting ? "Deleting" : "Ready") ?? condition("Ready");
+  const { labels = {} } = metadata;
+  const controlPlane = "cluster.x-k8s.io/control-plane" in labels;
+  const set = labels["cluster.x-k8s.io/set-name"];
+  // A worker that waits for its successor has lost the label.
+  const deployment = labels["cluster.x-k8s.io/deployment-name"] ?? (set ?? metadata.name).replace(/-[^-]+$/, "");
   return {
     name: metadata.name,
     cluster: spec.clusterName,
-    controlPlane: "cluster.x-k8s.io/control-plane" in (metadata.labels ?? {}),
-    set: metadata.labels?.["cluster.x-k8s.io/set-name"],
+    controlPlane,
+    group: controlPlane ? `${spec.clusterName}-control-plane` : deployment,
+    set,
     node: status?.nodeRef?.name,
     hostName: status?.addresses?.find(({ type }) => type === "Hostname")?.address,
     address: status?.addresses?.find(({ type }) => type === "InternalIP" || type === "ExternalIP")?.address,
@@ -119,4 +129,19 @@ export function describeMachines(machines: readonly Machine[]): string {
   return machines
     .map(({ name, phase, message }) => `${name} (${phase}${message ? `: ${message.replace(/\s+/g, " ")}` : ""})`)
     .join(", ");
+}
+
+/** Recognizes the MachineDeployment of a further pool by the names that Orrery gives to it and to its template. */
+export function isPool({
+  kind,
+  metadata,
+  spec,
+}: {
+  kind?: string;
+  metadata?: KubernetesObject["metadata"];
+  spec?: unknown;
+}): boolean {
+  if (kind !== "MachineDeployment" || !metadata?.name.startsWith(`${metadata.namespace}-workers-`)) return false;
+  const template = String(valueAt(spec, ["template", "spec", "infrastructureRef", "name"]));
+  return /^(.+)-[0-9a-f]{8}$/.exec(template)?.[1] === metadata.name;
 }

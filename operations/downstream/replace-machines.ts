@@ -38,15 +38,11 @@ async function replace(
   { cluster, timeoutSeconds }: ReplaceRequest,
 ): Promise<void> {
   const place = ["--namespace", cluster];
-  const owner = machine.controlPlane
-    ? [resourceTypes.controlPlane, `${cluster}-control-plane`]
-    : [resourceTypes.deployment, `${cluster}-workers`];
+  const owner = [machine.controlPlane ? resourceTypes.controlPlane : resourceTypes.deployment, machine.group];
   const read = async () => JSON.parse(await kubectl("get", ...owner, ...place, "--output", "json")) as Owner;
   const before = await read();
   // Does not wait for other machines that are not ready, because they can be next.
-  const others = machines.filter(
-    ({ name, controlPlane }) => name !== machine.name && controlPlane === machine.controlPlane,
-  );
+  const others = machines.filter(({ name, group }) => name !== machine.name && group === machine.group);
   const isOnlyWorker = !machine.controlPlane && !others.some(({ ready }) => ready);
   if (!machine.deleting) {
     const reason = refusal(machine, machines, etcdProblem(before));
@@ -61,9 +57,7 @@ async function replace(
     if (await watch(kubectl, [resourceTypes.machine, machine.name, ...place], "delete")) {
       await watch(kubectl, [...owner, ...place], `jsonpath={.status.readyReplicas}=${goal}`);
     }
-    const now = (await machinesOf(kubectl, cluster)).filter(
-      ({ controlPlane }) => controlPlane === machine.controlPlane,
-    );
+    const now = (await machinesOf(kubectl, cluster)).filter(({ group }) => group === machine.group);
     const ready = now.filter((each) => each.ready);
     if (ready.length >= goal && !now.some(({ name }) => name === machine.name)) return [];
     const state = `${ready.length} of ${goal} machines are ready after ${timeoutSeconds} seconds: ${describeMachines(now)}`;
@@ -74,12 +68,16 @@ async function replace(
 }
 
 /**
- * The pods of an only worker need another one before its drain can end. A MachineSet counts a machine that is being
+ * The pods of a pool's only worker need another one before its drain can end. A MachineSet counts a machine that is being
  * deleted, unless it lacks a label of the selector.
  */
-async function waitForSuccessor(kubectl: Kubectl, { name, cluster }: Machine, timeoutSeconds: number): Promise<void> {
+async function waitForSuccessor(
+  kubectl: Kubectl,
+  { name, cluster, group }: Machine,
+  timeoutSeconds: number,
+): Promise<void> {
   const [problem] = await waitUntil(async () => {
-    const workers = (await machinesOf(kubectl, cluster)).filter(({ controlPlane }) => !controlPlane);
+    const workers = (await machinesOf(kubectl, cluster)).filter((each) => each.group === group);
     if (workers.some(({ ready }) => ready) || !workers.some((each) => each.name === name)) return [];
     // The MachineSet can restore the label with an older copy of the machine.
     await patchMachine(kubectl, { name, cluster }, { labels: { "cluster.x-k8s.io/deployment-name": null } });

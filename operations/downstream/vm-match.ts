@@ -5,6 +5,7 @@
  * has the name of its ProxmoxMachine); github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests
  * without `VM.Audit`; `nextid` needs no privilege, and fails for a used ID).
  */
+import { defaultPool, groupName, tagPrefixes } from "../../facts/machine-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
@@ -32,7 +33,7 @@ export interface UnknownVm {
   host: string;
   isRunning: boolean;
   /** @default the provider has not finished it, and it has never started */
-  setup?: { controlPlane: boolean; address: string };
+  setup?: { controlPlane: boolean; group: string; address: string };
 }
 
 export interface VmMatch {
@@ -52,7 +53,7 @@ export async function matchVms(kubectl: Kubectl, cluster: string, proxmox: Clien
     list<TemplateObject>(proxmoxTypes.template),
     list<ProxmoxClusterObject>(proxmoxTypes.cluster),
   ]);
-  const range = templates[0]?.spec.template.spec.vmIDRange;
+  const [range] = templates.flatMap(({ spec }) => spec.template.spec.vmIDRange ?? []).sort((a, b) => b.end - a.end);
   if (!range) throw new Error(`the downstream cluster ${cluster} has no template with a range of VM IDs`);
   const api = clientOf(proxmox, infrastructure?.spec.allowedNodes?.[0]);
   const { guests } = await readInventory(api);
@@ -77,7 +78,9 @@ export async function matchVms(kubectl: Kubectl, cluster: string, proxmox: Clien
       return [];
     const role = downstreamRoleOf(vm);
     const [address] = tags.flatMap((tag) => /^ip_net0_(.+)/.exec(tag)?.[1] ?? []);
-    const setup = role && address ? { controlPlane: role === "controlplane", address } : undefined;
+    const pool = tags.find((tag) => tag.startsWith(tagPrefixes.pool))?.slice(tagPrefixes.pool.length) ?? defaultPool;
+    const group = `${cluster}-${role === "worker" ? groupName(pool) : "control-plane"}`;
+    const setup = role && address ? { controlPlane: role === "controlplane", group, address } : undefined;
     return [{ name, vmId, host, isRunning: status === "running", setup }];
   });
   return { matched: machines.filter(vmOf), stale: machines.filter((machine) => !vmOf(machine)), unknown };

@@ -1,14 +1,18 @@
 /** Refuses new machines of downstream clusters that would not work. Pure functions. */
 
 import type { DownstreamObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import { tenantPools } from "../../components/downstream-clusters/crossplane/groups.ts";
 import {
   misnamedProblems,
   misnamedReplacementProblems,
 } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import type { Inputs } from "../../components/downstream-clusters/new-machines.ts";
+import { isRemovedPool } from "../../components/downstream-clusters/removed-pools.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { groupName } from "../../facts/machine-groups.ts";
 import { waitingExtensions } from "../plan/downstream/extensions.ts";
 import { ignoresConfiguration } from "../plan/downstream/talos-platform.ts";
 
@@ -23,7 +27,7 @@ export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Pr
   if (!downstream) return [];
   const before = (deployed.resources?.() ?? []).map(({ outputs }) => outputs);
   const requests = before.map((each) => valueAt(each, ["environment", "ORRERY_REPLACE"])).join();
-  const replaced = misnamedReplacementProblems(requests, downstream);
+  const replaced = [...misnamedReplacementProblems(requests, downstream), ...orphanProblems(before, downstream)];
   // With Git, `up` creates no machines, and the state does not show which exist.
   if (downstream.delivery === "git") return replaced;
   return [
@@ -59,14 +63,34 @@ function platformProblems(before: readonly object[], { config, shared }: Planned
 
 /** Clusters that exist only get a warning, because the state does not list their extensions. */
 function extensionProblems(before: readonly object[], { config, shared }: Planned): Problem[] {
-  return Object.entries(config.downstream?.clusters ?? {}).flatMap(([name, { release = config.release, patches }]) => {
+  return Object.entries(config.downstream?.clusters ?? {}).flatMap(([name, cluster]) => {
+    const { release = config.release } = cluster;
     const found = shared.releases[release];
-    const waiting = found ? waitingExtensions(found, patches) : [];
+    const waiting = found ? waitingExtensions(found, cluster) : [];
     return problemIf(waiting.length > 0 && !before.some((each) => valueAt(each, ["metadata", "namespace"]) === name), {
       path: pathOf(["downstream", "clusters", name, "release"]),
       value: release,
       message: `has ${waiting.join(" and ")}, which the machines cannot start, so they would reboot every 70 minutes`,
       allowed: "a release without it",
+    });
+  });
+}
+
+/** The old owner of a cluster's objects deletes none of them, and the new one does not know a removed pool. */
+function orphanProblems(before: readonly Inputs[], { clusters, delivery }: DownstreamObjects): Problem[] {
+  return clusters.flatMap((plan) => {
+    const { name, tenant, steps } = plan;
+    const old = before.find(({ kind, metadata }) => kind === "TenantCluster" && metadata?.name === name);
+    const isPlanned = (pool: string): boolean =>
+      steps.flat().some(({ metadata }) => metadata.name === `${name}-${groupName(pool)}`);
+    const leavesPool = old
+      ? !tenant && !Object.keys(tenantPools(old.spec)).every(isPlanned)
+      : (tenant || delivery === "git") && before.some((object) => isRemovedPool(plan, object));
+    return problemIf(leavesPool, {
+      path: pathOf(["downstream", "clusters", name, "workers"]),
+      message:
+        "cannot lose a pool or a host while writeAs or delivery changes, because nothing would delete its machines",
+      hint: "deploy the two changes one after the other",
     });
   });
 }

@@ -14,12 +14,12 @@ import type { AddressPlan } from "../../facts/facts.ts";
 import { contains, overlap, parseRange } from "../../facts/ranges.ts";
 import { nodesWithVms } from "../checks/vm-id-conflicts.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
-import { downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
-import { nodesOf } from "./host-capacity.ts";
+import { downstreamHostProblems, downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
 import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
+import { addressesIn } from "./used-addresses.ts";
 import { vnetCollisions } from "./vnet-collisions.ts";
 
 /**
@@ -35,7 +35,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
     ...others.flatMap((other) => {
       const problems = (one: Side, two: Side) => [
         ...pairProblems(one, two, site),
-        ...downstreamPairProblems(one, two),
+        ...downstreamPairProblems(one, two, site.shared),
         ...nameProblems(one, two, site.shared),
         ...deviceProblems(one, two, site),
       ];
@@ -46,7 +46,8 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
     ...reservedIdProblems(own, own, site),
     ...additionalRangeProblems(own, site),
     ...siteProblems(own, site.shared),
-    ...downstreamProblems(own, own),
+    ...downstreamProblems(own, own, site.shared),
+    ...downstreamHostProblems(own, site.shared),
     ...vnetCollisions(own, site.shared),
   ];
 }
@@ -166,13 +167,6 @@ function sharesSubnet(one: AddressPlan, other: AddressPlan): boolean {
   const network = ({ mode, bridge, vlanId, nodeSubnets }: AddressPlan) =>
     [mode, bridge, vlanId, ...nodeSubnets.map(({ cidr }) => cidr).sort()].join();
   return one.mode === "external" && network(one) === network(other);
-}
-
-function addressesIn(side: Side, shared: SharedConfig): ReturnType<typeof rangesOf> {
-  const nodes = nodesOf(side.stack, side.config, shared).flatMap(({ addresses }) => addresses);
-  const own = nodes.map((address) => ({ path: "network.nodeSubnets", what: "nodes", range: parseRange(address) }));
-  const vip = { path: "network.vip", what: "API addresses", range: parseRange(side.plan.vip) };
-  return [...own, vip, ...rangesOf(side).filter(({ what }) => what !== "nodes")];
 }
 
 /** Returns conflicts with the SDN zone and the hosts. */

@@ -48,8 +48,8 @@ export function reservedIdProblems(own: Side, other: Side, { shared }: Pick<Site
 
 function rangeWith({ kind, value }: Identifier, { config }: Side): { cluster: string; text: string } | undefined {
   if (kind !== "VM ID") return undefined;
-  for (const [cluster, { id, infrastructure }] of Object.entries(config.downstream?.clusters ?? {})) {
-    const { start, end } = vmIdRange(config.id, id);
+  for (const [cluster, { id, infrastructure, vmIdCount }] of Object.entries(config.downstream?.clusters ?? {})) {
+    const { start, end } = vmIdRange(config.id, id, vmIdCount);
     const isInside = infrastructure === "proxmox" && Number(value) >= start && Number(value) <= end;
     if (isInside) return { cluster, text: `${start} to ${end}` };
   }

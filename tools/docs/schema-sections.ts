@@ -32,6 +32,7 @@ const placeholders: Record<string, string> = {
   releases: "release",
   routers: "router",
   workers: "pool",
+  "downstream.clusters.<name>.workers": "pool",
   overrides: "node",
   addons: "add-on",
 };

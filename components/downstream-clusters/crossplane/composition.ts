@@ -10,27 +10,33 @@ import { type Infrastructure, infrastructures } from "../../../config/downstream
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { defaultPool } from "../../../facts/machine-groups.ts";
 import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import { planDownstreamCluster } from "../cluster-plan.ts";
 import { readinessOf } from "../readiness.ts";
 import { composition } from "./definition.ts";
+import { groupContext, groupDefinitions, poolVariables } from "./groups.ts";
 import { expressions, placeholders, withPlaceholders } from "./placeholders.ts";
 import { settled, wrapped, wrapping } from "./wrapping.ts";
 
 interface Block {
   addresses: DownstreamCluster["addresses"];
   annotations: Record<string, string>;
+  /** @default 25 */
+  vmIdCount?: number;
 }
 
 /**
  * Creates the composition.
  * @param base a downstream cluster that provides the common values
  * @param blocks by ID, for every ID that a cluster can have
+ * @param offered what pools can name
  */
 export function tenantClusterComposition(
   base: DownstreamCluster,
   releases: Readonly<Record<string, Pick<DownstreamCluster, "release" | "installer" | "templateTags">>>,
   blocks: Readonly<Record<number, Block>>,
+  offered: Record<"hosts" | "storages", string[]> = { hosts: base.hosts, storages: [base.storage] },
 ): KubernetesObject {
   const kinds = infrastructures.filter((kind) => base.downstream[kind]);
   const parts = kinds.map((kind) => ({ kind, ...documents(base, kind) }));
@@ -39,7 +45,7 @@ export function tenantClusterComposition(
   const definitions = parts.map((part) => part.definitions).join("");
   return composition(
     "TenantCluster",
-    `${definitions}${wrapping}${preamble(base, releases, blocks)}${ownNamespace}${branches.join("")}${settled}`,
+    `${definitions}${groupDefinitions}${wrapping}${preamble(base, releases, blocks, offered)}${ownNamespace}${branches.join("")}${settled}`,
   );
 }
 
@@ -54,7 +60,7 @@ const ownNamespace = `{{- $applied := dig "cluster" "resource" "spec" "forProvid
 `;
 
 /** Defines the values that depend on release and ID, and the names that the template uses. */
-function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterComposition>): string {
+function preamble(...[base, releases, blocks, offered]: Parameters<typeof tenantClusterComposition>): string {
   const byRelease = Object.fromEntries(
     Object.entries(releases).map(([name, { release, installer, templateTags }]) => [
       name,
@@ -68,9 +74,9 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
     ]),
   );
   const byId = Object.fromEntries(
-    Object.entries(blocks).map(([id, { addresses, annotations }]) => {
+    Object.entries(blocks).map(([id, { addresses, annotations, vmIdCount }]) => {
       const { vip, nodeRange, podSubnets, serviceSubnets, loadBalancerRanges } = addresses;
-      const { start, end } = vmIdRange(base.managementId, Number(id));
+      const { start, end } = vmIdRange(base.managementId, Number(id), vmIdCount);
       const [pods, services, loadBalancers] = [podSubnets[0], serviceSubnets[0], loadBalancerRanges[0]];
       return [id, { vip, ...nodeRange, pods, services, loadBalancers, start, end, annotations }];
     }),
@@ -79,8 +85,10 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
     `{{- $releases := fromJson ${rawJson(byRelease)} -}}`,
     `{{- $blocks := fromJson ${rawJson(byId)} -}}`,
     "{{- $xr := .observed.composite.resource -}}",
-    "{{- $workers := $xr.spec.workers -}}",
-    '{{- $most := dig "max" (dig "count" 0 $workers) $workers -}}',
+    "{{- if not (hasKey $blocks (toString $xr.spec.id)) -}}",
+    '{{- fail (printf "the ID %v has no addresses; it must be in downstream.clusters or downstream.tenantIds" $xr.spec.id) -}}',
+    "{{- end -}}",
+    poolVariables,
     "{{- $c := dict",
     '  "observed" (dig "observed" "resources" (dict) .)',
     '  "name" $xr.metadata.name',
@@ -88,7 +96,7 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
     '  "release" (index $releases $xr.spec.release)',
     '  "block" (index $blocks (toString $xr.spec.id))',
     '  "most" $most',
-    '  "atMost" (max 1 (div $most 2))',
+    `  "offered" (fromJson ${rawJson(offered)})`,
     "-}}",
     "",
   ].join("\n");
@@ -104,7 +112,10 @@ function yamlScalar(name: string): string {
   return /^([a-z][\w.-]*\/[\w.-]+)?$/.test(name) ? name : JSON.stringify(name);
 }
 
-/** Returns the documents of a cluster on one infrastructure, and the definitions that they use. */
+/**
+ * Returns the documents of a cluster on one infrastructure, and the definitions that they use. If the text of a definition
+ * for machines changes, ../new-machines.ts reports them as replaced.
+ */
 function documents(base: DownstreamCluster, infrastructure: Infrastructure): { definitions: string; body: string } {
   const plan = planDownstreamCluster(withPlaceholders(base, infrastructure, placeholders.workers));
   const scaled = planDownstreamCluster(withPlaceholders(base, infrastructure, placeholders.scaled));
@@ -123,43 +134,48 @@ function documents(base: DownstreamCluster, infrastructure: Infrastructure): { d
     replacements.reduce((result, [from, to]) => result.replaceAll(from, to), withPatches(text(value), kind));
   const define = (name: string, content: string) =>
     `{{- define "${infrastructure} ${name}" -}}\n{{- $c := . -}}\n${content}{{- end -}}\n`;
-  const names: string[] = [];
-  const parts: string[] = [];
-  let definitions = "";
-  for (const { kind, metadata, spec } of hashed) {
-    const name = variableOf(kind, metadata.name);
-    const prefix = metadata.name.slice(placeholders.name.length, metadata.name.lastIndexOf("-"));
-    definitions += define(name, expressed(spec, kind));
-    names.push(
-      `{{- $_ := set $c "${name}" (printf "%s${prefix}-%s" $c.name (include "${infrastructure} ${name}" $c | fromYaml | toRawJson | sha256sum | trunc 8)) -}}`,
-    );
-  }
-  const others = [scaled.cluster, ...scaled.steps.flat()];
-  for (const object of objects) {
-    const { kind, metadata } = object;
-    const replacedOne = hashed.includes(object);
-    const name = replacedOne ? `whole ${variableOf(kind, metadata.name)}` : kind.toLowerCase();
-    const bounds = others.find((other) => other.kind === kind && kind === "MachineDeployment");
-    definitions += define(
-      name,
-      bounds
-        ? `{{- if hasKey $c.spec.workers "max" }}\n${expressed(bounds, kind)}{{- else }}\n${expressed(object, kind)}{{- end }}`
-        : expressed(object, kind),
-    );
-    // Crossplane treats a renamed template as a new one.
-    const key = replacedOne
-      ? `(printf "${kind.toLowerCase()}-%s" $c.${variableOf(kind, metadata.name)})`
-      : `"${kind.toLowerCase()}"`;
-    parts.push(
-      wrapped({
-        key,
-        manifest: `(include "${infrastructure} ${name}" $c | fromYaml)`,
-        deletes: object === plan.cluster,
-        ready: readinessOf(object),
-      }),
-    );
-  }
-  return { definitions, body: `${[...names, ...parts].join("\n")}\n` };
+  const included = (name: string): string => `(include "${infrastructure} ${name}" $g | fromYaml)`;
+  const parts = objects.map((object) => {
+    const { kind, metadata, spec } = object;
+    const isOfPool = metadata.name.startsWith(`${placeholders.name}-workers`);
+    if (hashed.includes(object)) {
+      const name = variableOf(kind, metadata.name);
+      const prefix = metadata.name.slice(placeholders.name.length, metadata.name.lastIndexOf("-"));
+      const naming = [
+        `{{- $${name} := ${included(name)} }}`,
+        ...(kind === "ProxmoxMachineTemplate" ? [`{{- $_ := include "${kind}" (dict "g" $g "spec" $${name}) }}`] : []),
+        `{{- $_ := set $g "${name}" (printf "%s${prefix}%s-%s" $c.name $g.suffix (toRawJson $${name} | sha256sum | trunc 8)) }}`,
+      ];
+      // Crossplane treats a renamed template as a new one.
+      const key = `(printf "${kind.toLowerCase()}-%s" $g.${name})`;
+      const manifest = `(set ${included(`whole ${name}`)} "spec" $${name})`;
+      const definition =
+        define(name, expressed(spec, kind)) + define(`whole ${name}`, expressed({ ...object, spec: {} }, kind));
+      return { isOfPool, definition, lines: [...naming, wrapped({ key, manifest, deletes: false })] };
+    }
+    const name = kind.toLowerCase();
+    const bounds = scaled.steps.flat().find((other) => other.kind === kind && kind === "MachineDeployment");
+    const content = bounds
+      ? `{{- if hasKey $c.spec.workers "max" }}\n${expressed(bounds, kind)}{{- else }}\n${expressed(object, kind)}{{- end }}`
+      : expressed(object, kind);
+    const deletes = isOfPool ? '(ne $g.suffix "")' : object === plan.cluster;
+    const line = wrapped({
+      key: `(print "${name}" $g.suffix)`,
+      manifest: included(name),
+      deletes,
+      ready: readinessOf(object),
+    });
+    return { isOfPool, definition: define(name, content), lines: [line] };
+  });
+  const body = [
+    groupContext(`"${defaultPool}"`, '(dig "controlPlane" (dict) $c.spec)'),
+    ...parts.flatMap(({ isOfPool, lines }) => (isOfPool ? [] : lines)),
+    "{{- range $pool, $own := $pools }}",
+    groupContext("$pool", "$own"),
+    ...parts.flatMap(({ isOfPool, lines }) => (isOfPool ? lines : [])),
+    "{{- end }}",
+  ];
+  return { definitions: parts.map(({ definition }) => definition).join(""), body: `${body.join("\n")}\n` };
 }
 
 /** Appends the patches for machine configurations where the planner has put a placeholder. */

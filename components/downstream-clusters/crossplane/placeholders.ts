@@ -39,6 +39,7 @@ export function withPlaceholders(
   return {
     ...base,
     name: placeholders.name,
+    groups: undefined,
     releaseName: placeholders.image,
     managementId: placeholders.managementId,
     selection: { labels: {}, annotations: { [placeholders.annotation]: placeholders.annotation } },
@@ -62,6 +63,7 @@ export function withPlaceholders(
     config: {
       ...base.config,
       id: 1,
+      vmIdCount: undefined,
       infrastructure,
       workers,
       // No cluster has this number. The type only allows valid ones.
@@ -90,6 +92,7 @@ export function expressions(): [string, string][] {
       `\n    ${placeholders.annotation}: ${placeholders.annotation}`,
       "{{- range $key, $value := $c.block.annotations }}\n    {{ $key }}: {{ $value | quote }}{{- end }}",
     ],
+    [`${placeholders.name}-workers`, "{{ $c.name }}-workers{{ $c.suffix }}"],
     [placeholders.name, "{{ $c.name }}"],
     ...placeholders.tags.map((tag, index): [string, string] => [tag, `{{ index $c.release.tags ${index} }}`]),
     ...fieldsOf("release", { installer, image, kubernetes, talos: talos.split(".").slice(0, 2).join(".") }),

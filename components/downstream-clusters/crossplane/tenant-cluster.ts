@@ -2,10 +2,12 @@
  * A downstream cluster as a resource of the platform: the stack file defines it, and the composition creates its
  * objects.
  */
+import { withoutUndefined } from "../../../catalogue/merge.ts";
 import { infrastructures } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { groupsOf, hasPools, type MachineGroup, poolKey } from "../../../facts/machine-groups.ts";
 import { specificPatches } from "../../../machines/config/cluster-api-patches.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { definition, platformApiVersion } from "./definition.ts";
@@ -13,7 +15,14 @@ import { definition, platformApiVersion } from "./definition.ts";
 /** Never sets `keep`, which the migration hooks manage. */
 export function tenantCluster(cluster: DownstreamCluster): KubernetesObject {
   const { name, config, releaseName, selection } = cluster;
-  const { workers, infrastructure, controlPlanes, cores, memoryMiB, diskGiB, labels, id } = config;
+  const { infrastructure, cores, memoryMiB, diskGiB, labels, id } = config;
+  const [planes, ...workers] = groupsOf(cluster);
+  const [only] = hasPools(config.workers) || workers.length > 1 ? [] : workers;
+  const pools = workers.map((group) => [
+    poolKey(group),
+    { ...countsOf(group), ...settingsOf(group), patches: specificPatches(cluster, group) },
+  ]);
+  const controlPlane = settingsOf(planes);
   return {
     apiVersion: platformApiVersion,
     kind: "TenantCluster",
@@ -22,17 +31,26 @@ export function tenantCluster(cluster: DownstreamCluster): KubernetesObject {
       id,
       infrastructure,
       release: releaseName,
-      controlPlanes,
-      workers: typeof workers === "number" ? { count: workers } : workers,
+      controlPlanes: planes.replicas,
+      ...(Object.keys(controlPlane).length > 0 ? { controlPlane } : {}),
+      ...(only ? { workers: countsOf(only) } : { workers: { count: 0 }, pools: Object.fromEntries(pools) }),
       cores,
       memoryMiB,
       diskGiB,
       unhealthyAfterSeconds: config.unhealthyAfterSeconds,
       startTimeoutSeconds: config.startTimeoutSeconds,
       labels: { ...selection.labels, ...labels },
-      patches: { controlPlanes: specificPatches(cluster, "controlplane"), workers: specificPatches(cluster, "worker") },
+      patches: { controlPlanes: specificPatches(cluster, planes), workers: only ? specificPatches(cluster, only) : [] },
     },
   };
+}
+
+function countsOf({ replicas }: MachineGroup): object {
+  return typeof replicas === "number" ? { count: replicas } : replicas;
+}
+
+function settingsOf({ settings: { cores, memoryMiB, diskGiB }, hosts, storage, templateHost }: MachineGroup): object {
+  return withoutUndefined({ cores, memoryMiB, diskGiB, hosts, storage, templateHost });
 }
 
 /** Value of `status.settled` once machines and all other objects match the specification of a `TenantCluster`. */
@@ -70,7 +88,32 @@ export function tenantClusterDefinition(
   const fixed = {
     "x-kubernetes-validations": [{ rule: "self == oldSelf", message: "cannot change while the cluster exists" }],
   };
-  const texts = { type: "array", items: { type: "string" }, default: [] };
+  const list = { type: "array", items: { type: "string" } };
+  const texts = { ...list, default: [] };
+  const counts = {
+    properties: {
+      count: integer("Number of workers.", 0),
+      min: integer("Minimum number of workers.", 1),
+      max: integer("Maximum number of workers.", 1),
+    },
+    "x-kubernetes-validations": [
+      {
+        rule: "has(self.count) != has(self.min) && has(self.min) == has(self.max)",
+        message: "set count, or min and max",
+      },
+    ],
+  };
+  const ofGroup = {
+    cores: integer("CPU cores of a node.", 1),
+    memoryMiB: { ...integer("Memory of a node, in MiB.", 1024), multipleOf: 8 },
+    diskGiB: integer("System disk of a node, in GiB.", 10),
+    hosts: { ...list, description: "Hosts of the VMs on Proxmox VE." },
+    storage: { type: "string", description: "Storage of the disks on Proxmox VE." },
+    templateHost: {
+      type: "string",
+      description: "With local disks: the only entry of hosts, unless that is the site's first host.",
+    },
+  };
   const spec = {
     type: "object",
     required: ["id"],
@@ -84,17 +127,22 @@ export function tenantClusterDefinition(
         type: "object",
         description: "A fixed number, or a minimum and maximum for the autoscaler.",
         default: { count: 2 },
-        properties: {
-          count: integer("Number of workers.", 0),
-          min: integer("Minimum number of workers.", 1),
-          max: integer("Maximum number of workers.", 1),
-        },
-        "x-kubernetes-validations": [
-          {
-            rule: "has(self.count) != has(self.min) && has(self.min) == has(self.max)",
-            message: "set count, or min and max",
+        ...counts,
+      },
+      controlPlane: { type: "object", description: "Settings of the control planes.", properties: ofGroup },
+      pools: {
+        type: "object",
+        description: "Pools of workers by name, instead of workers. The pool wk keeps the machines of workers.",
+        maxProperties: 100,
+        additionalProperties: {
+          type: "object",
+          ...counts,
+          properties: {
+            ...counts.properties,
+            ...ofGroup,
+            patches: { ...list, description: "Patches after those of all workers, such as for labels and taints." },
           },
-        ],
+        },
       },
       cores: integer("CPU cores of a node.", 1, 4),
       memoryMiB: { ...integer("Memory of a node, in MiB.", 1024, 8192), multipleOf: 8 },

@@ -19,7 +19,7 @@ export interface Wrapped {
   key: string;
   manifest: string;
   /** Whether deleting the `Object` also deletes the object. */
-  deletes: boolean;
+  deletes: boolean | string;
   /** CEL query that decides whether the object is ready. Without one, it is ready as soon as it exists. */
   ready?: string;
 }
@@ -30,8 +30,8 @@ export function wrapped({ key, manifest, deletes, ready = "" }: Wrapped): string
 }
 
 /**
- * Definitions for {@link wrapped}. Only the `Cluster` itself is deleted: Cluster API then deletes the objects that it
- * owns in the right order, and templates that are no longer used. The provider's status only counts if it describes the
+ * Definitions for {@link wrapped}. Only the `Cluster` and further pools are deleted: Cluster API then deletes the objects that they
+ * own in the right order, and templates that are no longer used. The provider's status only counts if it describes the
  * current manifest and generation.
  */
 export const wrapping = `{{- define "ready" -}}

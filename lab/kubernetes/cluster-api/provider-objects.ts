@@ -34,7 +34,11 @@ export function adoptMachines(context: Context, namespace: string, groups: reado
     if (vm?.spec.virtualMachineID === undefined) continue;
     const [owner] = ownerReferences as { kind: string; name: string }[];
     const set = named("machinesets.cluster.x-k8s.io", owner?.name);
-    const group = groups.find((each) => (isControlPlane(each) ? owner?.kind === "TalosControlPlane" : set));
+    const group = groups.find((each) =>
+      isControlPlane(each)
+        ? owner?.kind === "TalosControlPlane"
+        : set?.metadata.labels?.["cluster.x-k8s.io/deployment-name"] === each.object.metadata.name,
+    );
     const { address } = named("ipaddresses.ipam.cluster.x-k8s.io", `${name}-net0-00-inet`)?.spec ?? {};
     if (!group || !address) continue;
     const id = String(vm.spec.virtualMachineID);

@@ -4,6 +4,7 @@
  * (bootstraps once), controllers/etcd.go (`auditEtcd`); github.com/kubernetes-sigs/cluster-api-ipam-provider-in-cluster:
  * internal/poolutil/pool.go (the lowest address that no object has).
  */
+import { nthAddress, parseRange } from "../../../facts/ranges.ts";
 import type { Guests } from "../../talos/guests.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { downstreamKey } from "../cluster-keys.ts";
@@ -67,12 +68,12 @@ export function startTalos(
   context.guests?.start(clusterKeyOf(context, machine), hardware, userData, isInstalled);
 }
 
-/** The lab only knows ranges inside one /24: `10.10.40.17-10.10.40.31`. */
 function addressesIn({ spec }: KubernetesObject): string[] {
-  return (spec.ipv4Config.addresses as string[]).flatMap((range) => {
-    const [, prefix, first, last = first] = /^(\d+\.\d+\.\d+\.)(\d+)(?:-.*\.(\d+))?$/.exec(range) ?? [];
-    return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => `${prefix}${Number(first) + index}`);
-  });
+  return (spec.ipv4Config.addresses as string[])
+    .map(parseRange)
+    .flatMap((range) =>
+      Array.from({ length: Number(range.last - range.first) + 1 }, (_, index) => nthAddress(range, index)),
+    );
 }
 
 /** Returns whether the kubelet of a machine reports to its cluster. */

@@ -1,7 +1,9 @@
 /** Checks the machine configurations of a downstream cluster. Cluster API generates them in the older form. */
+
 import { parse } from "yaml";
 import { describe, pathOf } from "../../../config/problems.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import { inUse, poolsOf } from "../../../facts/machine-groups.ts";
 import { clusterApiMachines } from "../../infrastructures.ts";
 import { clusterApiPatches, mergedDownstreamPatches } from "../cluster-api-patches.ts";
 import { formOf } from "../forms/versions.ts";
@@ -15,19 +17,29 @@ const defaultLists = { "machine.network.nameservers": "dns.servers", "machine.ti
 
 export function checkDownstreamConfigurations(cluster: DownstreamCluster): CheckedConfigurations {
   const { name, config, release, addresses } = cluster;
-  const path = pathOf(["downstream", "clusters", name, "patches"]);
-  const problems = patchProblems(path, config.patches);
-  if (problems.length > 0 || config.patches.length === 0) return { problems, warnings: [] };
-  const written = placedPatches(path, config.patches);
+  const pathAt = (keys: string[]): string => pathOf(["downstream", "clusters", name, ...keys, "patches"]);
+  const groups = inUse(poolsOf(config));
+  const lists = [{ keys: [], settings: config }, ...groups];
+  const problems = lists.flatMap(({ keys, settings }) => patchProblems(pathAt(keys), settings.patches ?? []));
+  if (problems.length > 0) return { problems, warnings: [] };
+  const [common = [], ...ofGroups] = lists.map(({ keys, settings }) =>
+    placedPatches(pathAt(keys), settings.patches ?? []),
+  );
+  const written = [...common, ...ofGroups.flat()];
+  if (written.length === 0) return { problems, warnings: [] };
   const unpatched = { ...cluster, config: { ...config, patches: [] } };
   const { talos, kubernetes } = release;
   const format = formOf(talos, talos);
-  const roles = config.workers === 0 ? (["controlplane"] as const) : (["controlplane", "worker"] as const);
-  const candidates = roles.map((role) => {
-    const own = clusterApiPatches(unpatched, role, clusterApiMachines[config.infrastructure]);
+  const candidates = groups.map((group, index) => {
+    const { role, settings } = group;
+    const own = clusterApiPatches(
+      unpatched,
+      { ...group, settings: { ...settings, patches: [] } },
+      clusterApiMachines[config.infrastructure],
+    );
     return {
       ...{ role, nodes: [], addresses, release },
-      patches: [...own.map((text) => ({ content: parse(text) })), ...written],
+      patches: [...own.map((text) => ({ content: parse(text) })), ...common, ...(ofGroups[index] ?? [])],
       generation: { cluster: name, endpoint: addresses.endpoint, role, talos, format, kubernetes },
       extensions: [...release.extensions, ...release.customExtensions].map((extension) => extension.name),
     };

@@ -3,7 +3,10 @@
  * that its token cannot list, and a host can have more memory than the stack file sets.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/scheduler/vmscheduler.go.
  */
+
 import type { NodePlan } from "../../../facts/facts.ts";
+import { inUse, mostMachines } from "../../../facts/machine-groups.ts";
+import { machineHosts, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { virtualNodesOf } from "../host-capacity.ts";
 import type { Site } from "../site.ts";
 
@@ -23,7 +26,9 @@ export function capacityWarnings(stack: string, site: Site, nodes: readonly Node
   const own = demands.filter((each) => each.stack === stack);
   if (own.length === 0) return [];
   const left = new Map<string, number>();
-  const free = (host: string): number => left.get(host) ?? hosts[host]?.memoryMiB ?? 0;
+  const { memoryPercent = 100 } = site.clusters[stack]?.downstream?.proxmox ?? {};
+  const free = (host: string): number =>
+    left.get(host) ?? Math.floor(((hosts[host]?.memoryMiB ?? 0) * memoryPercent) / 100);
   const all = Object.keys(site.clusters).flatMap((name) => (name === stack ? nodes : virtualNodesOf(name, site)));
   for (const { vm } of all) if (vm) left.set(vm.host, free(vm.host) - vm.memoryMiB);
   /** Puts each machine on the emptiest host, and returns how many do not fit. */
@@ -45,7 +50,7 @@ export function capacityWarnings(stack: string, site: Site, nodes: readonly Node
     const rest = demand.hosts.map((host) => `${Math.max(0, free(host))} MiB on ${host}`).join(", ");
     return (
       `the cluster ${demand.name} has no memory for ${machines}: each needs ${demand.memoryMiB} MiB, and the planned VMs leave ${rest}; ` +
-      "use fewer workers, give other VMs less memory, or add a host"
+      "use fewer workers, give other VMs less memory, or add a host; downstream.proxmox.memoryPercent overcommits memory"
     );
   });
 }
@@ -56,13 +61,19 @@ function demandsOf({ shared, clusters }: Site): Demand[] {
     .flatMap(([stack, { downstream }]) =>
       Object.entries(downstream?.clusters ?? {})
         .filter(([, { infrastructure }]) => infrastructure === "proxmox")
-        .map(([name, { controlPlanes, workers, memoryMiB }]) => ({
-          stack,
-          name,
-          hosts: downstream?.proxmox?.hosts ?? Object.keys(shared.proxmox.hosts),
-          count: controlPlanes + (typeof workers === "number" ? workers : workers.max),
-          memoryMiB,
-        })),
+        .flatMap(([name, cluster]) => {
+          const place = machineHosts(downstream ?? {}, shared);
+          const usual = place.isLocal() ? place.hosts.slice(0, 1) : place.hosts;
+          const alike = Map.groupBy(
+            inUse(placedGroups(cluster, place)),
+            ({ hosts, memoryMiB }) => `${hosts} ${memoryMiB}`,
+          );
+          return [...alike.values()].flatMap((groups) =>
+            groups
+              .slice(0, 1)
+              .map(({ hosts = usual, memoryMiB }) => ({ stack, name, hosts, count: mostMachines(groups), memoryMiB })),
+          );
+        }),
     )
     .sort((a, b) => b.memoryMiB - a.memoryMiB);
 }

@@ -1,21 +1,28 @@
 /** Checks for conflicts of downstream clusters with other stacks. Pure functions over all stack files. */
 
-import { type DownstreamConfig, type Problem, pathOf, problemIf, uniqueByPath } from "../../../config/index.ts";
-import type { DownstreamAddresses } from "../../../facts/downstream-cluster.ts";
-import { overlap, parseRange } from "../../../facts/ranges.ts";
+import {
+  type DownstreamConfig,
+  type Problem,
+  problemIf,
+  type SharedConfig,
+  uniqueByPath,
+} from "../../../config/index.ts";
+import { overlap, parseRange, type Range } from "../../../facts/ranges.ts";
 import { planDownstreamAddresses } from "../network/downstream.ts";
+import { type Claim, collisionsOf, isRouted, takenAddress, usedRanges } from "../network/downstream-claims.ts";
 import { rangesOf, type Side } from "../site.ts";
+import { addressesIn } from "../used-addresses.ts";
 
 /**
  * Returns conflicts between two stacks that involve downstream clusters. Paths are relative to the first one's
  * `orrery:cluster`.
  */
-export function downstreamPairProblems(own: Side, other: Side): Problem[] {
+export function downstreamPairProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
   const mine = downstreamOf(own);
   const theirs = downstreamOf(other);
   return [
-    ...downstreamProblems(own, other),
-    ...(theirs ? besideDownstream(own, theirs, other.stack) : []),
+    ...downstreamProblems(own, other, shared),
+    ...(theirs ? besideDownstream(own, theirs, other.stack, shared) : []),
     ...(mine && theirs ? pairProblems(mine, theirs, other.stack) : []),
   ];
 }
@@ -23,19 +30,32 @@ export function downstreamPairProblems(own: Side, other: Side): Problem[] {
 /**
  * Returns conflicts of a stack's downstream clusters with a cluster that has its own stack, which can be the same one.
  */
-export function downstreamProblems(own: Side, other: Side): Problem[] {
-  const network = downstreamOf(own)?.network;
-  if (!network) return [];
-  const ranges = networkRanges.flatMap((key) =>
-    rangesOf(other)
-      .filter(({ range }) => overlap(parseRange(network[key]), range))
-      .map(({ what, range }) => ({
-        path: `downstream.network.${key}`,
-        value: network[key],
-        message: `overlaps ${what} ${range.cidr} of stack ${other.stack}`,
-        allowed: "a range that nothing else uses",
-      })),
-  );
+export function downstreamProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
+  const downstream = downstreamOf(own);
+  if (!downstream) return [];
+  const { network } = downstream;
+  const { whole, claims, ofSide } = comparedRanges(downstream, other, shared);
+  const taken = ofSide.map(({ what, range }) => ({ range, text: `${what} ${range.cidr} of stack ${other.stack}` }));
+  const sharing =
+    other.plan.mode === "external"
+      ? {
+          hint: `to share the network of ${other.stack}, set the same nodeSubnet and bridge, and vlanId: ${other.plan.vlanId ?? false}`,
+        }
+      : {};
+  const ranges = [
+    ...whole.flatMap(({ path, range }) =>
+      taken
+        .filter((each) => overlap(range, each.range))
+        .map(({ text }) => ({
+          path,
+          value: range.cidr,
+          message: `overlaps ${text}`,
+          allowed: "a range that nothing else uses",
+          ...sharing,
+        })),
+    ),
+    ...collisionsOf(claims, taken),
+  ];
   const place = sharedPlace(network, other);
   return place === undefined ? ranges : [...ranges, takenVlan(network, `on ${place} by stack ${other.stack}`)];
 }
@@ -45,15 +65,18 @@ function downstreamOf({ config: { downstream } }: Side): DownstreamConfig | unde
 }
 
 /** Returns the same conflicts as problems of the other cluster. */
-function besideDownstream(own: Side, { network }: DownstreamConfig, stack: string): Problem[] {
+function besideDownstream(own: Side, downstream: DownstreamConfig, stack: string, shared: SharedConfig): Problem[] {
+  const { network } = downstream;
+  const { whole, claims, ofSide } = comparedRanges(downstream, own, shared);
+  const taken = [...whole.map(({ path, range }) => takenAddress(path, range.cidr)), ...claims];
   const ranges = uniqueByPath(
-    rangesOf(own).flatMap(({ path, what, range }) =>
-      networkRanges
-        .filter((key) => overlap(range, parseRange(network[key])))
-        .map((key) => ({
+    ofSide.flatMap(({ path, what, range }) =>
+      taken
+        .filter((each) => overlap(range, each.range))
+        .map(({ text }) => ({
           path,
           value: path === "id" ? own.config.id : range.cidr,
-          message: `${what} ${range.cidr} overlap downstream.network.${key} ${network[key]} of stack ${stack}`,
+          message: `${what} ${range.cidr} overlap ${text} of stack ${stack}`,
           allowed: path === "id" ? "another ID" : "ranges that no other stack uses",
         })),
     ),
@@ -64,7 +87,52 @@ function besideDownstream(own: Side, { network }: DownstreamConfig, stack: strin
   return [...ranges, { ...takenVlan(network, where), path: "network.vlanId" }];
 }
 
-const networkRanges = ["nodeSubnet", "loadBalancerRange"] as const;
+/** On a network that they share with a cluster, single addresses count. Otherwise, their whole ranges do. */
+function comparedRanges(
+  downstream: DownstreamConfig,
+  side: Side,
+  shared: SharedConfig,
+): { whole: { path: string; range: Range }[]; claims: Claim[]; ofSide: ReturnType<typeof rangesOf> } {
+  const { network } = downstream;
+  const { mode, bridge, vlanId = false, nodeSubnets } = side.plan;
+  const isSameLink = mode === "external" && bridge === network.bridge && vlanId === network.vlanId;
+  const claims = routedClaims(downstream);
+  if (isSameLink && nodeSubnets.some(({ cidr }) => cidr === parseRange(network.nodeSubnet).cidr)) {
+    return { whole: [], claims, ofSide: addressesIn(side, shared) };
+  }
+  const keys = usedRanges(downstream).filter((key) => key !== "clusterRange");
+  const whole = keys.map((key) => ({ path: `downstream.network.${key}`, range: parseRange(network[key]) }));
+  return {
+    whole,
+    claims: claims.filter((claim) => !whole.some(({ range }) => overlap(range, claim.range))),
+    ofSide: rangesOf(side),
+  };
+}
+
+function routedClaims(downstream: DownstreamConfig): Claim[] {
+  return planDownstreamAddresses(downstream).claims.filter(isRouted);
+}
+
+/** Hosts and name servers can be on the same LAN. The blocks in a VLAN for downstream clusters are not compared. */
+export function downstreamHostProblems(own: Side, { proxmox, dns }: SharedConfig): Problem[] {
+  const downstream = downstreamOf(own);
+  if (!downstream) return [];
+  const { vlanId, dnsServers = dns.servers } = downstream.network;
+  const isLan = vlanId === false || own.plan.nodeSubnets.some(({ cidr }) => cidr === downstream.network.nodeSubnet);
+  const claims = planDownstreamAddresses(downstream).claims.filter(({ source }) => isLan || source === "stack file");
+  const api = /^https?:\/\/(\d+(?:\.\d+){3})(?:[:/]|$)/.exec(downstream.proxmox?.url ?? "")?.[1];
+  const hosts = Object.entries(proxmox.hosts).flatMap(([host, { addresses }]) =>
+    addresses.map((ip) => takenAddress(`host ${host} at`, ip)),
+  );
+  return uniqueByPath([
+    ...collisionsOf(claims, [...hosts, ...(api ? [takenAddress("Proxmox VE at", api)] : [])]),
+    // A name server can be a service of the cluster.
+    ...collisionsOf(
+      claims.filter(({ key }) => key !== "loadBalancerRanges"),
+      dnsServers.map((ip) => takenAddress("the name server", ip)),
+    ),
+  ]);
+}
 
 /** Returns the bridge or router on which a cluster uses the VLAN of downstream clusters. */
 function sharedPlace(network: DownstreamConfig["network"], { config, plan }: Side): string | undefined {
@@ -76,16 +144,13 @@ function sharedPlace(network: DownstreamConfig["network"], { config, plan }: Sid
 
 /** Downstream clusters of two stacks may share a network if each cluster has its own block of addresses. */
 function pairProblems(own: DownstreamConfig, other: DownstreamConfig, stack: string): Problem[] {
-  const theirs = Object.values(planDownstreamAddresses(other).plans);
-  const blocks = Object.entries(planDownstreamAddresses(own).plans).flatMap(([name, plan]): Problem[] => {
-    const taken = theirs.find((candidate) => meet(plan, candidate));
-    return problemIf(taken, {
-      path: `${pathOf(["downstream", "clusters", name])}.id`,
-      value: plan.clusterId,
-      message: `its addresses belong to ${taken?.clusterName}, a downstream cluster of stack ${stack}`,
-      allowed: "another ID, or other ranges below downstream.network",
-    });
-  });
+  const [mine = [], theirs = []] = [own, other].map((each) =>
+    routedClaims(each).filter(({ source }) => source !== "tenant"),
+  );
+  const blocks = collisionsOf(
+    mine,
+    theirs.map(({ range, text }) => ({ range, text: `${text} in stack ${stack}` })),
+  );
   return [...blocks, ...networkProblems(own.network, other.network, stack)];
 }
 
@@ -95,23 +160,16 @@ function networkProblems(
   stack: string,
 ): Problem[] {
   const isSameVlan = own.vlanId === other.vlanId;
-  if (isSameVlan && own.router !== undefined && own.router === other.router) {
+  if (isSameVlan && own.vlanId && own.router !== undefined && own.router === other.router) {
     return [takenVlan(own, `on router ${own.router} by downstream clusters of stack ${stack}`)];
   }
   const isSameNetwork = isSameVlan && own.bridge === other.bridge;
   return problemIf(!isSameNetwork && overlap(parseRange(own.nodeSubnet), parseRange(other.nodeSubnet)), {
     path: "downstream.network.nodeSubnet",
     value: own.nodeSubnet,
-    message: `overlaps ${other.nodeSubnet} in VLAN ${other.vlanId} on ${other.bridge}, the network of the downstream clusters of stack ${stack}`,
+    message: `overlaps ${other.nodeSubnet} ${other.vlanId ? `in VLAN ${other.vlanId}` : "without a tag"} on ${other.bridge}, the network of the downstream clusters of stack ${stack}`,
     allowed: "the same VLAN and bridge, or another range",
   });
-}
-
-function meet(one: DownstreamAddresses, other: DownstreamAddresses): boolean {
-  const [blocks = [], taken = []] = [one, other].map(({ vip, loadBalancerRanges }) =>
-    [`${vip}/28`, ...loadBalancerRanges].map(parseRange),
-  );
-  return blocks.some((block) => taken.some((range) => overlap(block, range)));
 }
 
 function takenVlan({ vlanId }: DownstreamConfig["network"], where: string): Problem {

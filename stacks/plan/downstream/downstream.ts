@@ -29,7 +29,6 @@ import { type VyosPlan, vyosCommands } from "../../../components/network/router-
 import { publishedInstaller } from "../../../components/talos-image/image-names.ts";
 import { type ImagePlan, planImage } from "../../../components/talos-image/image-plan.ts";
 import { cli, settingsPlace } from "../../../config/command-name.ts";
-import { downstreamSchema } from "../../../config/downstream.ts";
 import {
   type DownstreamClusterConfig,
   type DownstreamConfig,
@@ -42,20 +41,25 @@ import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/down
 import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import { factoryMirror } from "../../../facts/factory-mirror.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
+import { groupsOf } from "../../../facts/machine-groups.ts";
 import type { MaybeObserved } from "../../../facts/observed.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
+import { tagsOnHost } from "../../../machines/proxmox/cluster-api.ts";
 import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.compat.ts";
 import { type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
+import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
 import type { BackupSite } from "../backups/downstream.ts";
 import { bucketOf } from "../backups/settings.ts";
 import type { Delivered } from "../dns/annotation-prefix.compat.ts";
-import { planDownstreamAddresses } from "../network/downstream.ts";
+import { planDownstreamAddresses, unusedAddresses } from "../network/downstream.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
 import { extensionWarnings, waitingExtensions } from "./extensions.ts";
+import { addressProblems, linkProblems } from "./fixed-addresses.ts";
+import { groupProblems, groupWarnings } from "./group-problems.ts";
 import { metricsWarnings, type Site } from "./implied-addons.ts";
 import { offersOf } from "./management.ts";
 import { machinePlacement } from "./placement.ts";
@@ -112,7 +116,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     });
     return { problems };
   }
-  const { plans, problems } = planDownstreamAddresses(downstream);
+  const { plans, claims, problems } = planDownstreamAddresses(downstream);
   const infrastructures = infrastructuresOf(downstream, config.release);
   problems.push(
     ...engineProblems(downstream, management.provided),
@@ -121,8 +125,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       message: "has no issuer",
       hint: "set machine.oidc",
     }),
-    ...addressProblems(plans, management),
-    ...linkProblems(downstream, management),
+    ...addressProblems(downstream, claims, management.running),
+    ...linkProblems(downstream, management.running),
     ...downstreamRouterProblems(config, shared),
     ...nameServerProblems(downstream, shared),
     ...infrastructures.flatMap(({ machines, clusters }) => machines.problems(downstream, shared, clusters)),
@@ -156,6 +160,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const planned = targets.map((target) =>
     argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
   );
+  problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));
   const services = planServices(planned, platform.addons, site, {
@@ -166,10 +171,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
   const router = downstreamRouterOf(config, shared);
   const { network } = downstream;
-  const usedIds = Object.values(plans).map(({ clusterId }) => clusterId);
-  const free = Object.entries(downstream.crossplane ? tenantAddresses(downstream) : {}).filter(
-    ([, { clusterId }]) => !usedIds.includes(clusterId),
-  );
+  const free = downstream.crossplane ? unusedAddresses(downstream).map((each) => [each.clusterName, each]) : [];
   const routerPlan = downstreamVyosPlan({
     managementId: config.id,
     network,
@@ -208,6 +210,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       warnings: [
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
+        ...planned.flatMap((cluster) => groupWarnings(cluster, shared)),
+        ...platform.warnings,
         ...planned.flatMap(extensionWarnings),
         ...planned.flatMap(talosPlatformWarnings),
         ...(downstream.delivery === "git" ? planned.flatMap(onlyControlPlaneWarnings) : []),
@@ -219,52 +223,6 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     },
     problems,
   };
-}
-
-/**
- * Rejects other addresses for running clusters, and those of a cluster that is only deleted after the new one is
- * created.
- */
-function addressProblems(plans: Record<string, DownstreamAddresses>, { running = new Map() }: Management): Problem[] {
-  return Object.entries(plans).flatMap(([name, { clusterId, vip, podSubnets }]): Problem[] => {
-    const at = { path: pathOf(["downstream", "clusters", name, "id"]), value: clusterId };
-    const before = running.get(name);
-    if (before) {
-      const pods = podSubnets.join();
-      if ((before.vip ?? vip) === vip && (before.pods ?? pods) === pods) return [];
-      const message = `${name} would lose its API, because the addresses of a running cluster cannot change, and they follow from this ID and downstream.network`;
-      const allowed = `the previous values, with ${before.vip} for the API and ${before.pods} for pods`;
-      const hint = "to use other addresses, add another cluster, move the workloads, then remove this one";
-      return [{ ...at, message, allowed, hint }];
-    }
-    const [owner] = [...running].find(([, other]) => other.vip === vip) ?? [];
-    if (owner === undefined) return [];
-    const message = `${owner} still has the addresses of this ID, because new clusters are created before removed ones are deleted`;
-    return [{ ...at, message, hint: `use another ID, or run up without ${name} first` }];
-  });
-}
-
-/** Settings that would separate machines from each other or from their gateway. */
-function linkProblems(
-  { clusters, network, harvester }: DownstreamConfig,
-  { running = new Map() }: Management,
-): Problem[] {
-  // Machines are replaced one at a time, and the first one would wait for the others.
-  const apart = "its new machines could not reach the others";
-  const unreachable = "its machines keep their gateway and would lose their connections";
-  const links = [
-    { path: "network.vlanId", key: "vlanId", value: network.vlanId, other: "VLAN", reason: apart },
-    { path: "harvester.network", key: "vmNetwork", value: harvester?.network, other: "network", reason: apart },
-    { path: "network.gateway", key: "gateway", value: network.gateway, other: "gateway", reason: unreachable },
-  ] as const;
-  return links.flatMap(({ path, key, value, other, reason }): Problem[] => {
-    const [kept] = [...running].filter(([name, { [key]: before = value }]) => name in clusters && before !== value);
-    if (!kept) return [];
-    const [name, { [key]: before }] = kept;
-    const message = `cannot change while ${name} exists, because ${reason}`;
-    const hint = `to use another ${other}, remove the downstream clusters first`;
-    return [{ path: `downstream.${path}`, value, message, allowed: String(before), hint }];
-  });
 }
 
 function nameServerProblems({ network }: DownstreamConfig, { dns }: SharedConfig): Problem[] {
@@ -281,8 +239,9 @@ function infrastructuresOf({ clusters }: DownstreamConfig, usual: string) {
   }));
 }
 
-function placeOf({ proxmox }: DownstreamConfig, { proxmox: site }: SharedConfig) {
-  return { hosts: proxmox?.hosts ?? Object.keys(site.hosts), storage: proxmox?.storage ?? site.diskStorage };
+function placeOf(downstream: DownstreamConfig, shared: SharedConfig) {
+  const { hosts, storage } = machineHosts(downstream, shared);
+  return { hosts, storage };
 }
 
 function argsOf(
@@ -296,6 +255,7 @@ function argsOf(
   return {
     ...target,
     ...part,
+    groups: placedGroups(target.config, machineHosts(downstream, shared)),
     installer: installerOf(image, installers),
     templateTags: tagsOf(image, management),
     managementId: config.id,
@@ -315,15 +275,20 @@ function machineTemplates(
   management: Management,
 ): MachineTemplate[] {
   const { crossplane, takesOver, proxmox } = downstream;
-  const { hosts, storage } = placeOf(downstream, management.shared);
+  const { hosts, storageOn, isLocal } = machineHosts(downstream, management.shared);
   const { releases, proxmox: site } = management.shared;
-  const used = clusters.filter(({ config }) => config.infrastructure === "proxmox").map(({ release }) => release);
-  const all = (crossplane || takesOver) && proxmox ? Object.values(releases) : used;
-  const templates = all.map((release): MachineTemplate => {
+  const onProxmox = clusters.filter(({ config }) => config.infrastructure === "proxmox");
+  const all = (crossplane || takesOver) && proxmox ? Object.values(releases) : onProxmox.map(({ release }) => release);
+  const others = isLocal()
+    ? hosts.slice(1)
+    : onProxmox.flatMap(groupsOf).flatMap(({ templateHost }) => templateHost ?? []);
+  const templates = all.flatMap((release) => {
     const image = planImage(release, site);
-    const tags = tagsOf(image, management);
-    const { name, published } = image;
-    return { name, tags, release, image: published, host: hosts[0] ?? "", storage, pool: site.pool };
+    return [undefined, ...others].map((own): MachineTemplate => {
+      const [name, host] = own ? [`${image.name}-${own}`, own] : [image.name, hosts[0] ?? ""];
+      const tags = tagsOnHost(tagsOf(image, management), own);
+      return { name, tags, release, image: image.published, host, storage: storageOn(host), pool: site.pool };
+    });
   });
   return [...new Map(templates.map((template) => [template.name, template])).values()];
 }
@@ -364,7 +329,11 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   const blocks = Object.fromEntries(
     Object.values(tenantAddresses(downstream)).map((addresses) => [
       addresses.clusterId,
-      { addresses, annotations: annotationsOf(addresses, downstream, facts) },
+      {
+        addresses,
+        annotations: annotationsOf(addresses, downstream, facts),
+        vmIdCount: downstream.clusters[addresses.clusterName]?.vmIdCount,
+      },
     ]),
   );
   const own = shared.releases[config.release];
@@ -375,7 +344,10 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   return [
     ...crossplaneAccess(),
     tenantClusterDefinition(Object.keys(releases), usual, metal),
-    tenantClusterComposition(base, releases, blocks),
+    tenantClusterComposition(base, releases, blocks, {
+      hosts: placeOf(downstream, shared).hosts,
+      storages: machineStorages(downstream, shared),
+    }),
     // Only Sveltos can deliver services.
     ...(provided.includes("delivery:sveltos")
       ? [platformServiceDefinition(applications), platformServiceComposition(applications)]
@@ -384,14 +356,10 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
 }
 
 /** Returns the addresses of every ID that a tenant's cluster can have. */
-function tenantAddresses(downstream: DownstreamConfig) {
-  const { clusters } = downstreamSchema.parse({
-    clusters: Object.fromEntries(ids.map((id) => [`tenant-${id}`, { id }])),
-  });
-  return planDownstreamAddresses({ ...downstream, clusters }).plans;
+function tenantAddresses(downstream: DownstreamConfig): Record<string, DownstreamAddresses> {
+  const all = [...Object.values(planDownstreamAddresses(downstream).plans), ...unusedAddresses(downstream)];
+  return Object.fromEntries(all.map((addresses) => [`tenant-${addresses.clusterId}`, addresses]));
 }
-
-const ids = Array.from({ length: 14 }, (_, index) => index + 1);
 
 function engineProblems(downstream: DownstreamConfig, provided: readonly string[]): Problem[] {
   const { crossplane, platform, writeAs } = downstream;
@@ -436,8 +404,7 @@ function clusterProblems(
   path: string,
   { config, shared, facts, taken, provided, running }: Management,
 ): Problem[] {
-  const { infrastructure, workers, release: releaseName = config.release } = cluster;
-  const { min, max } = typeof workers === "object" ? workers : { min: 0, max: 0 };
+  const { infrastructure, release: releaseName = config.release } = cluster;
   const owner = cluster.labels[clusterLabel] ?? name;
   const before = running?.get(name)?.infrastructure ?? infrastructure;
   const machineNames = new RegExp(`^${name}-(control-plane|workers)-[a-z0-9-]+$`);
@@ -455,12 +422,6 @@ function clusterProblems(
       message: "is the ID of a cluster with its own stack",
     }),
     ...unknownName(`${path}.release`, releaseName, "release", Object.keys(shared.releases)),
-    ...problemIf(max < min, {
-      path: `${path}.workers.max`,
-      value: max,
-      message: "is less than min",
-      allowed: `${min} or more`,
-    }),
     ...problemIf(owner !== name, {
       path: `${path}.${pathOf(["labels", clusterLabel])}`,
       value: owner,

@@ -1,11 +1,13 @@
 /** Extensions of a release whose services cannot start on the machines of downstream clusters. */
-import type { Release } from "../../../config/index.ts";
+
+import type { DownstreamClusterConfig, Release } from "../../../config/index.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import { patchesByGroup } from "../../../facts/machine-groups.ts";
 import { needsOf, qemuGuest } from "../../../machines/nodes/extension-services.ts";
 
-/** @param patches of the stack file, which can configure a service or load its module */
-export function waitingExtensions(release: Release, patches: readonly unknown[] = []): string[] {
-  const text = JSON.stringify(patches);
+/** @param config whose patches can configure a service or load its module */
+export function waitingExtensions(release: Release, config?: DownstreamClusterConfig): string[] {
+  const texts = (config ? patchesByGroup(config) : [[]]).map((patches) => JSON.stringify(patches));
   const all = [...release.extensions, ...release.customExtensions.filter(({ enabled }) => enabled)];
   return all
     .map(({ name }) => name)
@@ -13,13 +15,13 @@ export function waitingExtensions(release: Release, patches: readonly unknown[] 
       const { configuration, module, file, hardware = qemuGuest } = needsOf(name, release);
       const wanted = configuration ?? module ?? file;
       // Drivers for a GPU have no service.
-      return wanted ? !text.includes(wanted) : hardware !== qemuGuest && !name.includes("nvidia");
+      return wanted ? texts.some((text) => !text.includes(wanted)) : hardware !== qemuGuest && !name.includes("nvidia");
     });
 }
 
 /** Only warns, because another image would replace the machines. */
 export function extensionWarnings({ name, release, releaseName, config }: DownstreamCluster): string[] {
-  const waiting = waitingExtensions(release, config.patches);
+  const waiting = waitingExtensions(release, config);
   if (waiting.length === 0) return [];
   return [
     `cluster ${name}: its machines reboot every 70 minutes, because they cannot start ${waiting.join(" and ")} of the release ${releaseName}; set downstream.clusters.${name}.release to a release without it`,

@@ -4,24 +4,36 @@
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/scheduler/vmscheduler.go (fails if
  * any allowed host does not answer), internal/service/vmservice/vm.go (an empty list means the template's host).
  */
+
 import type { DownstreamConfig, SharedConfig } from "../../../config/index.ts";
 import type { Warning } from "../../../facts/effects.ts";
+import { inUse } from "../../../facts/machine-groups.ts";
 import type { MaybeObserved } from "../../../facts/observed.ts";
+import { machineHosts, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 
 /** Returns the hosts for new machines, and a warning for each host that is not available. */
 export function machinePlacement(
-  { proxmox, delivery }: DownstreamConfig,
+  { proxmox, delivery, clusters }: DownstreamConfig,
   shared: SharedConfig,
   deployed: MaybeObserved | undefined,
 ): { hosts: string[]; warnings: Warning[] } {
-  const all = proxmox?.hosts ?? Object.keys(shared.proxmox.hosts);
+  const place = machineHosts({ proxmox }, shared);
+  const all = place.isLocal() ? place.hosts.slice(0, 1) : place.hosts;
+  // The hosts of a pool are part of its template.
+  const bound = Object.values(clusters)
+    .flatMap((each) => inUse(placedGroups(each, place)))
+    .flatMap(({ hosts }) => hosts ?? (place.isLocal() ? all : []));
   // The objects of a cluster that was shut down cannot change.
   const isOff = [...(deployed?.nodes.values() ?? [])].some(({ live }) => live?.isShutDown);
-  const away = proxmox && !isOff ? all.filter((host) => deployed?.unavailableHosts?.has(host)) : [];
-  const canAvoid = delivery === "direct" && away.length < all.length;
+  const away =
+    proxmox && !isOff ? [...new Set([...all, ...bound])].filter((host) => deployed?.unavailableHosts?.has(host)) : [];
+  const canAvoid = delivery === "direct" && all.some((host) => !away.includes(host));
   const effectOn = (host: string): string => {
     const isOffline = deployed?.offlineHosts?.includes(host);
-    if (isOffline && host === all[0]) return "so no downstream machine can be created, because it has their templates";
+    if (isOffline && host === all[0] && !place.isLocal())
+      return "so no downstream machine can be created, because it has their templates";
+    if (bound.includes(host))
+      return `${isOffline ? "so the pools that use it get no new machines" : "but the pools that use it can still create machines there"}; see docs/downstream-machines.md#hosts-with-local-disks`;
     if (canAvoid) return "so it gets no new downstream machines; run `up` again when it is back";
     const effect = isOffline ? "so no downstream machine can be created" : "but can still get new downstream machines";
     return `${effect}; see docs/hosts.md#downstream-clusters`;

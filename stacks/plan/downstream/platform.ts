@@ -24,17 +24,21 @@ import {
   type Problem,
   pathOf,
 } from "../../../config/index.ts";
+import { describe } from "../../../config/problems.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
+import { patchesByGroup } from "../../../facts/machine-groups.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
+import { unusedAddresses } from "../network/downstream.ts";
 import { addonPaths } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
+import { plannedNodes } from "./planned-nodes.ts";
 
 export interface PlatformTarget
   extends Pick<DownstreamCluster, "name" | "config" | "release" | "releaseName" | "addresses" | "registryMirrors"> {
@@ -55,6 +59,7 @@ export interface Platform {
   files: Record<string, string>;
   parts: Record<string, PlatformPart>;
   problems: Problem[];
+  warnings: string[];
 }
 
 /** The engine delivers all add-ons, including those that Pulumi applies itself in other clusters. */
@@ -74,23 +79,37 @@ export function planPlatform(
   const backups: Platform["backups"] = {};
   const platforms: DownstreamPlatform[] = [];
   const places = addonPaths(downstream, entries());
+  const warnings: string[] = [];
+  // Tenants get the shared profiles, whatever their number of workers.
+  const hasTenants = downstream.crossplane && unusedAddresses(downstream).length > 0;
   for (const target of targets) {
-    const facts = factsOf(target, downstream, management);
-    const platformFacts = downstreamFacts(facts, downstream.crossplane);
     const ownConfig = withBackupAddons(configOf(target, site), {});
+    const planFor = (assumesTwo: boolean) => {
+      const facts = factsOf(target, downstream, management, plannedNodes(target.name, target.config, assumesTwo));
+      const platformFacts = downstreamFacts(facts, downstream.crossplane);
+      const plan = planWithBarman(
+        ownConfig,
+        (each) => planAddons(each, platformFacts, entries(), "repository"),
+        (addons) => planDownstreamBackups(target.name, ownConfig, addons, site).backups,
+      );
+      return { ...plan, facts, platformFacts };
+    };
+    const exact = planFor(hasTenants);
+    // Version 1.2 has accepted settings that need two workers for every cluster.
+    const lenient = exact.problems.length > 0 ? planFor(true) : exact;
+    const { addons: planned, problems: own, facts, platformFacts } = lenient.problems.length === 0 ? lenient : exact;
     addonFacts[target.name] = withOverrides(facts, ownConfig);
-    const { addons: planned, problems: own } = planWithBarman(
-      ownConfig,
-      (each) => planAddons(each, platformFacts, entries(), "repository"),
-      (addons) => planDownstreamBackups(target.name, ownConfig, addons, site).backups,
-    );
     const saved = planDownstreamBackups(target.name, ownConfig, planned, site);
     if (saved.backups) backups[target.name] = saved.backups;
     const { relocate, pathOfAddon, isOwn } = places(target.name);
+    if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
     const prefixed = withDeployedPrefix(saved.addons, ownConfig, delivered, { name: target.name, pathOfAddon });
-    const addons = withSpegelMirrors(prefixed, facts, () => [
-      [{ ...registriesPatch(target.registryMirrors) }, ...target.config.patches.flat()],
-    ]);
+    const addons = withSpegelMirrors(prefixed, facts, () =>
+      patchesByGroup(target.config).map((patches) => [
+        { ...registriesPatch(target.registryMirrors) },
+        ...patches.flat(),
+      ]),
+    );
     problems.push(...(own.length > 0 ? own : saved.problems).map(relocate));
     for (const addon of addons.filter(({ secrets }) => secrets.length > 0 && !site.offers["external-secrets"])) {
       const place = pathOfAddon(addon.name);
@@ -126,7 +145,7 @@ export function planPlatform(
     ...routes(platforms, downstream, management),
   ];
   const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
-  return { addons, addonFacts, backups, objects, files, parts, problems };
+  return { addons, addonFacts, backups, objects, files, parts, problems, warnings };
 }
 
 /** Returns a cluster with Crossplane and the settings for all clusters; undefined if there are no tenants. */
@@ -228,7 +247,12 @@ function withBgp(
   return { ...addresses, bgp };
 }
 
-function factsOf(target: PlatformTarget, downstream: DownstreamConfig, management: ClusterFacts): ClusterFacts {
+function factsOf(
+  target: PlatformTarget,
+  downstream: DownstreamConfig,
+  management: ClusterFacts,
+  nodes: NodePlan[],
+): ClusterFacts {
   const { name, labels, release, releaseName, addresses } = target;
   const zone = downstream.domain ?? management.domain;
   const { podsOnControlPlanes: _, charts: _charts, heldCharts, ...site } = management;
@@ -245,12 +269,6 @@ function factsOf(target: PlatformTarget, downstream: DownstreamConfig, managemen
     release,
     releaseName,
     addresses: withBgp(addresses, downstream, management),
-    // The number of nodes can change without a new plan, so all clusters use the same values.
-    nodes: [nodeOf(name, "controlplane"), nodeOf(name, "worker"), nodeOf(name, "worker")],
+    nodes,
   };
-}
-
-function nodeOf(name: string, role: NodePlan["role"]): NodePlan {
-  const pool = role === "controlplane" ? "cp" : "wk";
-  return { name, role, pool, suffix: 0, addresses: [], interfaceAddresses: [], loopbacks: [], settings: {} };
 }

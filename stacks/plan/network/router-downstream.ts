@@ -35,9 +35,14 @@ export function downstreamVyosPlan({ managementId, network, plans, router }: Dow
   const policy = `policy prefix-list ${list}`;
   const peers = `protocols bgp peer-group ${group}`;
   const names = Object.keys(plans).sort();
+  // A network without a tag exists already, with its gateway, NAT and DHCP.
+  const isOwn = network.vlanId !== false;
   const plan: VyosPlan = {
-    notes: ["downstream clusters", ...(router ? [] : [`${parent} is an example; use the interface to the hosts`])],
-    own: [vif, policy, peers, `protocols bgp listen range * peer-group '${group}'`],
+    notes: [
+      "downstream clusters",
+      ...(router || !isOwn ? [] : [`${parent} is an example; use the interface to the hosts`]),
+    ],
+    own: [...(isOwn ? [vif] : []), policy, peers, `protocols bgp listen range * peer-group '${group}'`],
     need: [`protocols bgp system-as '${network.routerAsn}'`],
     prefer: [
       "protocols bgp parameters bestpath as-path multipath-relax",
@@ -45,27 +50,36 @@ export function downstreamVyosPlan({ managementId, network, plans, router }: Dow
       `protocols bgp listen limit '${listenLimit}'`,
     ],
     set: [
-      `${vif} address '${network.gateway}/${network.nodeSubnet.split("/")[1]}'`,
-      `${vif} description 'downstream-${managementId}'`,
-      `${vif} mtu '${network.mtu}'`,
+      ...(isOwn
+        ? [
+            `${vif} address '${network.gateway}/${network.nodeSubnet.split("/")[1]}'`,
+            `${vif} description 'downstream-${managementId}'`,
+            `${vif} mtu '${network.mtu}'`,
+          ]
+        : []),
       // Rules are numbered by cluster ID, so that a new cluster does not change the numbers of others.
       ...names.flatMap((name) => {
         const { clusterId, loadBalancerRanges } = plans[name] as AddressPlan;
-        return loadBalancerRanges.flatMap((cidr) => {
-          const rule = `${policy} rule ${clusterId * 10}`;
-          return [
-            `${rule} action 'permit'`,
-            `${rule} description '${name}'`,
-            `${rule} le '32'`,
-            `${rule} prefix '${cidr}'`,
-          ];
-        });
+        // Other forms are only announced with ARP.
+        return loadBalancerRanges
+          .slice(0, 1)
+          .filter((range) => range.includes("/"))
+          .flatMap((cidr) => {
+            const rule = `${policy} rule ${clusterId * 10}`;
+            return [
+              `${rule} action 'permit'`,
+              `${rule} description '${name}'`,
+              `${rule} le '32'`,
+              `${rule} prefix '${cidr}'`,
+            ];
+          });
       }),
       `${peers} address-family ipv4-unicast prefix-list import '${list}'`,
       `${peers} remote-as 'external'`,
       `protocols bgp listen range ${network.nodeSubnet} peer-group '${group}'`,
     ],
   };
+  if (!isOwn) return plan;
   // After the numbers of all cluster IDs.
   const id = 1000 + managementId;
   addNat(plan, router?.nat, id, network.nodeSubnet);

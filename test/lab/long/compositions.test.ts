@@ -12,6 +12,7 @@ import { downstreamSchema } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { canRunFunctions, execute, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
 import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
@@ -125,6 +126,31 @@ describe("Crossplane: TenantCluster", function () {
         }),
       },
     ],
+    [
+      "one with small control planes and pools",
+      exampleCluster("media", {
+        patches: [{ machine: { env: { ALL: "1" } } }],
+        controlPlanes: { count: 3, memoryMiB: 4096, hosts: ["pve02"], patches: [{ machine: { env: { CP: "1" } } }] },
+        workers: {
+          big: { min: 1, max: 6, cores: 16, storage: "rbd-vm", taints: [{ key: "big", effect: "NoSchedule" }] },
+          "control-plane": { labels: { a: "b" } },
+        },
+      }),
+    ],
+    ["one with pools on Harvester", exampleCluster("dev", { workers: { wk: {}, big: { diskGiB: 500 } } })],
+    ["one without any pool", exampleCluster("media", { workers: {} })],
+    [
+      "one on local disks",
+      {
+        ...exampleCluster("media"),
+        groups: placedGroups(exampleCluster("media").config, {
+          hosts: ["pve01", "pve02"],
+          storage: "rbd-vm",
+          isLocal: () => true,
+          storageOn: () => "rbd-vm",
+        }),
+      },
+    ],
     ["one without workers", exampleCluster("media", { workers: 0, labels: { monitoring: "true", cni: "cilium" } })],
   ];
   for (const [what, args] of table) {
@@ -163,6 +189,12 @@ describe("Crossplane: TenantCluster", function () {
     assert.throws(() => compose(elsewhere), refusal);
     assert.throws(() => compose(elsewhere, observed(compose(tenantCluster(exampleCluster("dev"))))), refusal);
     assert.deepEqual(manifests(compose(elsewhere, observed(compose(media)))), manifests(compose(media)));
+  });
+
+  it("refuses a pool on a host or a storage that the stack file does not offer", () => {
+    const withPool = (pool: object) => () => compose(tenantCluster(exampleCluster("media", { workers: { pool } })));
+    assert.throws(withPool({ hosts: ["pve09"] }), /the host pve09 is not one of/);
+    assert.throws(withPool({ storage: "nas" }), /the storage nas is not one of/);
   });
 
   it("does not read the keys of labels as YAML", () => {
@@ -263,7 +295,9 @@ describe("Crossplane: TenantCluster", function () {
     const { properties } = spec.versions[0].schema.openAPIV3Schema.properties.spec;
     assert.match(JSON.stringify(properties.id), /"self == oldSelf"/, "another ID would change all addresses");
     const known = Object.keys(properties);
-    const fields = Object.keys(tenantCluster(exampleCluster("media")).spec as object);
+    const fields = Object.keys(
+      tenantCluster(exampleCluster("media", { controlPlanes: { cores: 2 }, workers: {} })).spec as object,
+    );
     assert.deepEqual([...fields, "keep"].sort(), known.sort());
   });
 });

@@ -1,0 +1,30 @@
+/** Pools are the only groups of machines whose objects can be deleted while their cluster stays. */
+import { annotated } from "../../facts/annotated.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import type { Departure } from "../../operations/downstream/machine-loss.ts";
+import { isPool, resourceTypes } from "../../operations/downstream/machines.ts";
+import type { ManagementView } from "../../operations/downstream/management-view.ts";
+import type { DownstreamPlan } from "./cluster-plan.ts";
+import type { Inputs } from "./new-machines.ts";
+
+/**
+ * By default, the provider deletes in the foreground. Kubernetes would then delete the VMs before their nodes are drained.
+ * Source: github.com/pulumi/pulumi-kubernetes: provider/pkg/metadata/overrides.go.
+ */
+export function deletedInBackground(object: KubernetesObject): KubernetesObject {
+  return isPool(object) ? annotated(object, { "pulumi.com/deletionPropagationPolicy": "background" }) : object;
+}
+
+export function isRemovedPool({ name, steps }: DownstreamPlan, object: Inputs): boolean {
+  const isPlanned = steps.flat().some(({ metadata }) => metadata.name === object.metadata?.name);
+  return object.metadata?.namespace === name && isPool(object) && !isPlanned;
+}
+
+export async function removedPools(view: ManagementView, plan: DownstreamPlan): Promise<Departure[]> {
+  const removed = (await view.list<Inputs>(resourceTypes.deployment)).filter((each) => isRemovedPool(plan, each));
+  const all = removed.length > 0 ? await view.stayingMachines(plan.name) : [];
+  return removed.map(({ metadata }) => {
+    const machines = all.filter(({ group }) => group === metadata?.name);
+    return { machines, surplus: machines.length, cause: `${metadata?.name} is removed` };
+  });
+}

@@ -1,0 +1,12 @@
+import type { SharedConfig } from "../../config/index.ts";
+import { parseRange } from "../../facts/ranges.ts";
+import { nodesOf } from "./host-capacity.ts";
+import { rangesOf, type Side } from "./site.ts";
+
+/** Like `rangesOf`, with the single addresses that a cluster has in a subnet that it shares. */
+export function addressesIn(side: Side, shared: SharedConfig): ReturnType<typeof rangesOf> {
+  const nodes = nodesOf(side.stack, side.config, shared).flatMap(({ addresses }) => addresses);
+  const own = nodes.map((address) => ({ path: "network.nodeSubnets", what: "nodes", range: parseRange(address) }));
+  const vip = { path: "network.vip", what: "API addresses", range: parseRange(side.plan.vip) };
+  return [...own, vip, ...rangesOf(side).filter(({ what }) => what !== "nodes")];
+}
