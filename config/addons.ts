@@ -26,6 +26,10 @@ export const providedElsewhere = z.array(
 
 export const delivery = z.enum(["direct", "argocd", "flux", "sveltos"]);
 
+/** Applications of Argo CD for the folder of a downstream cluster: one, or one for each workload. */
+export const appsLayout = z.enum(["single", "workloads"]);
+export type AppsLayout = z.output<typeof appsLayout>;
+
 export const chartName = z.string().regex(/^[A-Za-z0-9][\w.-]*$/, "letters, digits, dots and dashes");
 
 export const chartVersion = z.string().regex(/^v?\d+\.\d+\.\d+([-+][\w.+-]+)?$/, 'an exact version such as "1.2.3"');

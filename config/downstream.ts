@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { downstreamAddon, providedElsewhere } from "./addons.ts";
+import { appsLayout, downstreamAddon, providedElsewhere } from "./addons.ts";
 import { clusterBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
 import { downstreamPlanes, downstreamWorkers, machineSizes, ownAddresses } from "./downstream-nodes.ts";
@@ -184,6 +184,8 @@ const downstreamCluster = z.strictObject({
   backup: z.union([z.literal(false), clusterBackup]).optional(),
   /** How its applications are deployed from Git. @default `downstream.apps` */
   apps: apps.optional(),
+  /** Whether each of its workloads has its own Application. @default `downstream.appsLayout` */
+  appsLayout: appsLayout.optional(),
   /** Patches for the machine configuration of all its nodes. */
   patches: z.array(patch).default([]),
 });
@@ -216,6 +218,12 @@ export const downstreamSchema = z.strictObject({
    * @default none
    */
   apps: apps.default("none"),
+  /**
+   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-services.md#an-application-for-each-workload).
+   * With `single`, a cluster has one for all.
+   * @default single
+   */
+  appsLayout: appsLayout.optional(),
   /**
    * Creates records below `<cluster>.<domain>` for the services and routes of each cluster, in the server of the
    * management cluster's add-on external-dns-powerdns.

@@ -7,9 +7,12 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { stringify } from "yaml";
+import { clusterApps } from "../../catalogue/addons/argocd/cluster-apps.ts";
 import { argoApplication, argoObjects } from "../../catalogue/delivery/argocd.ts";
 import { deliveredBy, hasChart } from "../../catalogue/delivery/delivered.ts";
 import { connection } from "../../components/downstream-clusters/registration.ts";
+import type { AppsLayout } from "../../config/addons.ts";
 import { readStackFiles } from "../../config/load.ts";
 import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
@@ -110,6 +113,93 @@ describe("Argo CD", () => {
     assert.equal((await reaches("media-apps", "Synced")).resources.length, 7);
     assert.match(media.kubectl("get httproute plex -n plex"), /plex\.media\./);
   });
+
+  // With `apps: agent`, the set is in the cluster that it deploys to.
+  for (const [mode, cluster, target] of [
+    ["push", "media", media],
+    ["agent", "edge", management],
+  ] as const) {
+    describe(`an Application for each workload, with ${mode}`, () => {
+      const whole = `${cluster}-apps`;
+      const workloads = ["notes.yaml", "shop", ...(mode === "push" ? ["plex.yaml"] : [])];
+      const pathOf = (file: string): string => join(checkout, "clusters", cluster, file);
+      const write = (file: string, ...documents: object[]): void =>
+        writeAtomically(pathOf(file), documents.map((each) => stringify(each)).join("---\n"));
+      const map = (name: string): object => ({
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        metadata: { name },
+        data: { name },
+      });
+      const owner = (name: string): string =>
+        JSON.parse(target.kubectl(`get configmap ${name} -o json`)).metadata.annotations[
+          "argocd.argoproj.io/tracking-id"
+        ].split(":")[0];
+      /** Returns the IDs of the objects, and the times of any deletions. */
+      const ids = (): string =>
+        target.kubectl(
+          "get namespaces,configmaps,pvc,deployments,services,httproutes -A -o jsonpath={..uid}{..deletionTimestamp}",
+        );
+      let installed: string;
+
+      /** Commits, applies the set, and waits until exactly these Applications exist and are synced. */
+      async function deploy(layout: AppsLayout, names: string[]): Promise<void> {
+        const revision = commit(management, checkout);
+        const repository = { url: "https://git.example.net/platform/clusters.git", revision: "HEAD" };
+        management.apply(replaced(clusterApps([{ name: cluster, layout }], repository, mode === "agent"), addresses));
+        await eventually(() => {
+          management.kubectl(
+            "annotate applicationset downstream-apps -n argocd --overwrite argocd.argoproj.io/application-set-refresh=true",
+          );
+          const found = management.kubectl("get applications -n argocd -o jsonpath={.items[*].metadata.name}");
+          assert.deepEqual(found.split(" ").sort(), names.toSorted());
+        });
+        for (const name of names) refresh(name);
+        for (const name of names) await reaches(name, "Synced", revision);
+      }
+      const split = (names: string[]): Promise<void> =>
+        deploy(
+          "workloads",
+          names.map((name) => `${whole}-${name}`),
+        );
+
+      before(async () => {
+        write("outside.yaml", map("outside"));
+        write("apps/notes.yaml", map("notes"), map("drafts"));
+        write("apps/shop/objects.yaml", map("shop"), map("cart"));
+        write("apps/shop/kustomization.yaml", { resources: ["objects.yaml"] });
+        write("apps/kustomization.yaml", { resources: workloads });
+        write("kustomization.yaml", { resources: ["apps", "outside.yaml"] });
+        await deploy("single", [whole]);
+        installed = ids();
+      });
+
+      it("adopts files and folders, and deletes nothing", async () => {
+        await split(workloads);
+        assert.deepEqual(["drafts", "shop", "outside"].map(owner), [`${whole}-notes.yaml`, `${whole}-shop`, whole]);
+        assert.equal(ids(), installed);
+      });
+
+      it("returns to one Application, and deletes nothing", async () => {
+        await deploy("single", [whole]);
+        assert.deepEqual(["drafts", "shop"].map(owner), [whole, whole]);
+        assert.equal(ids(), installed);
+      });
+
+      it("finds a new chart, prunes inside a workload, and keeps the objects of a deleted one", async () => {
+        await split(workloads);
+        write("apps/wiki/Chart.yaml", { apiVersion: "v2", name: "wiki", version: "1.0.0" });
+        writeAtomically(
+          pathOf("apps/wiki/templates/map.yaml"),
+          `{{- if true }}\n${stringify(map("wiki"))}{{- end }}\n`,
+        );
+        write("apps/shop/objects.yaml", map("shop"));
+        rmSync(pathOf("apps/notes.yaml"));
+        await split([...workloads.slice(1), "wiki"]);
+        assert.equal(target.kubectl("get configmaps -o jsonpath={..metadata.name}"), "drafts notes outside shop wiki");
+      });
+    });
+  }
 
   describe("a takeover", () => {
     /** Plans the example with two add-ons that Argo CD delivers: a chart, and objects. */

@@ -48,10 +48,10 @@ const settings = z.strictObject({
     path: z.string().regex(/^[^/]/, "a folder without a slash before it").optional(),
     /**
      * Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes
-     * an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets `downstream`.
+     * an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets the other two.
      * @default manifests
      */
-    layout: z.enum(["manifests", "folders", "downstream"]).default("manifests"),
+    layout: z.enum(["manifests", "folders", "downstream", "downstream-workloads"]).default("manifests"),
     /** Branch, tag or commit. @default HEAD */
     revision: z.string().min(1).default("HEAD"),
     /**
@@ -103,7 +103,7 @@ export default defineAddon({
     ...(wanted ? removedSlashWarnings(facts, wanted) : []),
   ],
   check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
-    ...problemIf(layout === "downstream" && !facts.clusterApi, {
+    ...problemIf(layout.startsWith("downstream") && !facts.clusterApi, {
       path: "repository.layout",
       value: layout,
       message: "is only for downstream clusters",
@@ -281,7 +281,10 @@ const pruneInBackground = "PrunePropagationPolicy=background";
 const layouts = {
   manifests: appOfApps,
   folders: appOfFolders,
-  downstream: ({ name }: ClusterFacts, { repository }: Settings) => clusterApps([name], repository, true),
+  downstream: ({ name }: ClusterFacts, { repository }: Settings) =>
+    clusterApps([{ name, layout: "single" }], repository, true),
+  "downstream-workloads": ({ name }: ClusterFacts, { repository }: Settings) =>
+    clusterApps([{ name, layout: "workloads" }], repository, true),
 };
 
 function folderOf({ name }: ClusterFacts, { repository }: Settings): string {

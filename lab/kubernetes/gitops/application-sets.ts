@@ -1,10 +1,11 @@
 /**
- * Argo CD's ApplicationSet controller, with Go templates and the generators for Git directories and clusters.
+ * Argo CD's ApplicationSet controller, with Go templates and the generators for Git and clusters.
  * Source: github.com/argoproj/argo-cd, v3.2.3: docs/operator-manual/applicationset/Generators-Git.md (parameters
  * `path.*`, polled every three minutes), Generators-Cluster.md (parameters of the clusters' Secrets),
  * Application-Deletion.md (`preserveResourcesOnDeletion`), Controlling-Resource-Modification.md;
  * applicationset/controllers/applicationset_controller.go (conditions).
  */
+import { mergeValues } from "../../../catalogue/merge.ts";
 import type { Repositories } from "../../git/repositories.ts";
 import { isRecord } from "../../protocol/properties.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
@@ -35,15 +36,19 @@ function generate(api: ClusterApi, object: KubernetesObject, repositories: Repos
   if (!secretsChanged && !isDue(api.world, state, requeueMs)) return;
   state.lastPollMs = api.world.clock.nowMs;
   try {
-    const parameters = generators.flatMap(({ git, clusters, merge }): unknown[] => {
+    const parametersOf = ({ git, clusters, merge }: Yaml): unknown[] => {
       if (merge) return repositories ? merged(merge, repositories) : [];
-      if (!clusters) return git && repositories ? directoriesOf(git, repositories) : [];
+      const found = git && repositories ? pathsOf(git, repositories) : [];
+      if (!clusters) return found.map((path) => (spec.goTemplate ? { path } : flat(path)));
       const matching = registeredClusters(api).filter(({ metadata }) =>
         selects(clusters.selector ?? {}, metadata.labels),
       );
       return matching.map(({ name, metadata }) => ({ name, nameNormalized: name, metadata }));
+    };
+    const desired = generators.flatMap((generator) => {
+      const template = mergeValues(spec.template, generator.git?.template ?? {});
+      return parametersOf(generator).map((each) => applicationOf({ ...object, spec: { ...spec, template } }, each));
     });
-    const desired = parameters.map((each) => applicationOf(object, each));
     for (const application of desired) put(api, state, application);
     const gone = stale(state, desired);
     for (const each of gone) remove(api, each);
@@ -59,31 +64,47 @@ function generate(api: ClusterApi, object: KubernetesObject, repositories: Repos
 
 /** Returns the flat parameters of the first Git generator, overridden by those of the others with the same keys. */
 function merged({ mergeKeys, generators }: Yaml, repositories: Repositories): Record<string, string>[] {
-  const [base = [], ...others] = (generators as Yaml[]).map(({ git }) =>
-    directoriesOf(git, repositories).map(({ path: { path, segments } }) => ({
-      path,
-      ...Object.fromEntries(segments.map((segment, index) => [`path[${index}]`, segment])),
-    })),
-  );
+  const [base = [], ...others] = (generators as Yaml[]).map(({ git }) => pathsOf(git, repositories).map(flat));
   const keyOf = (parameters: Yaml) => JSON.stringify(mergeKeys.map((key: string) => parameters[key]));
   return base.map((one) => Object.assign(one, ...others.flat().filter((other) => keyOf(other) === keyOf(one))));
 }
 
-/** Returns parameters for each folder that matches a generator, or that contains one of its files. */
-function directoriesOf({ repoURL, revision = "HEAD", ...generator }: Yaml, repositories: Repositories) {
-  const files = repositories.files(repoURL, repositories.commitOf(repoURL, revision), "");
-  const folders = new Set([...files.keys()].flatMap(foldersAbove));
-  const present = (generator.files ?? []).filter(({ path }: Yaml) => files.has(path));
-  const directories = generator.directories ?? present.map(({ path }: Yaml) => ({ path: foldersAbove(path).at(-1) }));
-  const matches = (folder: string, exclude: boolean) =>
-    directories.some((each: Yaml) => (each.exclude ?? false) === exclude && patternOf(each.path).test(folder));
-  return [...folders]
-    .filter((folder) => matches(folder, false) && !matches(folder, true))
+interface GitPath {
+  path: string;
+  segments: string[];
+  basename: string;
+  basenameNormalized: string;
+  filename?: string;
+  filenameNormalized?: string;
+}
+
+/** Returns the parameters for a set without Go templates. */
+function flat({ path, segments, ...names }: GitPath): Record<string, string> {
+  return Object.fromEntries([
+    ["path", path],
+    ...segments.map((segment, index) => [`path[${index}]`, segment]),
+    ...Object.entries(names).map(([key, name]) => [`path.${key}`, name]),
+  ]);
+}
+
+/** Returns the folders or files that match a generator. For files, `*` also matches slashes. */
+function pathsOf({ repoURL, revision = "HEAD", directories, files }: Yaml, repositories: Repositories): GitPath[] {
+  const all = [...repositories.files(repoURL, repositories.commitOf(repoURL, revision), "").keys()];
+  const matches = (path: string, exclude: boolean): boolean =>
+    (directories ?? files).some(
+      (each: Yaml) =>
+        (each.exclude ?? false) === exclude && patternOf(each.path, directories ? "[^/]*" : ".*").test(path),
+    );
+  const normalized = (name: string): string => name.toLowerCase().replace(/[^a-z0-9.-]/g, "-");
+  return (directories ? [...new Set(all.flatMap(foldersAbove))] : all)
+    .filter((path) => matches(path, false) && !matches(path, true))
     .sort()
     .map((path) => {
-      const basename = path.split("/").at(-1) as string;
-      const basenameNormalized = basename.toLowerCase().replace(/[^a-z0-9.-]/g, "-");
-      return { path: { path, basename, basenameNormalized, segments: path.split("/") } };
+      const segments = path.split("/");
+      const filename = directories ? undefined : segments.pop();
+      const basename = segments.at(-1) ?? "";
+      const ofFile = filename ? { filename, filenameNormalized: normalized(filename) } : {};
+      return { path: segments.join("/"), segments, basename, basenameNormalized: normalized(basename), ...ofFile };
     });
 }
 
@@ -108,10 +129,10 @@ function foldersAbove(file: string): string[] {
   return parts.map((_, index) => parts.slice(0, index + 1).join("/"));
 }
 
-function patternOf(glob: string): RegExp {
+function patternOf(glob: string, star: string): RegExp {
   const text = glob
     .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-    .replaceAll("*", "[^/]*")
+    .replaceAll("*", star)
     .replaceAll("?", "[^/]");
   return new RegExp(`^${text}$`);
 }

@@ -58,9 +58,12 @@ export function treeOf(
   // An explicit type of source disables the detection of Kustomize.
   const built = source.directory ? undefined : kustomized(all, path, place);
   if (built) return built.map((object) => tracked(application, place(object, namespace)));
+  // The lab only knows the name of one file in `include`, and no patterns.
+  const { recurse, include } = source.directory ?? {};
+  const isRead = (file: string): boolean => (recurse || !file.includes("/")) && file === (include ?? file);
   const files = all.has(`${path}/Chart.yaml`)
     ? templated(application, all, `${path}/templates/`)
-    : [...all].filter(([file]) => source.directory?.recurse || !file.slice(path.length + 1).includes("/"));
+    : [...all].filter(([file]) => isRead(file.slice(path.length + 1)));
   return manifestsIn(new Map(files)).map((object) => tracked(application, inNamespace(api, object, namespace)));
 }
 

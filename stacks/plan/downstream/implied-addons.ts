@@ -4,6 +4,7 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
 import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
 import { metricsPath } from "../../../components/downstream-clusters/services/metrics.ts";
+import type { AppsLayout } from "../../../config/addons.ts";
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../config/index.ts";
 import { mergeAddons } from "./addons.ts";
 import { type ManagementCluster, metricsReceiverOf } from "./management.ts";
@@ -32,7 +33,7 @@ export function addonsOf(name: string, site: Site): Settings {
     ...withVault("external-secrets", { path }),
     ...withVault("cert-manager", pki === "pki" ? {} : { path: `${pki}/sign/${kubernetesLogin.mountOf(name)}` }),
     ...(vault && has("openbao-injector") ? { "openbao-injector": { settings: vault } } : {}),
-    ...(appsOf(cluster, downstream) === "agent" ? agent(site) : {}),
+    ...(appsOf(cluster, downstream) === "agent" ? agent(site, appsLayoutOf(cluster, downstream)) : {}),
     ...(has("proxmox-csi") ? proxmoxVolumes(site) : {}),
     ...(has("harvester-csi") ? { "snapshot-controller": true } : {}),
     ...monitoring(name, site),
@@ -44,6 +45,10 @@ export function appsOf({ apps }: DownstreamClusterConfig, downstream: Downstream
   return apps ?? downstream.apps;
 }
 
+export function appsLayoutOf({ appsLayout }: DownstreamClusterConfig, downstream: DownstreamConfig): AppsLayout {
+  return appsLayout ?? downstream.appsLayout ?? "single";
+}
+
 /** Returns the server as downstream clusters reach it. */
 function vaultAccess({ downstream: { vault }, offers }: Site): Record<string, unknown> | undefined {
   if (vault === true) return { url: `https://${offers.openbao?.host ?? "openbao"}:8200`, privateAuthority: true };
@@ -53,12 +58,13 @@ function vaultAccess({ downstream: { vault }, offers }: Site): Record<string, un
 }
 
 /** The cluster reads the repository with its own Argo CD, and its agent reports to the management cluster. */
-function agent({ offers, facts }: Site): Settings {
+function agent({ offers, facts }: Site, apps: AppsLayout): Settings {
   if (!offers.argocd) return {};
+  const layout = apps === "single" ? "downstream" : "downstream-workloads";
   const { url, revision, username } = offers.argocd.repository;
   const principal = offers["argocd-agent-principal"]?.host ?? `argocd-agent.${facts.domain}`;
   return {
-    argocd: { settings: { repository: { url, revision, layout: "downstream", ...(username ? { username } : {}) } } },
+    argocd: { settings: { repository: { url, revision, layout, ...(username ? { username } : {}) } } },
     "argocd-agent": { settings: { principal, mode: "autonomous" } },
     reloader: true,
   };

@@ -35,7 +35,7 @@ import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import type { LossSettings } from "../../../operations/downstream/machine-loss.ts";
-import { appsOf, type Site } from "./implied-addons.ts";
+import { appsLayoutOf, appsOf, type Site } from "./implied-addons.ts";
 import { gatewayAuthority, metricsReceiverOf } from "./management.ts";
 import { isMetricsLogin, openbaoAuthority, sourceOf } from "./secret-sources.ts";
 
@@ -99,7 +99,9 @@ export function planServices(
     ...(receiver && Object.keys(passwords).length > 0 ? metricsRoute(receiver, passwords) : []),
   ];
   const secrets = [...sources.values()].flatMap(({ secret }) => secret ?? []);
-  const pushed = clusters.filter(({ config }) => appsOf(config, downstream) === "push").map(({ name }) => name);
+  const pushed = clusters
+    .filter(({ config }) => appsOf(config, downstream) === "push")
+    .map(({ name, config }) => ({ name, layout: appsLayoutOf(config, downstream) }));
   return {
     ...(sources.size > 0 ? { shared: { secrets, objects } } : {}),
     byCluster: Object.fromEntries(byCluster),
