@@ -264,13 +264,15 @@ export interface AddonTemplate {
   selector: Record<string, string>;
   /** True if the cluster has downstream clusters, which get their add-ons from other profiles. @default false */
   skipsDownstream?: true;
+  /** True for an own add-on of a downstream cluster: no label selects it, only the cluster's name. @default false */
+  isPrivate?: true;
   values: Values;
   objectsBefore: KubernetesObject[];
   objects: KubernetesObject[];
 }
 
 /** Plan of one add-on in one cluster. Contains plain values and no secrets. */
-export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownstream"> {
+export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownstream" | "isPrivate"> {
   name: string;
   description: string;
   /** Chart version; empty without a chart. */

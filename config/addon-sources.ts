@@ -5,14 +5,27 @@ import { isObject } from "./is-object.ts";
 import { type ParsedManifests, parseManifests } from "./manifest-files.ts";
 import type { PatchReader } from "./patch-sources.ts";
 import { type Problem, pathOf } from "./problems.ts";
+import { valueAt } from "./schema-tree.ts";
 import { type ChartFolder, sitePath } from "./site-files.ts";
 
 /** Reads the folder of a chart by its path relative to the stack file. */
 export type ChartReader = (name: string) => ChartFolder;
 
+type Addons = Record<string, boolean | ClusterAddon>;
+
+/** Returns the add-ons of a cluster, those of all its downstream clusters and those of each one, with their paths. */
+export function addonLists(cluster: unknown): { keys: string[]; addons: Addons }[] {
+  const names = Object.keys(valueAt(cluster, ["downstream", "clusters"]) ?? {});
+  return [[], ["downstream"], ...names.map((name) => ["downstream", "clusters", name])].flatMap((parent) => {
+    const keys = [...parent, "addons"];
+    const addons = valueAt(cluster, keys);
+    return isObject(addons) ? [{ keys, addons: addons as Addons }] : [];
+  });
+}
+
 /** Writes `{ file: name }` in the manifests of a cluster as `@name`, in place. Patches have both forms. */
 export function respellFiles(cluster: unknown): void {
-  const addons = isObject(cluster) && isObject(cluster.addons) ? Object.values(cluster.addons) : [];
+  const addons = addonLists(cluster).flatMap((list): unknown[] => Object.values(list.addons));
   const isFile = (entry: unknown): entry is { file: string } =>
     isObject(entry) && Object.keys(entry).join() === "file" && typeof entry.file === "string";
   for (const addon of addons.filter(isObject)) {
@@ -21,17 +34,16 @@ export function respellFiles(cluster: unknown): void {
   }
 }
 
-/** Adds the content of their files to the add-ons, in place. */
-export function readAddonFiles(
-  addons: Record<string, boolean | ClusterAddon>,
-  readFile: PatchReader,
-  readChart: ChartReader,
-): Problem[] {
+/** Adds the content of their files to the add-ons of a stack file, in place. */
+export function readAddonFiles(cluster: object, readFile: PatchReader, readChart: ChartReader): Problem[] {
   const problems: Problem[] = [];
-  for (const [name, addon] of Object.entries(addons)) {
+  const all = addonLists(cluster).flatMap(({ keys, addons }) =>
+    Object.entries(addons).map(([name, addon]) => ({ at: [...keys, name], addon })),
+  );
+  for (const { at, addon } of all) {
     if (typeof addon !== "object") continue;
     const report = (problem: Omit<Problem, "path"> | undefined, ...keys: PropertyKey[]) => {
-      if (problem) problems.push({ path: pathOf(["addons", name, ...keys]), ...problem });
+      if (problem) problems.push({ path: pathOf([...at, ...keys]), ...problem });
     };
     for (const [index, entry] of (addon.manifests ?? []).entries()) {
       if (typeof entry !== "string") continue;
@@ -39,7 +51,8 @@ export function readAddonFiles(
       addon.manifestFiles = { ...addon.manifestFiles, [entry]: objects };
       report(problem, "manifests", index);
     }
-    if (addon.chart?.path === undefined) continue;
+    // The plan refuses folders in downstream clusters.
+    if (addon.chart?.path === undefined || at[0] === "downstream") continue;
     const { chart, problem } = chartIn(addon.chart.path, readChart);
     if (chart) addon.localChart = chart;
     report(problem, "chart", "path");

@@ -50,12 +50,6 @@ const chartOverride = z.strictObject({
   omitValues: z.array(z.string().min(1)).optional(),
 });
 
-/** An add-on of a downstream cluster. */
-export const downstreamAddon = addonSettings.extend({
-  /** Another version of the add-on's chart. */
-  chart: chartOverride.optional(),
-});
-
 export const manifest = z.looseObject({
   /** API group and version, such as `apps/v1`. */
   apiVersion: z.string().regex(/^([a-z0-9.-]+\/)?v\d\w*$/, 'an API version such as "apps/v1"'),
@@ -72,7 +66,7 @@ export const manifest = z.looseObject({
 
 /** An add-on in a cluster's stack file: one of the catalogue, or the user's own. */
 export const clusterAddon = addonSettings.extend({
-  /** Delivery of this add-on. @default the cluster's `delivery` */
+  /** Delivery of this add-on; not in downstream clusters. @default the cluster's `delivery` */
   delivery: delivery.optional(),
   /** Helm chart of your own add-on, or [another version](upgrade.md#versions-of-charts) of a chart of the catalogue. */
   chart: chartOverride
@@ -84,7 +78,7 @@ export const clusterAddon = addonSettings.extend({
         .optional(),
       /** Name of the chart in the repository. @default the add-on's */
       name: chartName.optional(),
-      /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. */
+      /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. Not in downstream clusters. */
       path: z.string().optional(),
     })
     .optional(),
@@ -104,6 +98,9 @@ export const clusterAddon = addonSettings.extend({
    */
   provides: providedElsewhere.optional(),
 });
+
+/** An add-on of a downstream cluster has the same keys. The plan refuses those that no engine can follow. */
+export const downstreamAddon = clusterAddon;
 
 export type Manifest = z.output<typeof manifest>;
 

@@ -57,7 +57,7 @@ export function checkCluster(
   respellFiles(read.value);
   const { config, problems } = check(clusterSchema, read.value, written, { key: sharedKey, shape: sharedSchema.shape });
   problems.push(...read.problems);
-  if (config) problems.push(...withWrittenIndexes(readAddonFiles(config.addons, readPatch, readChart), config));
+  if (config) problems.push(...withWrittenIndexes(readAddonFiles(config, readPatch, readChart), config));
   const name = config?.name ?? stack;
   const { error } = clusterName.safeParse(name);
   const wrongName = problemIf(config && error, {

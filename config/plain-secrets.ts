@@ -34,6 +34,10 @@ function textProblems(text: string, path: PropertyKey[]): Problem[] {
     return [{ path: place, message: `${mistaken[0]} does not refer to a secret`, allowed }];
   }
   if (text.search(secretReference) < 0 || referencePaths.test(place)) return [];
+  if (/^downstream\.(clusters\.[^.]+\.)?addons\b/.test(place)) {
+    const message = "cannot refer to a secret, because the add-ons of downstream clusters are stored in plain text";
+    return [{ path: place, message, hint: "create the Secret with an ExternalSecret, and give its name to the chart" }];
+  }
   const allowed = "in patches, in machine.registryCredentials, and in values of add-ons";
   return [{ path: place, message: "cannot refer to a secret", allowed }];
 }

@@ -10,6 +10,7 @@ import { stackPatches } from "../machines/config/stack-patches.ts";
 import { ownExtensions } from "../machines/nodes/node-extensions.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
 import { loadedModules } from "../machines/nodes/node-provisions.ts";
+import { mergeAddons } from "../stacks/plan/downstream/addons.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import { type NamedVersions, namedVersions } from "./charts/other-versions.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
@@ -77,7 +78,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
     chartVersions: namedVersions(files),
-    ownAddons: clusters.flatMap((config) => {
+    ownAddons: clusters.flatMap(withDownstream).flatMap((config) => {
       const release = files.shared.releases[config.release];
       return ownAddons(release ? withOwnVersions(config, { release }) : config, catalogue());
     }),
@@ -89,6 +90,17 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     ),
     metal: Object.entries(files.clusters).flatMap(([stack, config]) => metalOf(stack, config, files.shared)),
   };
+}
+
+/** Returns a cluster, and a copy with the release and the add-ons of each of its downstream clusters. */
+function withDownstream(config: ClusterConfig): ClusterConfig[] {
+  const { clusters = {}, addons: common = {} } = config.downstream ?? {};
+  const others = Object.values(clusters).map(({ release = config.release, addons }) => ({
+    ...config,
+    release,
+    addons: mergeAddons(common, addons),
+  }));
+  return [config, ...others];
 }
 
 function bridgesOf(

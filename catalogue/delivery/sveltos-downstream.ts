@@ -66,12 +66,14 @@ export function downstreamProfiles(
   clusters: readonly DownstreamPlatform[],
   tenant?: DownstreamPlatform,
 ): KubernetesObject[] {
-  const rendered = clusters.map((cluster) => ({
-    cluster,
-    profiles: addonProfiles(sveltosAddons(cluster.addons), cluster.facts),
-    /** Final names of finished profiles and ConfigMaps. */
-    names: new Map<string, string>(),
-  }));
+  const rendered = clusters.map((cluster) => {
+    const profiles = addonProfiles(sveltosAddons(cluster.addons), cluster.facts);
+    const unshared = unsharedAddons(cluster);
+    const own = [...unshared].flatMap((addon) => profiles.get(addon) ?? []);
+    /** Final names of profiles and ConfigMaps, as far as they are known. */
+    const names = new Map(own.map(({ metadata: { name } }) => [name, `${cluster.name}-${name}`]));
+    return { cluster, profiles, unshared, names };
+  });
   const done = new Map<string, KubernetesObject>();
   const offer = (addon: string, source: DownstreamPlatform) => {
     for (const object of tenantProfiles(addon, source, clusters, done))
@@ -82,11 +84,12 @@ export function downstreamProfiles(
     inOrder(clusters),
   )) {
     const having = rendered.filter(({ profiles }) => profiles.has(addon));
-    const alike = largestGroup(having, ({ profiles, names }) =>
+    const sharing = having.filter(({ unshared }) => !unshared.has(addon));
+    const alike = largestGroup(sharing, ({ profiles, names }) =>
       JSON.stringify(named(profiles.get(addon) ?? [], names)),
     );
     const getting = alike.map(({ cluster }) => cluster);
-    const [first] = alike;
+    const first = alike[0] ?? having.find(({ cluster }) => !isPrivate(addon, cluster));
     // A tenant would wait for the profile of another cluster, or get its settings.
     const isApart = tenant && first && dependsOnOwn(first.profiles.get(addon) ?? [], first.names);
     if (isApart) offer(addon, first.cluster);
@@ -105,6 +108,19 @@ export function downstreamProfiles(
   const objects = [...done.values()].sort((a, b) => isProfile(a) - isProfile(b));
   const namespaces = namespaceProfiles(tenant ? [...clusters, tenant] : clusters);
   return guarded(withOwners(objects, namespaceOwners(objects, namespaces)), namespaces);
+}
+
+function isPrivate(addon: string, { addons }: DownstreamPlatform): boolean {
+  return addons.some(({ name, template }) => name === addon && template?.isPrivate);
+}
+
+/** Returns a cluster's own add-ons, and those that wait for one: Sveltos deploys a profile with its dependencies. */
+function unsharedAddons({ addons }: DownstreamPlatform): Set<string> {
+  const names = new Set<string>();
+  for (const { name, template, after } of addons) {
+    if (template?.isPrivate || after.some((other) => names.has(other))) names.add(name);
+  }
+  return names;
 }
 
 /**
@@ -182,7 +198,10 @@ export function groupByContent<T extends DownstreamPlatform>(
       const addon = cluster.addons.find((each) => each.name === name);
       return addon ? [{ cluster, addon }] : [];
     });
-    const alike = largestGroup(having, ({ cluster, addon }) => textOf(cluster, addon));
+    const alike = largestGroup(
+      having.filter(({ cluster }) => !isPrivate(name, cluster)),
+      ({ cluster, addon }) => textOf(cluster, addon),
+    );
     const getting = alike.map(({ cluster }) => cluster);
     const common = commonSelector(name, getting, clusters);
     const [first] = alike;

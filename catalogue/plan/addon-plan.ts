@@ -87,10 +87,12 @@ export function planAddons(
     problems.push(...fixedValueProblems(one.addon, catalogueValues, one.values));
     problems.push(...otherKinds(catalogueValues, one.values, ["addons", name, "values"]));
     const template = one.delivery === "sveltos" && anywhere?.(one).content;
+    const isPrivate = isDownstream && !known.some((addon) => addon.name === name);
+    const selection = isPrivate ? { selector: {}, isPrivate } : { selector: selectorOf(one.addon, facts.labels) };
     return {
       ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
       ...(byGit.includes(name) ? { fromGit: true as const } : {}),
-      ...(template ? { template: { selector: selectorOf(one.addon, facts.labels), ...scope, ...template } } : {}),
+      ...(template ? { template: { ...selection, ...scope, ...template } } : {}),
     };
   });
   const defined = kindsOf(chosen);

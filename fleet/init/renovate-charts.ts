@@ -4,6 +4,7 @@ import type { Addon } from "../../catalogue/addon.ts";
 import { builtInFiles, loadEntry } from "../../catalogue/addons/index.ts";
 import { addonFiles, useAddonsOf } from "../../catalogue/plan/addon-folder.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { addonLists } from "../../config/addon-sources.ts";
 import { checkStackFiles } from "../../config/load.ts";
 
 /** JSONata. `$sources` has the repository and the chart of each add-on. Renovate does not resolve merge keys. */
@@ -73,6 +74,7 @@ function chartSources(folder: string): string[][] {
   const addons = addonsOf(folder);
   const clusters = existsSync(folder) ? Object.values(checkStackFiles(folder).clusters) : [];
   const own = clusters
+    .flatMap(addonLists)
     .flatMap(({ addons }) => Object.entries(addons))
     .flatMap(([addon, entry]) => {
       const { repository, name = addon } = (typeof entry === "object" && entry.chart) || {};

@@ -1,15 +1,16 @@
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { releaseChartProblems } from "../../catalogue/versions/version-problems.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { addonLists } from "../../config/addon-sources.ts";
 import { locate, type Problem, type StackFiles, sharedKey, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { sharedStack } from "../names.ts";
 
 /** Checks the charts that the releases name. It needs all clusters, because each can define own add-ons. */
 export function namedChartProblems({ shared, clusters }: StackFiles): Problem[] {
-  const own = Object.values(clusters).flatMap(({ addons }) =>
-    Object.keys(addons).filter((name) => valueAt(addons, [name, "chart", "repository"])),
-  );
+  const own = Object.values(clusters)
+    .flatMap(addonLists)
+    .flatMap(({ addons }) => Object.keys(addons).filter((name) => valueAt(addons, [name, "chart", "repository"])));
   const problems = Object.entries(shared.releases).flatMap(([name, { charts }]) =>
     charts ? releaseChartProblems(name, charts, catalogue(), [autoscalerChart.name, ...own]) : [],
   );

@@ -146,7 +146,9 @@ describe("Argo CD", () => {
       async function deploy(layout: AppsLayout, names: string[]): Promise<void> {
         const revision = commit(management, checkout);
         const repository = { url: "https://git.example.net/platform/clusters.git", revision: "HEAD" };
-        management.apply(replaced(clusterApps([{ name: cluster, layout }], repository, mode === "agent"), addresses));
+        const wanted = replaced(clusterApps([{ name: cluster, layout }], repository, mode === "agent"), addresses);
+        // After a refresh, Argo CD is the manager of the generators. Pulumi and the engines also force their fields.
+        management.run("kubectl apply --server-side --force-conflicts -f -".split(" "), {}, JSON.stringify(wanted));
         await eventually(() => {
           management.kubectl(
             "annotate applicationset downstream-apps -n argocd --overwrite argocd.argoproj.io/application-set-refresh=true",

@@ -1,13 +1,20 @@
 /**
  * Add-on settings of a downstream cluster, and their paths in the stack file: for all clusters, or only for this one.
  */
-import type { Addon } from "../../../catalogue/addon.ts";
+import type { Addon, AddonPlan } from "../../../catalogue/addon.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
-import { type DownstreamClusterConfig, type DownstreamConfig, type Problem, pathOf } from "../../../config/index.ts";
+import type { ClusterAddon } from "../../../config/addons.ts";
+import {
+  type DownstreamClusterConfig,
+  type DownstreamConfig,
+  type Problem,
+  pathOf,
+  problemIf,
+} from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 
-type Settings = DownstreamConfig["addons"];
+type Settings = Record<string, boolean | ClusterAddon>;
 
 export function mergeAddons(common: Settings, own: Settings): Settings {
   const merged = Object.entries(own).map(([name, above]) => [name, mergeSettings(common[name], above)] as const);
@@ -21,7 +28,42 @@ function mergeSettings(below: Settings[string] | undefined, above: Settings[stri
   for (const key of ["settings", "values", "chart"] as const) {
     if (below[key] && above[key]) merged[key] = mergeValues(below[key], above[key]);
   }
+  if (above.manifests) merged.manifestFiles = above.manifestFiles;
   return merged;
+}
+
+/** Endings of the profiles, ConfigMaps and Applications of an add-on. */
+const endings: readonly string[] = ["", "-before", "-namespace", "-objects", "-values"];
+
+/** Rejects own add-ons whose objects in the management cluster, `<cluster>-<add-on>`, could replace those of another. */
+export function ownNameProblems(
+  clusters: Readonly<Record<string, readonly AddonPlan[]>>,
+  paths: AddonPaths,
+): Problem[] {
+  const all = Object.entries(clusters).flatMap(([cluster, addons]) =>
+    addons.map(({ name, template }) => ({
+      cluster,
+      name,
+      isOwn: template?.isPrivate,
+      objects: endings.map((ending) => `${cluster}-${name}${ending}`),
+    })),
+  );
+  const users = Map.groupBy(
+    all.flatMap((addon) => addon.objects.map((object) => ({ object, addon }))),
+    ({ object }) => object,
+  );
+  return all
+    .filter(({ isOwn }) => isOwn)
+    .flatMap((own) => {
+      const other = own.objects.flatMap((object) => users.get(object) ?? []).find(({ addon }) => addon !== own);
+      return problemIf(other || /^apps(-|$)/.test(own.name), {
+        path: paths(own.cluster).pathOfAddon(own.name),
+        message: other
+          ? `needs the name ${other.object} in the management cluster, as does ${other.addon.name} of ${other.addon.cluster}`
+          : "has a name that is reserved for the Applications of downstream.apps",
+        hint: `use another name, such as my-${own.name}`,
+      });
+    });
 }
 
 /** Maps a cluster to the stack file paths of its add-ons. */

@@ -13,6 +13,7 @@ import {
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
+import { downstreamKeyProblems } from "../../../catalogue/plan/downstream-keys.ts";
 import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
@@ -36,7 +37,7 @@ import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { unusedAddresses } from "../network/downstream.ts";
-import { addonPaths } from "./addons.ts";
+import { addonPaths, ownNameProblems } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 import { plannedNodes } from "./planned-nodes.ts";
 
@@ -83,13 +84,18 @@ export function planPlatform(
   // Tenants get the shared profiles, whatever their number of workers.
   const hasTenants = downstream.crossplane && unusedAddresses(downstream).length > 0;
   for (const target of targets) {
-    const ownConfig = withBackupAddons(configOf(target, site), {});
+    const written = configOf(target, site);
+    const refused = downstreamKeyProblems(written, catalogue());
+    const ownConfig = withBackupAddons(written, {});
     const planFor = (assumesTwo: boolean) => {
       const facts = factsOf(target, downstream, management, plannedNodes(target.name, target.config, assumesTwo));
       const platformFacts = downstreamFacts(facts, downstream.crossplane);
       const plan = planWithBarman(
         ownConfig,
-        (each) => planAddons(each, platformFacts, entries(), "repository"),
+        (each) =>
+          refused.length > 0
+            ? { addons: [], problems: refused }
+            : planAddons(each, platformFacts, entries(), "repository"),
         (addons) => planDownstreamBackups(target.name, ownConfig, addons, site).backups,
       );
       return { ...plan, facts, platformFacts };
@@ -145,7 +151,10 @@ export function planPlatform(
     ...routes(platforms, downstream, management),
   ];
   const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
-  return { addons, addonFacts, backups, objects, files, parts, problems, warnings };
+  problems.push(...ownNameProblems(addons, places));
+  // Each cluster reports a mistake in `downstream.addons`.
+  const distinct = new Map(problems.map((problem) => [JSON.stringify(problem), problem]));
+  return { addons, addonFacts, backups, objects, files, parts, problems: [...distinct.values()], warnings };
 }
 
 /** Returns a cluster with Crossplane and the settings for all clusters; undefined if there are no tenants. */
@@ -156,8 +165,8 @@ function tenantOf([first]: readonly DownstreamPlatform[], { downstream }: Site):
     id: 1,
     release: first.facts.releaseName,
     delivery: "sveltos",
-    addons: { crossplane },
   });
+  config.addons = { crossplane };
   return { ...first, addons: planAddons(config, first.facts, entries(), "repository").addons };
 }
 
@@ -197,13 +206,17 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
   const { cilium } = addons;
   const configured = typeof cilium === "object" ? cilium : {};
   const router = { address: gateway, asn: routerAsn };
-  return clusterSchema.parse({
+  const parsed = clusterSchema.parse({
     id: addresses.clusterId,
     release: releaseName,
     labels,
     provided: downstream.provided,
     backup: config.backup,
     delivery: "sveltos",
+  });
+  // The add-ons are already checked, and contain their files.
+  return {
+    ...parsed,
     addons: {
       ...addons,
       // Each node announces load-balancer addresses to the router. Pod addresses are not announced.
@@ -213,7 +226,7 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
         values: mergeValues(downstream.platform === "argocd" ? stableCertificates : {}, configured.values ?? {}),
       },
     },
-  });
+  };
 }
 
 /** Argo CD renders charts repeatedly, and certificates that Helm generates would differ each time. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
+import { clusterApps } from "../../../../catalogue/addons/argocd/cluster-apps.ts";
 import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
 import { argocdFor } from "../../../../lab/kubernetes/engines/argocd.ts";
 import { objectsOf, sveltosFor } from "../../../../lab/kubernetes/engines/sveltos.ts";
@@ -140,6 +141,32 @@ describe("the platform of a downstream cluster with Argo CD", () => {
       undefined,
       "nothing of it is in sol",
     );
+  });
+
+  it("changes to an Application for each workload and back, and keeps the objects", async () => {
+    applyAll();
+    rig.writeKubeconfig();
+    const map = (name: string): string => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }`;
+    rig.git.push({
+      "clusters/media/apps/kustomization.yaml": "resources: [notes.yaml, wiki.yaml, shop/map.yaml]",
+      "clusters/media/apps/notes.yaml": map("notes"),
+      "clusters/media/apps/wiki.yaml": map("wiki"),
+      "clusters/media/apps/shop/map.yaml": map("shop"),
+    });
+    const ids = new Set<unknown>();
+    for (const layout of ["single", "workloads", "single"] as const) {
+      rig.apply(clusterApps([{ name: "media", layout }], { url: TestRepository.url, revision: "HEAD" }, false));
+      await rig.pass(200);
+      for (const entry of ["notes.yaml", "wiki.yaml", "shop"]) {
+        const { metadata } =
+          rig.media.get("v1", "ConfigMap", entry.replace(".yaml", ""), "default") ?? assert.fail(entry);
+        const owner = metadata.annotations?.["argocd.argoproj.io/tracking-id"]?.split(":")[0];
+        assert.equal(owner, layout === "single" ? "media-apps" : `media-apps-${entry}`);
+        ids.add(metadata.uid);
+      }
+      assert.equal(applications().filter((name) => name.startsWith("media-apps")).length, layout === "single" ? 1 : 3);
+    }
+    assert.equal(ids.size, 3);
   });
 
   it("requires permission to read the kubeconfig", async () => {

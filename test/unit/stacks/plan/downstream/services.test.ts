@@ -125,3 +125,19 @@ describe("services of downstream clusters", () => {
     });
   });
 });
+
+describe("an Application for each workload", () => {
+  for (const apps of ["push", "agent"]) {
+    for (const settings of [{}, { delivery: "git" }, { delivery: "git", platform: "argocd" }]) {
+      it(`is only for the cluster that asks, with ${apps} and ${JSON.stringify(settings)}`, () => {
+        const clusters = { media: { id: 1, appsLayout: "workloads" }, dev: { id: 2 } };
+        const { facts, addons, downstream } = planned({ apps, vault: true, clusters, ...settings });
+        const delivered = settings.delivery ? repositoryPart(facts, addons, downstream).files : downstream?.platform;
+        assert.match(JSON.stringify(delivered), /path\.filenameNormalized/);
+        const sets = JSON.stringify(apps === "push" ? downstream?.platform : downstream?.addons);
+        const found = new Set(sets.match(/clusters\/(media|dev)\/apps(\/\*)?(?=")/g));
+        assert.deepEqual(found, new Set(["clusters/dev/apps", "clusters/media/apps/*"]));
+      });
+    }
+  }
+});

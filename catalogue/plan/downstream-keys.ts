@@ -1,0 +1,41 @@
+/** Keys of add-ons that cannot work in a downstream cluster, where an engine of the management cluster installs them. */
+import { type ClusterConfig, type Problem, pathOf, problemIf } from "../../config/index.ts";
+import type { Addon } from "../addon.ts";
+
+/** Returns problems with paths that begin with `addons`. */
+export function downstreamKeyProblems({ addons }: ClusterConfig, catalogue: readonly Addon[]): Problem[] {
+  return Object.entries(addons).flatMap(([name, addon]): Problem[] => {
+    if (typeof addon !== "object") return [];
+    const at = (...keys: string[]): string => pathOf(["addons", name, ...keys]);
+    const usual = catalogue.find((entry) => entry.name === name)?.namespace.name;
+    return [
+      ...problemIf(addon.delivery, {
+        path: at("delivery"),
+        message: "cannot be set, because the engine in downstream.platform delivers all add-ons of downstream clusters",
+        hint: "remove it",
+      }),
+      ...problemIf(!usual && addon.chart?.path !== undefined, {
+        path: at("chart", "path"),
+        message:
+          "is a folder of the site, which the engine that installs the add-ons of downstream clusters cannot read",
+        hint: "publish the chart and set repository and version instead, or deploy it from Git with downstream.apps",
+      }),
+      ...problemIf(!usual && addon.provides?.includes("cni"), {
+        path: at("provides"),
+        message: "cannot contain cni in a downstream cluster",
+        hint: "for your own network plugin, use a cluster with its own stack",
+      }),
+      ...problemIf(usual && (addon.namespace ?? usual) !== usual, {
+        path: at("namespace"),
+        value: addon.namespace,
+        message: "cannot be set for an add-on of the catalogue in a downstream cluster",
+        allowed: usual,
+      }),
+      ...problemIf(addon.keepNamespace, {
+        path: at("keepNamespace"),
+        message: "cannot be set in a downstream cluster, where the engine creates the namespace and never deletes it",
+        hint: "remove it",
+      }),
+    ];
+  });
+}
