@@ -1,6 +1,7 @@
 /** Placeholders: unique values that are replaced in the planner's output with the expressions that they represent. */
 import type { Infrastructure } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import { clusterLabel } from "../../../facts/downstream-names.ts";
 import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 
 export const placeholders = {
@@ -86,7 +87,8 @@ export function expressions(): [string, string][] {
   return [
     [
       `\n    ${placeholders.label}: ${placeholders.label}`,
-      "{{- range $key, $value := $c.spec.labels }}\n    {{ $key | quote }}: {{ $value | quote }}{{- end }}",
+      // With the name of another cluster in this label, a tenant would get the profiles of that cluster.
+      `{{- range $key, $value := $c.spec.labels }}{{ if ne $key "${clusterLabel}" }}\n    {{ $key | quote }}: {{ $value | quote }}{{ end }}{{- end }}`,
     ],
     [
       `\n    ${placeholders.annotation}: ${placeholders.annotation}`,

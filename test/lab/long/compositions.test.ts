@@ -204,6 +204,12 @@ describe("Crossplane: TenantCluster", function () {
     }
   });
 
+  it("keeps the cluster's name in the label that selects its own profiles", () => {
+    const key = "cluster.x-k8s.io/cluster-name";
+    const [cluster] = manifests(compose({ ...media, spec: { ...(media.spec as object), labels: { [key]: "dev" } } }));
+    assert.equal(cluster?.metadata.labels?.[key], "media");
+  });
+
   it("only deletes the Cluster, and Cluster API deletes the other objects", () => {
     const policies = wrappers(compose(media)).map((object) => [nameOf(object), object.spec.managementPolicies.join()]);
     const others = policies.filter(([, policy]) => policy !== "Observe,Create,Update");
