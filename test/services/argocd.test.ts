@@ -20,7 +20,7 @@ import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { downstream, folder, named, objectOf, replaced, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
-import { serveChart, startArgo } from "./support/argocd.ts";
+import { serveChart, startArgo, startCollector } from "./support/argocd.ts";
 import { chartFolder, install, manifests, render } from "./support/controllers.ts";
 import { commit, serveGit } from "./support/git.ts";
 import { reportReady } from "./support/statuses.ts";
@@ -66,6 +66,7 @@ describe("Argo CD", () => {
     install(management, routes, "monitoring");
     install(media, [...routes, ...certificates.filter(({ kind }) => kind === "CustomResourceDefinition")], "default");
     media.kubectl("create clusterrolebinding argocd --clusterrole cluster-admin --user argocd");
+    startCollector(media);
 
     cpSync(join(folder, "repository"), checkout, { recursive: true });
     addresses["https://git.example.net/platform/clusters.git"] = await serveGit(management, checkout);

@@ -26,9 +26,7 @@ export async function startArgo(servers: Servers, release: Release): Promise<voi
   });
   servers.kubectl('patch secret argocd-secret -n argocd -p {"stringData":{"server.secretkey":"test"}}');
 
-  // The garbage collector completes the deletions of Argo CD.
-  const collector = ["--controllers=garbagecollector", "--leader-elect=false", "--secure-port=0"];
-  servers.start(["kube-controller-manager", `--kubeconfig=${servers.env.KUBECONFIG}`, ...collector]);
+  startCollector(servers);
 
   const [redis, repository] = [await freePort(), await freePort()];
   servers.start(["redis-server", "--bind", "127.0.0.1", "--port", `${redis}`, "--save", ""]);
@@ -52,6 +50,12 @@ export async function startArgo(servers: Servers, release: Release): Promise<voi
     `--argocd-repo-server=127.0.0.1:${repository}`,
     ...["metrics", "probe", "webhook"].map((name) => `--${name}-addr=127.0.0.1:0`),
   ]);
+}
+
+/** Starts the garbage collector, which completes the deletions of Argo CD. */
+export function startCollector(servers: Servers): void {
+  const flags = ["--controllers=garbagecollector", "--leader-elect=false", "--secure-port=0"];
+  servers.start(["kube-controller-manager", `--kubeconfig=${servers.env.KUBECONFIG}`, ...flags]);
 }
 
 /** Serves a repository with one chart. Returns its URL. */
