@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { type DownstreamPreview, measureDownstream } from "./downstream.ts";
 import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
@@ -19,6 +20,7 @@ Usage
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
   --recovery            only the recovery of 6 nodes and the memory for snapshots; writes no page
+  --downstream          only previews with 1 and 10 downstream clusters; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -31,6 +33,7 @@ Options
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
+    downstream: { type: "boolean" },
     recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
     clusters: { type: "string", default: "3,10,100" },
@@ -64,6 +67,12 @@ async function run(): Promise<void> {
     useShellEnvironment();
     print("installing the package");
     install(folder, tarball || pack(folder));
+    const downstream: DownstreamPreview[] = [];
+    for (const count of values.downstream || !(quick || tarball || values.recovery) ? [1, 10] : []) {
+      print(`downstream clusters: ${count}`);
+      downstream.push(await measureDownstream(join(folder, "downstream"), count));
+    }
+    if (values.downstream) return console.log(aimsTable(linesOf({ nodes, clusters, downstream })));
     const hasRecovery = values.recovery || !(quick || tarball);
     if (hasRecovery) print("first `up` and `recover`, in real time");
     const recovery = hasRecovery ? await measureRecovery(join(folder, "recovery")) : undefined;
@@ -77,7 +86,7 @@ async function run(): Promise<void> {
     const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview, recovery, snapshots, tarball };
+      const results = { nodes, clusters, plainPreview, recovery, snapshots, downstream, tarball };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };

@@ -1,3 +1,4 @@
+import type { DownstreamPreview } from "./downstream.ts";
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
@@ -20,13 +21,15 @@ export interface Results {
   plainPreview?: PlainPreview;
   /** A small and a large snapshot of etcd. */
   snapshots?: SnapshotMemory[];
+  /** Few and many downstream clusters. */
+  downstream?: DownstreamPreview[];
   recovery?: RecoveryTime;
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
-export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [] }: Results): Line[] {
+export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [], downstream = [] }: Results): Line[] {
   return [
     ...nodes.flatMap(upgradeLine),
     ...(recovery ? [recoveryLine(recovery)] : []),
@@ -35,6 +38,7 @@ export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [
     ...additionalCostLines(nodes),
     ...growthLines("nodes", nodes, (at) => at.nodesPerCluster),
     ...growthLines("clusters", clusters, (at) => at.clusters),
+    ...downstreamLines(downstream),
     ...snapshotLines(snapshots),
     ...clusters.slice(-1).map(({ clusters: count, images, downloads }) => ({
       what: `image downloads, ${count} clusters`,
@@ -60,6 +64,13 @@ function recoveryLine({ nodes, upMs, recoverMs }: RecoveryTime): Line {
     [recoverMs, upMs],
     duration,
   );
+}
+
+function downstreamLines([few, many]: DownstreamPreview[]): Line[] {
+  if (!few || !many) return [];
+  const what = `\`preview\` with ${many.clusters} downstream clusters`;
+  const times = [many.wallMs, few.wallMs] as const;
+  return [ratioLine(what, many.clusters / few.clusters, `that with ${few.clusters}`, times, duration)];
 }
 
 function snapshotLines([small, large]: SnapshotMemory[]): Line[] {

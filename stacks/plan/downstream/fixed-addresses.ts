@@ -58,7 +58,7 @@ function changeProblems(
   const origin = source === "ID" ? ", and they follow from this ID and downstream.network" : "";
   const message = `${name} would lose its API, because the addresses of a running cluster cannot change${origin}`;
   const allowed =
-    key === "vip" && source === "ID"
+    key !== "serviceSubnets" && source === "ID"
       ? `the previous values, with ${before.vip} for the API and ${before.pods} for pods`
       : `${key} ${old}`;
   return [

@@ -14,6 +14,8 @@ describe("deployed downstream clusters", () => {
         talos: "v1.11",
         kubernetes: "1.31.4",
         vip: "10.10.40.16",
+        nodes: "10.10.40.17-10.10.40.31",
+        services: "172.17.128.0/20",
         pods: "172.17.0.0/17",
         infrastructure: "proxmox",
         vlanId: 40,

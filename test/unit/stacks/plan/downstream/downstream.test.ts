@@ -294,7 +294,7 @@ describe("downstream clusters of a stack", () => {
 
     it("have separate addresses", () => {
       assert.deepEqual(problems(downstream(1)), [
-        "downstream.clusters.media.id: its addresses belong to lab, a downstream cluster of stack luna (found 1, expected another ID, or other ranges below downstream.network)",
+        "downstream.clusters.media.id: the API address of media (10.10.40.16) and the API address of lab (10.10.40.16) in stack luna overlap (found 1; use another ID, or set downstream.clusters.media.network.vip)",
       ]);
       assert.deepEqual(problems(downstream(2)), [], "in one network, with other IDs");
       const elsewhere = {
@@ -347,7 +347,7 @@ describe("downstream clusters of a stack", () => {
     });
   });
 
-  it("run on the template's host if it uses local storage", () => {
+  it("have a template on each host if disks or images are on local storage", () => {
     const storages = (files: boolean, disks: boolean) => ({
       proxmox: {
         hosts: { pve01: { addresses: ["10.255.0.1"] }, pve02: {}, pve03: {} },
@@ -356,22 +356,14 @@ describe("downstream clusters of a stack", () => {
         imageStorage: "files",
       },
     });
-    const problems = (shared: Record<string, unknown>, more: object = {}) => {
+    const hostsWith = (shared: Record<string, unknown>, more: object = {}) => {
       const files = filesOf({ proxmox: { ...proxmox, ...more }, clusters: { media: { id: 1 } } });
-      try {
-        planCluster("sol", { ...files, shared: testShared(shared) });
-        return [];
-      } catch (error) {
-        assert.ok(error instanceof ConfigError);
-        return error.problems.map(sentence);
-      }
+      return planCluster("sol", { ...files, shared: testShared(shared) }).downstream?.templates.map(({ host }) => host);
     };
-    assert.deepEqual(problems(storages(true, true)), []);
-    assert.deepEqual(problems(storages(false, true)), [
-      'Pulumi.sol.yaml: orrery:cluster.downstream.proxmox.hosts: their VMs are clones of a template on pve01, which Proxmox cannot clone to another host from local storage: files (found ["pve01","pve02","pve03"], expected one host, or shared storage for disks and images)',
-    ]);
-    assert.match(problems(storages(false, false))[0] ?? "", /local storage: disks and files \(/);
-    assert.deepEqual(problems(storages(false, false), { hosts: ["pve02"] }), []);
+    assert.deepEqual(hostsWith(storages(true, true)), ["pve01"]);
+    assert.deepEqual(hostsWith(storages(false, true)), ["pve01", "pve02", "pve03"]);
+    assert.deepEqual(hostsWith(storages(true, false)), ["pve01", "pve02", "pve03"]);
+    assert.deepEqual(hostsWith(storages(false, false), { hosts: ["pve02"] }), ["pve02"]);
   });
 
   it("require one secret each, with a single key", () => {

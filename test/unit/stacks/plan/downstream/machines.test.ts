@@ -8,6 +8,7 @@ import { deployedDownstream } from "../../../../../components/downstream-cluster
 import { replacedBy } from "../../../../../components/downstream-clusters/new-machines.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { homeCluster, homeShared, lan, ownRanges } from "../../../../support/home-site.ts";
 
 describe("machines and networks of downstream clusters", () => {
@@ -22,8 +23,8 @@ describe("machines and networks of downstream clusters", () => {
       stringify({ config: { "orrery:cluster": homeCluster(media, downstream) } }),
     );
     const deployed = before && {
-      nodes: new Map(),
-      urns: [],
+      ...deployedIn({}),
+
       downstream: deployedDownstream(repositoryObjects(before)),
     };
     return planCluster("x", readStackFiles(folder), { deployed }).downstream;
@@ -115,7 +116,7 @@ describe("machines and networks of downstream clusters", () => {
     [{ vip: "192.168.7.110" }, /nodeRange: .* the API address of media/],
     [{ vip: "192.168.9.1" }, /vip: is outside/],
     [{ nodeRange: "192.168.7.240/28" }, /nodeRange: .* own address 192.168.7.255/],
-    [{ podSubnets: ["192.168.0.0/16"] }, /podSubnets: .* nodeSubnet/],
+    [{ podSubnets: ["192.168.7.128/25"] }, /podSubnets: .* nodeSubnet/],
     [{ nodeRange: "192.168.7.101-192.168.7.103" }, /4 nodes, but it has 3 addresses/],
   ];
   for (const [network, message] of collisions) {
@@ -133,6 +134,7 @@ describe("machines and networks of downstream clusters", () => {
   }
 
   const mistakes = [
+    [{ controlPlanes: 3, workers: 12 }, /would have 16 nodes, but it has 15 addresses/],
     [{ workers: { gpu: { pciDevices: ["a"] } } }, /gpu.pciDevices: .*a cluster with its own stack/],
     [{ dataDisksGiB: [100] }, /dataDisksGiB: .*a cluster with its own stack/],
     [{ network: { dhcp: true } }, /dhcp: .*a cluster with its own stack/],

@@ -51,7 +51,7 @@ describe("services of downstream clusters", () => {
     [
       { network: { announcements: "l2" } },
       {},
-      'network.loadBalancerRange: cannot be announced with ARP (found "10.10.50.0/24", expected a range in 10.10.40.0/24 outside of 10.10.40.0/24; for example nodeSubnet: 10.10.40.0/23 and loadBalancerRange: 10.10.41.0/24)',
+      'network.loadBalancerRange: cannot be announced with ARP (found "10.10.50.0/24", expected a range in 10.10.40.0/24; or give each cluster network.loadBalancerRanges)',
     ],
   ] as const) {
     it(`reject ${JSON.stringify(downstream)}`, () => {

@@ -4,7 +4,7 @@ import { vyosCommands } from "../../../../../components/network/router-vyos.ts";
 import { downstreamSchema } from "../../../../../config/downstream.ts";
 import { describe as sentence } from "../../../../../config/problems.ts";
 import { overlap, parseRange } from "../../../../../facts/ranges.ts";
-import { nodeAddressesPerCluster, planDownstreamAddresses } from "../../../../../stacks/plan/network/downstream.ts";
+import { planDownstreamAddresses } from "../../../../../stacks/plan/network/downstream.ts";
 import { downstreamVyosPlan } from "../../../../../stacks/plan/network/router-downstream.ts";
 
 function plan(configured: Record<string, unknown>) {
@@ -95,7 +95,6 @@ describe("addresses of downstream clusters", () => {
       "set protocols bgp listen range 10.10.40.0/24 peer-group 'DOWNSTREAM-101'",
       "",
     ]);
-    assert.ok(14 * nodeAddressesPerCluster <= 500, "the router listens to all of them");
   });
 
   const table: [string, Record<string, unknown>, string[]][] = [
@@ -104,13 +103,6 @@ describe("addresses of downstream clusters", () => {
       { clusters: { media: { id: 3 }, dev: { id: 3 } } },
       [
         "downstream.clusters.dev.id: is the ID of media, and their addresses would be the same (found 3, expected an unused number from 1 to 14)",
-      ],
-    ],
-    [
-      "more nodes than addresses",
-      { clusters: { media: { id: 1, controlPlanes: 3, workers: 12 } } },
-      [
-        "downstream.clusters.media.workers: together with its control planes and a replacement machine, the cluster would have 16 nodes (found 12, expected 15 nodes: a cluster has 16 addresses, and one of them belongs to the API)",
       ],
     ],
     [
@@ -124,7 +116,7 @@ describe("addresses of downstream clusters", () => {
       "a gateway among the nodes",
       { clusters: { media: { id: 1 } }, network: { gateway: "10.10.40.20" } },
       [
-        'downstream.network.gateway: is in the block of a cluster (found "10.10.40.20", expected an address in 10.10.40.0/28 or 10.10.40.240/28)',
+        "downstream.clusters.media.id: the nodes of media (10.10.40.17-10.10.40.31) and the gateway 10.10.40.20 overlap (found 1; use another ID, or set downstream.clusters.media.network.nodeRange)",
       ],
     ],
     [
