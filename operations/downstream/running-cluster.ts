@@ -73,6 +73,15 @@ export function readCredentialsWith(kubeconfig: string, cluster: string, file: C
   return readCredentials(kubectlFor(kubeconfig), cluster, file);
 }
 
+export function downstreamKubeconfig(
+  management: RunningCluster,
+  cluster: string,
+  timeoutSeconds: number,
+): Promise<string> {
+  const tools = new ClusterTools(management, AbortSignal.timeout(timeoutSeconds * 1000));
+  return readCredentials(managementOf(management, tools).kubectl, cluster, "kubeconfig");
+}
+
 /** Needs no Talos API. */
 export async function readDownstreamNodes({ storedKubeconfig }: RunningCluster): Promise<KubernetesNode[]> {
   const access = (await storedKubeconfig?.()) ?? "";

@@ -4,8 +4,8 @@ import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
-import { managementOf, readCredentials } from "../../operations/downstream/running-cluster.ts";
+import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
+import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
 import {
   chartsOf,
@@ -45,8 +45,7 @@ const timeoutSeconds = 30;
 export async function observeCharts(own: RunningCluster, charts: readonly ChartId[]): Promise<ChartsByCluster> {
   const read = async (cluster: string | undefined): Promise<RunningCharts> => {
     if (cluster === undefined) return runningCharts(inventoryOf(own, timeoutSeconds));
-    const { kubectl } = managementOf(own, new ClusterTools(own, AbortSignal.timeout(timeoutSeconds * 1000)));
-    return runningCharts(inventoryWith(await readCredentials(kubectl, cluster, "kubeconfig"), cluster));
+    return runningCharts(inventoryWith(await downstreamKubeconfig(own, cluster, timeoutSeconds), cluster));
   };
   const clusters = [...new Set(charts.map(({ cluster }) => cluster))];
   return new Map(await Promise.all(clusters.map(async (each) => [each, await observe(() => read(each))] as const)));

@@ -35,11 +35,14 @@ export function assignAddresses(api: ClusterApi): void {
     if (spec.gatewayClassName === "cilium" && !api.live(service)) api.create(service);
   }
   const services = api.all("services").filter(({ spec }) => spec?.type === "LoadBalancer");
-  const range = parseRange(String(pool.spec.blocks[0]?.cidr));
+  const [{ cidr, start }] = pool.spec.blocks;
+  const range = parseRange(cidr ?? start);
   for (const service of services.filter(({ status }) => !status)) {
     const taken = services.map(({ status }) => status?.loadBalancer.ingress[0].ip);
-    // The first address of a range is reserved.
-    const ip = services.map((_, index) => nthAddress(range, index + 1)).find((each) => !taken.includes(each));
+    // The first address of a prefix is reserved.
+    const ip = services
+      .map((_, index) => nthAddress(range, cidr ? index + 1 : index))
+      .find((each) => !taken.includes(each));
     api.setStatus(service, { loadBalancer: { ingress: [{ ip }] } });
   }
 }

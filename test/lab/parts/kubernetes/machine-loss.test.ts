@@ -171,7 +171,13 @@ describe("the volumes on downstream machines that a change deletes", () => {
     });
     const sets = [setOf("old", resized), setOf("new", {})];
     const items = [a, b, c].map((name) => ({
-      metadata: { name, labels: { "cluster.x-k8s.io/set-name": name === c ? "new" : "old" } },
+      metadata: {
+        name,
+        labels: {
+          "cluster.x-k8s.io/deployment-name": "media-workers",
+          "cluster.x-k8s.io/set-name": name === c ? "new" : "old",
+        },
+      },
       spec: {},
     }));
     const rolling: typeof view = {
