@@ -2,6 +2,7 @@ import { z } from "zod";
 import { appsLayout, downstreamAddon, providedElsewhere } from "./addons.ts";
 import { clusterBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
+import { databaseAccess } from "./database-access.ts";
 import { downstreamPlanes, downstreamWorkers, machineSizes, ownAddresses } from "./downstream-nodes.ts";
 import {
   apiUrl,
@@ -177,6 +178,11 @@ const downstreamCluster = z.strictObject({
       namespaces: z.array(dnsLabel).min(1),
     })
     .optional(),
+  /**
+   * PostgreSQL databases by name, for which its pods get [dynamic passwords](downstream-services.md#database-passwords).
+   * @default none
+   */
+  databases: z.record(dnsLabel, databaseAccess).optional(),
   /**
    * Its data that gets [backups](backups.md#downstream-clusters), or `false` for no backups at all.
    * @default only etcd and the keys, if the site has the setting `backup`

@@ -104,6 +104,7 @@ export function downstreamProfiles(
     }
   }
   if (tenant && !done.has("ClusterProfile downstream-crossplane")) offer("crossplane", tenant);
+  if (tenant && !done.has("ClusterProfile downstream-crossplane-helm-objects")) offer("crossplane-helm", tenant);
   const isProfile = ({ kind }: KubernetesObject) => Number(kind === "ClusterProfile");
   const objects = [...done.values()].sort((a, b) => isProfile(a) - isProfile(b));
   const namespaces = namespaceProfiles(tenant ? [...clusters, tenant] : clusters);

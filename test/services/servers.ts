@@ -129,8 +129,8 @@ export class Servers {
     return token;
   }
 
-  /** Starts PostgreSQL, which refuses to run as root. Returns its address. */
-  async startPostgres(): Promise<string> {
+  /** Starts PostgreSQL, which refuses to run as root. Returns its address. The user `admin` never needs a password. */
+  async startPostgres(needsPasswords = false): Promise<string> {
     const [data, port] = [join(this.folder, "postgres"), await freePort()];
     chmodSync(this.folder, 0o755);
     mkdirSync(data);
@@ -140,6 +140,8 @@ export class Servers {
       this.start(["initdb", "--no-sync", "--username=admin", "--auth=trust", `${data}/data`], {}, user),
       "exit",
     );
+    if (needsPasswords)
+      writeFileSync(`${data}/data/pg_hba.conf`, "host all admin all trust\nhost all all all scram-sha-256\n");
     this.start(["postgres", "-D", `${data}/data`, "-h", "127.0.0.1", "-p", `${port}`, "-k", ""], {}, user);
     await eventually(() => this.run(["psql", `postgres://admin@127.0.0.1:${port}/postgres`, "-c", ""]));
     return `127.0.0.1:${port}`;

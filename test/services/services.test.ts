@@ -14,9 +14,9 @@ import { platformConfig } from "../support/platform.ts";
 import { testCluster, testShared } from "../support/site.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";
 
-function planned(vault: unknown) {
+function planned(vault: unknown, databases = {}) {
   const clusters = {
-    media: { id: 1, labels: { "openbao-injector": "true", "proxmox-csi": "true" } },
+    media: { id: 1, databases, labels: { "openbao-injector": "true", "proxmox-csi": "true" } },
     games: { id: 2, infrastructure: "harvester" },
   };
   const sol = testCluster(platformConfig({ vault, dns: true, clusters }));
@@ -83,6 +83,7 @@ describe("services for downstream clusters, with real servers", () => {
       servers.run(command, {
         ...own,
         ...servers.env,
+        PASSWORDS_FOLDER: servers.folder,
         ENDPOINT: servers.endpoint,
         CLUSTER_CA_FILE: servers.authority,
         CREDENTIAL_FILE: servers.file("credential", credential),
@@ -193,6 +194,97 @@ describe("services for downstream clusters, with real servers", () => {
       register("games", secretId, planned({ url: "https://vault.example.net:8200" }));
       const token = login("games", "external-secrets", tokenOf("external-secrets", "vault-login"));
       assert.match(bao(token, "read secret/data/games/db"), /games\/db/);
+    });
+
+    describe("with databases in the stack file", () => {
+      const postgres = new Servers();
+      const oldPolicy = registrarPolicy("pki").split("\n").slice(0, 4).join("\n");
+      let address = "";
+      let url = "";
+      const sql = (target: string, statement: string): string => servers.run(["psql", target, "-wqtAc", statement]);
+      const asAdmin = (statement: string): string => sql(`postgres://admin@${address}/app`, statement);
+      const credentials = (cluster: string, namespace: string, role: string): string =>
+        bao(login(cluster, "apps", tokenOf(namespace, "plex")), `read downstream-media/creds/${role}`);
+      function give(databases: Record<string, string[]>, password = "changed"): void {
+        const [host, port] = address.split(":");
+        const common = { host, port: Number(port), sslMode: "disable", adminSecret: "shop/orders-superuser" };
+        const entries = Object.entries(databases).map(([name, namespaces]) => [name, { ...common, namespaces }]);
+        const from = planned(true, Object.fromEntries(entries));
+        servers.apply(objectOf("CronJob", "media-vault", from));
+        register("media", password, from);
+      }
+
+      before(async () => {
+        address = await postgres.startPostgres(true);
+        const password = "a@b/c:d %&?#";
+        servers.file("orders", password);
+        const roles = `create role app; create role postgres superuser login password '${password}'`;
+        for (const statement of [roles, "create database app owner app"])
+          sql(`postgres://admin@${address}/postgres`, statement);
+        servers.kubectl("create namespace plex");
+        servers.kubectl("create serviceaccount plex --namespace plex");
+      });
+      after(() => postgres.stop());
+
+      it("prints the command for the policy of release 1.2, and tries an outdated password only once", () => {
+        bao(root, "policy write register-downstream -", oldPolicy);
+        give({}, "initial");
+        assert.throws(() => give({ orders: ["plex"] }, "initial"), /invalid username or password/);
+        assert.throws(
+          () => give({ orders: ["plex"] }, "initial"),
+          ({ stderr }: { stderr: string }) => {
+            assert.match(stderr, /^the policy register-downstream does not allow databases/);
+            servers.run(["sh", "-ec", stderr.slice(stderr.indexOf("\n"))], { VAULT_TOKEN: root });
+            return bao(root, "policy read register-downstream") === registrarPolicy("pki");
+          },
+        );
+      });
+
+      it("leaves an engine of the user alone", () => {
+        bao(root, "secrets enable -path=downstream-media database");
+        bao(root, "write downstream-media/roles/own db_name=own");
+        assert.throws(() => give({ orders: ["plex"] }), /path is already in use/);
+        assert.match(bao(root, "list downstream-media/roles"), /own/);
+        bao(root, "secrets disable downstream-media");
+      });
+
+      it("updates the policy of release 1.2, and gives an agent a password with the template of the manual", () => {
+        bao(root, "policy write register-downstream -", oldPolicy);
+        bao(root, "write sys/auth/downstream-media/tune description=");
+        give({ orders: ["plex"] });
+        const page = readFileSync(join(import.meta.dirname, "../../docs/downstream-services.md"), "utf8");
+        const contents = /\{\{- with secret.*?end \}\}/s.exec(page)?.[0].replace("orders.example.net", address);
+        const destination = join(servers.folder, "url");
+        const config = { role: "apps", token_path: servers.file("plex-token", tokenOf("plex", "plex")) };
+        const method = [{ type: "kubernetes", mount_path: "auth/downstream-media", config }];
+        const agent = { exit_after_auth: true, auto_auth: { method }, template: [{ destination, contents }] };
+        bao("", `agent -config=${servers.file("agent.json", JSON.stringify(agent))}`);
+        url = readFileSync(destination, "utf8");
+        assert.equal(sql(url, "create table films (); select current_user"), "app");
+      });
+
+      it("gives other namespaces and clusters nothing", () => {
+        assert.throws(() => credentials("media", "default", "media.plex.orders"), /permission denied/);
+        assert.throws(() => credentials("media", "default", "media.default.orders"), /unknown role/);
+        assert.throws(() => credentials("games", "plex", "media.plex.orders"), /permission denied/);
+      });
+
+      it("keeps passwords and adds a namespace while the Secret of another database is missing", () => {
+        assert.throws(() => give({ late: ["plex"], orders: ["plex", "default"] }), /cannot set up the database late/);
+        assert.match(credentials("media", "default", "media.default.orders"), /password/);
+        assert.equal(sql(url, "select 1"), "1");
+      });
+
+      it("deletes the users of a removed namespace and of the last database, and keeps their tables", () => {
+        const users = (): string => asAdmin("select count(*) from pg_roles where rolname like 'v-%'");
+        give({ orders: ["default"] });
+        assert.throws(() => sql(url, "select 1"), /password authentication failed/);
+        assert.throws(() => credentials("media", "plex", "media.plex.orders"), /unknown role/);
+        assert.equal(users(), "1");
+        give({});
+        assert.deepEqual([users(), asAdmin("select count(*) from films")], ["0", "0"]);
+        assert.throws(() => bao(root, "read downstream-media/config/orders"), /No value found/);
+      });
     });
   });
 

@@ -12,9 +12,28 @@ import { type Application, tenantName } from "./applications.ts";
 import { rawJson } from "./composition.ts";
 import { composition, definition } from "./definition.ts";
 
-type Applications = Readonly<Record<string, Application>>;
+export type Applications = Readonly<Record<string, Application>>;
 
 export function platformServiceDefinition(applications: Applications = {}): KubernetesObject {
+  const clusters = {
+    type: "object",
+    description: "Labels of the clusters that get the service. By default, all clusters of the namespace get it.",
+    additionalProperties: { type: "string" },
+    default: {},
+  };
+  return serviceDefinition(applications, { clusters }, []);
+}
+
+/** Returns the kind for a downstream cluster. If the namespace changed, provider-helm would leave the old release behind. */
+export function localServiceDefinition(applications: Applications): KubernetesObject {
+  const fixed = Object.entries({ application: "application", namespace: "__namespace__" }).map(([name, field]) => ({
+    rule: `has(self.${field}) ? has(oldSelf.${field}) && self.${field} == oldSelf.${field} : !has(oldSelf.${field})`,
+    message: `${name} cannot change; create another PlatformService`,
+  }));
+  return serviceDefinition(applications, {}, fixed);
+}
+
+function serviceDefinition(applications: Applications, properties: object, rules: object[]): KubernetesObject {
   const text = { type: "string", minLength: 1 };
   return definition("PlatformService", {
     type: "object",
@@ -22,15 +41,11 @@ export function platformServiceDefinition(applications: Applications = {}): Kube
       { rule: "has(self.application) != has(self.chart)", message: "set application or chart" },
       // `namespace` is a reserved word of CEL.
       { rule: "has(self.application) || has(self.__namespace__)", message: "a chart needs a namespace" },
+      ...rules,
     ],
     properties: {
       application: { ...text, description: "Add-on of the catalogue.", enum: Object.keys(applications) },
-      clusters: {
-        type: "object",
-        description: "Labels of the clusters that get the service. By default, all clusters of the namespace get it.",
-        additionalProperties: { type: "string" },
-        default: {},
-      },
+      ...properties,
       chart: {
         type: "object",
         required: ["repository", "name", "version"],

@@ -33,10 +33,15 @@ export function stackSource(key: Pick<ExpectedSecret, "configKey" | "description
   return { name, objects: [], secret };
 }
 
-/** A key of another Secret in the management cluster. */
-export function copiedSource(name: string, from: { namespace: string; name: string; key: string }): Source {
+/** A key of another Secret. @param cluster the downstream cluster that has it; by default, the management cluster */
+export function copiedSource(
+  name: string,
+  from: { namespace: string; name: string; key: string },
+  cluster?: string,
+): Source {
   const data = [{ secretKey: "value", remoteRef: { key: from.name, property: from.key } }];
-  return { name, objects: [...localStore(name, from.namespace, [from.name]), externalSecret(name, { data })] };
+  const store = cluster ? [remoteStore(name, cluster, from.namespace)] : localStore(name, from.namespace, [from.name]);
+  return { name, objects: [...store, externalSecret(name, { data })] };
 }
 
 /** A password that is generated once. */
@@ -77,11 +82,7 @@ export function clusterAccess(cluster: string): KubernetesObject[] {
 /** Creates a Secret in a downstream cluster, as soon as its namespace exists there. */
 export function pushedInto(cluster: string, secret: Target, source: string): KubernetesObject[] {
   const store = `${cluster}.${secret.namespace}`;
-  const authRef = { name: accessSecret(cluster), key: "kubeconfig" };
-  return [
-    secretStore(store, { remoteNamespace: secret.namespace, authRef }),
-    pushSecret(`${store}.${secret.name}`, store, secret, source),
-  ];
+  return [remoteStore(store, cluster, secret.namespace), pushSecret(`${store}.${secret.name}`, store, secret, source)];
 }
 
 /** Creates a Secret in another namespace of the management cluster. */
@@ -149,6 +150,10 @@ function localStore(name: string, remote: string, secrets: readonly string[], ca
     ...grant({ name: `downstream-${name}`, namespace: remote }, account, rules),
     secretStore(name, { remoteNamespace: remote, server, auth: { serviceAccount: { name: account.name } } }),
   ];
+}
+
+function remoteStore(name: string, cluster: string, remoteNamespace: string): KubernetesObject {
+  return secretStore(name, { remoteNamespace, authRef: { name: accessSecret(cluster), key: "kubeconfig" } });
 }
 
 function secretStore(name: string, kubernetes: object): KubernetesObject {

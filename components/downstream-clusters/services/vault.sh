@@ -1,7 +1,7 @@
 #!/bin/sh
 # Creates or updates the Kubernetes login MOUNT of the cluster CLUSTER in OpenBAO or Vault, with its roles and policies.
-# vault.ts sets the variables.
-set -eu
+# Its databases are in a secrets engine of the same name. vault.ts sets the variables.
+set -euf
 
 account_token() { bao write -field=token auth/kubernetes/login role="$REGISTRAR" jwt=@"$TOKEN_FILE"; }
 
@@ -21,6 +21,59 @@ role() {
   bao policy write "$MOUNT.$1" -
   bao write "auth/$MOUNT/role/$1" token_policies="$MOUNT.$1" token_ttl=1h audience="$ENDPOINT" \
     bound_service_account_namespaces="$2" bound_service_account_names="$3" </dev/null
+}
+
+fail() {
+  printf '%s\n' "$@" >&2
+  status=1
+}
+
+can_mount() { [ "$(bao token capabilities "sys/mounts/$MOUNT")" != deny ]; }
+
+# The policy of release 1.2 does not cover databases. The initial password gets one attempt, which the description of the
+# login records, because OpenBAO locks a user out after five failures.
+update_own_policy() (
+  tried="Orrery has tried to update the policy $REGISTRAR"
+  [ "$LOGIN" = admin ] && [ "$(bao read -field=description "sys/auth/$MOUNT")" != "$tried" ] || exit 1
+  bao write "sys/auth/$MOUNT/tune" description="$tried" || exit 1
+  admin=$(bao write -field=token auth/userpass/login/admin password=@"$CREDENTIAL_FILE") || exit 1
+  printf '%s\n' "$REGISTRAR_POLICY" | VAULT_TOKEN=$admin bao policy write "$REGISTRAR" -
+  VAULT_TOKEN=$admin bao token revoke -self
+)
+
+# Arguments: name, address, administrator, role in PostgreSQL, roles in OpenBAO with commas between them.
+database() {
+  # With SET ROLE, new tables belong to the role. PostgreSQL cannot delete a user who owns a table.
+  for each in $(echo "$5" | tr , ' '); do
+    bao write "$MOUNT/roles/$each" db_name="$1" default_ttl=1h max_ttl=720h creation_statements="
+      CREATE ROLE \"{{name}}\" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE \"$4\";
+      ALTER ROLE \"{{name}}\" SET ROLE \"$4\"" || return
+  done
+  bao write "$MOUNT/config/$1" plugin_name=postgresql-database-plugin allowed_roles="$5" \
+    connection_url="postgresql://{{username}}:{{password}}@$2&connect_timeout=10" \
+    username="$3" password=@"$PASSWORDS_FOLDER/$1" password_authentication=scram-sha-256
+}
+
+# Prints the entries of the engine that DATABASES does not have. Arguments: folder, column of DATABASES.
+unwanted() {
+  wanted=$(echo "$DATABASES" | cut -d ' ' -f "$2" | tr , '\n')
+  for each in $(bao list -format=json "$MOUNT/$1" | tr -d '[]{}",'); do
+    echo "$wanted" | grep -qxF "$each" || echo "$each"
+  done
+}
+
+update_databases() {
+  for name in $(unwanted roles 5); do
+    bao delete "$MOUNT/roles/$name"
+    bao lease revoke -sync -prefix "$MOUNT/creds/$name/" || fail "cannot revoke the passwords of $name; they expire within an hour"
+  done
+  for name in $(unwanted config 1); do bao delete "$MOUNT/config/$name"; done
+  while read -r name address user owner roles; do
+    [ -z "$name" ] || database "$name" "$address" "$user" "$owner" "$roles" ||
+      fail "cannot set up the database $name; check host and adminSecret in downstream.clusters.$CLUSTER.databases.$name"
+  done <<EOF
+$DATABASES
+EOF
 }
 
 if [ "$LOGIN" = approle ]; then
@@ -50,4 +103,21 @@ path "$KV/data/$CLUSTER/$own/*" { capabilities = ["read"] }
 path "+/creds/$CLUSTER.$own" { capabilities = ["read"] }
 path "+/creds/$CLUSTER.$own.*" { capabilities = ["read"] }
 EOF
+
+status=0
+DATABASES=${DATABASES:-}
+description="Databases of $CLUSTER, managed by Orrery"
+if [ "$(bao read -field=description "sys/mounts/$MOUNT/tune" 2>/dev/null)" = "$description" ]; then
+  update_databases
+elif [ -n "$DATABASES" ]; then
+  if can_mount || update_own_policy; then
+    # Fails if the user has an engine at this path.
+    bao write "sys/mounts/$MOUNT" type=database description="$description"
+    update_databases
+  else
+    fail "the policy $REGISTRAR does not allow databases; run this command as an administrator:" \
+      "bao policy write $REGISTRAR - <<EOF" "$REGISTRAR_POLICY" EOF
+  fi
+fi
 bao token revoke -self
+exit "$status"

@@ -8,6 +8,7 @@
 
 import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
+import type { DatabaseAccess } from "../../../config/database-access.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
@@ -33,6 +34,12 @@ export interface VaultServer {
   credential: string;
 }
 
+export interface Database extends DatabaseAccess {
+  name: string;
+  /** Source of the password of `adminUser`. */
+  password: string;
+}
+
 /** Returns the policy that the job needs. */
 export function registrarPolicy(pki: string): string {
   const rule = (path: string, ...capabilities: string[]) =>
@@ -40,6 +47,9 @@ export function registrarPolicy(pki: string): string {
   return [
     rule("sys/auth/downstream-*", "read", "update", "sudo"),
     ...["auth", "sys/policies/acl", `${pki}/roles`].map((path) => rule(`${path}/downstream-*`, "create", "update")),
+    rule("sys/mounts/downstream-*", "read", "update"),
+    rule("sys/leases/revoke-prefix/downstream-*", "update", "sudo"),
+    rule("downstream-*", "create", "update", "delete", "list"),
   ].join("\n");
 }
 
@@ -51,6 +61,7 @@ export function registrarAccount(): KubernetesObject {
 export function vaultRegistration(
   { name, endpoint, domain }: { name: string; endpoint: string; domain: string },
   server: VaultServer,
+  databases: readonly Database[] = [],
 ): KubernetesObject {
   const { authority } = server;
   const copied = typeof authority === "object" ? authority.source : undefined;
@@ -59,6 +70,10 @@ export function vaultRegistration(
     file(accessSecret(name), "ca.crt", "cluster.crt"),
     file(server.credential, "value", "credential"),
     ...(copied ? [file(copied, "value", "server.crt")] : []),
+    // A database that does not exist yet must not delay the login.
+    ...databases.map((each) => ({
+      secret: { ...file(each.password, "value", `databases/${each.name}`).secret, optional: true },
+    })),
   ];
   const container = {
     name: "register",
@@ -73,7 +88,7 @@ export function vaultRegistration(
       LOGIN: server.login,
       REGISTRAR: registrar,
       REGISTRAR_NAMESPACE: namespace,
-      REGISTRAR_POLICY: server.login === "admin" ? registrarPolicy(server.pki) : undefined,
+      REGISTRAR_POLICY: registrarPolicy(server.pki),
       TOKEN_FILE: "/var/run/secrets/kubernetes.io/serviceaccount/token",
       CREDENTIAL_FILE: "/inputs/credential",
       CLUSTER_CA_FILE: "/inputs/cluster.crt",
@@ -85,9 +100,18 @@ export function vaultRegistration(
       DOMAINS: `${domain},${name}`,
       KV: server.path,
       PKI: server.pki,
+      DATABASES: databases.map((each) => databaseLine(name, each)).join("\n") || undefined,
+      PASSWORDS_FOLDER: "/inputs/databases",
     }),
     volumeMounts: [{ name: "inputs", mountPath: "/inputs", readOnly: true }],
   };
   const volumes = [{ name: "inputs", projected: { sources } }];
   return cronJob(`${name}-vault`, namespace, podSpec(container, { serviceAccountName: registrar, volumes }));
+}
+
+/** Returns the arguments of `database` in the script. The name of a role decides which namespace can read it. */
+function databaseLine(cluster: string, access: Database): string {
+  const { name, host, port, database, sslMode, adminUser, role, namespaces } = access;
+  const roles = namespaces.map((each) => `${cluster}.${each}.${name}`);
+  return [name, `${host}:${port}/${database}?sslmode=${sslMode}`, adminUser, role, roles.join(",")].join(" ");
 }

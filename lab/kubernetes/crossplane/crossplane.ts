@@ -12,6 +12,11 @@ const installMs = 20_000;
 const establishMs = 3_000;
 
 const definitions: Record<string, Record<string, boolean>> = {
+  // The lab does not install the charts of releases.
+  "provider-helm": {
+    "helm.m.crossplane.io/v1beta1/Release": true,
+    "helm.m.crossplane.io/v1beta1/ClusterProviderConfig": false,
+  },
   "provider-kubernetes": {
     "kubernetes.m.crossplane.io/v1alpha1/Object": true,
     "kubernetes.m.crossplane.io/v1alpha1/ObservedObjectCollection": true,

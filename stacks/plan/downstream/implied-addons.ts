@@ -29,10 +29,11 @@ export function addonsOf(name: string, site: Site): Settings {
     vault && !details(addon).settings?.vault
       ? { [addon]: { settings: { vault: { ...vault, login: "kubernetes", ...more } } } }
       : {};
+  const hasInjector = has("openbao-injector") || Object.keys(cluster.databases ?? {}).length > 0;
   const implied: Settings = {
     ...withVault("external-secrets", { path }),
     ...withVault("cert-manager", pki === "pki" ? {} : { path: `${pki}/sign/${kubernetesLogin.mountOf(name)}` }),
-    ...(vault && has("openbao-injector") ? { "openbao-injector": { settings: vault } } : {}),
+    ...(vault && hasInjector ? { "openbao-injector": { settings: vault } } : {}),
     ...(appsOf(cluster, downstream) === "agent" ? agent(site, appsLayoutOf(cluster, downstream)) : {}),
     ...(has("proxmox-csi") ? proxmoxVolumes(site) : {}),
     ...(has("harvester-csi") ? { "snapshot-controller": true } : {}),

@@ -16,6 +16,8 @@ import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-p
 import { downstreamKeyProblems } from "../../../catalogue/plan/downstream-keys.ts";
 import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
+import { applicationsOf } from "../../../components/downstream-clusters/crossplane/applications.ts";
+import { withLocalServices } from "../../../components/downstream-clusters/crossplane/local-services.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
 import { kubeconfigReader } from "../../../components/downstream-clusters/registration.ts";
 import {
@@ -110,7 +112,7 @@ export function planPlatform(
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
     const prefixed = withDeployedPrefix(saved.addons, ownConfig, delivered, { name: target.name, pathOfAddon });
-    const addons = withSpegelMirrors(prefixed, facts, () =>
+    const addons = withSpegelMirrors(withServices(prefixed, facts, site), facts, () =>
       patchesByGroup(target.config).map((patches) => [
         { ...registriesPatch(target.registryMirrors) },
         ...patches.flat(),
@@ -157,17 +159,26 @@ export function planPlatform(
   return { addons, addonFacts, backups, objects, files, parts, problems: [...distinct.values()], warnings };
 }
 
+/** Clusters offer the same applications as their management cluster. */
+function withServices(addons: readonly AddonPlan[], cluster: ClusterFacts, { facts, downstream }: Site): AddonPlan[] {
+  return withLocalServices(addons, cluster, () =>
+    applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain),
+  );
+}
+
 /** Returns a cluster with Crossplane and the settings for all clusters; undefined if there are no tenants. */
-function tenantOf([first]: readonly DownstreamPlatform[], { downstream }: Site): DownstreamPlatform | undefined {
+function tenantOf([first]: readonly DownstreamPlatform[], site: Site): DownstreamPlatform | undefined {
+  const { downstream } = site;
   if (!first || !downstream.crossplane) return undefined;
-  const { crossplane = true } = downstream.addons;
+  const { crossplane = true, "crossplane-helm": helm = crossplane !== false } = downstream.addons;
   const config = clusterSchema.parse({
     id: 1,
     release: first.facts.releaseName,
     delivery: "sveltos",
   });
-  config.addons = { crossplane };
-  return { ...first, addons: planAddons(config, first.facts, entries(), "repository").addons };
+  config.addons = { crossplane, "crossplane-helm": helm };
+  const { addons } = planAddons(config, first.facts, entries(), "repository");
+  return { ...first, addons: withServices(addons, first.facts, site) };
 }
 
 function enginePart(

@@ -42,6 +42,10 @@ export function serviceProblems(site: Site, addons: Readonly<Record<string, read
         ...needs(bucket && !offers.seaweedfs?.gateway, key, undefined, store, "set addons.seaweedfs.settings.gateway"),
       ];
     }),
+    ...Object.entries(downstream.clusters).flatMap(([name, { databases = {} }]) => {
+      const [key, names] = [pathOf(["clusters", name, "databases"]), Object.keys(databases)];
+      return needs(names.length > 0 && !vault, key, names, "OpenBAO or Vault", "set downstream.vault");
+    }),
     ...Object.entries(addons).flatMap(([name, own]) => driverProblems(name, own, site)),
   ];
 }

@@ -24,6 +24,7 @@ import {
   stackSource,
 } from "../../../components/downstream-clusters/services/secrets.ts";
 import {
+  type Database,
   registrar,
   registrarAccount,
   type VaultServer,
@@ -77,7 +78,9 @@ export function planServices(
     const domain = domainOf(name, site) ?? `${name}.internal`;
     const withAccess = [
       ...secrets.flatMap((secret) => pushedInto(name, secret, use(sourceOf(name, secret, site)))),
-      ...(vault ? [vaultRegistration({ name, endpoint: addresses.endpoint, domain }, vault)] : []),
+      ...(vault
+        ? [vaultRegistration({ name, endpoint: addresses.endpoint, domain }, vault, databases(cluster, use))]
+        : []),
       ...records(name, own, site, use),
       ...bucket(cluster, site, use),
     ];
@@ -139,6 +142,15 @@ function vaultServer({ downstream: { vault } }: Site, use: Use): VaultServer | u
     login: "admin",
     credential: use(copiedSource("vault-admin", password)),
   };
+}
+
+function databases({ name: cluster, config }: DownstreamCluster, use: Use): Database[] {
+  return Object.entries(config.databases ?? {}).map(([name, access]) => {
+    const [namespace = "", secret = ""] = access.adminSecret.split("/");
+    const from = { namespace, name: secret, key: "password" };
+    const place = access.adminSecretIn === "downstream" ? cluster : undefined;
+    return { ...access, name, password: use(copiedSource(`${cluster}.${name}.database`, from, place)) };
+  });
 }
 
 function records(name: string, addons: readonly AddonPlan[], site: Site, use: Use): KubernetesObject[] {

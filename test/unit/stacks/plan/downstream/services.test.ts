@@ -19,6 +19,48 @@ const withLabels = (...labels: string[]) => ({
   clusters: { media: { id: 1, labels: Object.fromEntries(labels.map((label) => [label, "true"])) } },
 });
 
+const withDatabase = (more = {}) => {
+  const orders = { host: "orders.example.net", adminSecret: "shop/admin", namespaces: ["plex"], ...more };
+  return { clusters: { media: { id: 1, databases: { orders } }, games: { id: 2 } } };
+};
+
+describe("databases of downstream clusters", () => {
+  const plan = (more = {}) => planned({ vault: true, ...withDatabase(more) }).downstream ?? assert.fail();
+  const textOf = (from: ReturnType<typeof plan>, kind: string, name: string): string =>
+    JSON.stringify(repositoryObjects(from).find((each) => each.kind === kind && each.metadata.name === name));
+
+  it("give only their cluster roles and the injector, and replace no machine", () => {
+    const own = plan();
+    const hasInjector = (cluster: string) => own.addons[cluster]?.some(({ name }) => name === "openbao-injector");
+    assert.deepEqual(["media", "games"].map(hasInjector), [true, false]);
+    assert.match(
+      textOf(own, "CronJob", "media-vault"),
+      /"orders orders.example.net:5432\/app\?sslmode=require postgres app media.plex.orders"/,
+    );
+    assert.match(textOf(own, "CronJob", "media-vault"), /"databases\/orders"\}\],"optional":true/);
+    assert.doesNotMatch(textOf(own, "CronJob", "games-vault"), /orders/);
+    assert.deepEqual(
+      own.clusters.find(({ name }) => name === "media")?.steps,
+      planned({}).downstream?.clusters[0]?.steps,
+    );
+  });
+
+  it("read the administrator's password in either cluster", () => {
+    assert.match(textOf(plan(), "Role", "downstream-media.orders.database"), /"shop".*"resourceNames":\["admin"\]/);
+    assert.match(
+      textOf(plan({ adminSecretIn: "downstream" }), "SecretStore", "media.orders.database"),
+      /"shop".*"media-access"/,
+    );
+  });
+
+  it("need OpenBAO, and names that are safe in SQL and URLs", () => {
+    const problems = checkCluster("sol", filesOf(withDatabase())).problems.map(sentence);
+    assert.match(problems.join(), /media.databases: requires OpenBAO or Vault .*set downstream.vault/);
+    for (const [key, value] of Object.entries({ role: 'a"b', host: "db:5432", namespaces: ["*"] }))
+      assert.throws(() => plan({ [key]: value }), new RegExp(key));
+  });
+});
+
 describe("services of downstream clusters", () => {
   for (const [downstream, addons, problem] of [
     [

@@ -36,6 +36,47 @@ describe("tenants", () => {
   });
 });
 
+describe("PlatformService inside a cluster", () => {
+  const withAddons = (addons: object) => plan({ clusters: { media: { id: 1, addons } } });
+  const kinds = (addons: object): string[] | undefined =>
+    withAddons({ crossplane: true, ...addons })
+      .addons.media?.find(({ name }) => name === "crossplane-helm")
+      ?.objects.map(({ kind }) => kind);
+
+  it("is offered to tenants by a label, after Crossplane", () => {
+    const profiles = plan().platform.filter(({ kind }) => kind === "ClusterProfile");
+    const { clusterSelector, dependsOn } = specOf(profiles, "downstream-crossplane-helm-objects");
+    assert.deepEqual(clusterSelector, {
+      matchLabels: { "crossplane-helm": "true" },
+      matchExpressions: [onlyDownstream],
+    });
+    assert.match(String(dependsOn), /downstream-crossplane-objects/);
+  });
+
+  it("is only installed on request, and can use the provider of the user", () => {
+    const api = ["CompositeResourceDefinition", "Composition", "ClusterProviderConfig"];
+    assert.equal(kinds({}), undefined);
+    assert.deepEqual(kinds({ "crossplane-helm": true }), [
+      "DeploymentRuntimeConfig",
+      "Provider",
+      "ClusterRoleBinding",
+      ...api,
+    ]);
+    assert.deepEqual(kinds({ "crossplane-helm": { settings: { provider: false } } }), api);
+  });
+
+  it("needs Crossplane, and replaces no machine", () => {
+    assert.match(
+      problemLines(() => withAddons({ "crossplane-helm": true })).join(),
+      /crossplane-helm: needs .*enable crossplane/,
+    );
+    assert.deepEqual(
+      withAddons({ crossplane: true, "crossplane-helm": true }).clusters[0]?.steps,
+      withAddons({}).clusters[0]?.steps,
+    );
+  });
+});
+
 describe("login to downstream clusters", () => {
   it("reaches their API servers and those of tenants, on request only", () => {
     const { clusters, interfaces } = plan({ login: true }, { oidc });

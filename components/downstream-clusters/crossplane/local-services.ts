@@ -1,0 +1,110 @@
+/**
+ * `PlatformService` inside a downstream cluster. That cluster has no profiles of Sveltos, so provider-helm installs the chart.
+ * Source: github.com/crossplane-contrib/provider-helm, v1.4.0: pkg/controller/namespaced/release/release.go (the external
+ * name is the name of the release; a failed release is only retried with `rollbackLimit`), observe.go (without the policy
+ * `Update`, any version of the chart is up to date).
+ */
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { helmProvider } from "../../../catalogue/addons/crossplane-helm.ts";
+import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
+import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
+import { helmBraces } from "./adapted-applications.ts";
+import { tenantName } from "./applications.ts";
+import { rawJson } from "./composition.ts";
+import { composition } from "./definition.ts";
+import { type Applications, localServiceDefinition } from "./platform-service.ts";
+
+const apiVersion = "helm.m.crossplane.io/v1beta1";
+const providerConfig = "orrery-platform-services";
+const rbac = "rbac.authorization.k8s.io";
+
+/** Adds the kind to the add-on crossplane-helm, if the cluster has it. */
+export function withLocalServices(
+  addons: readonly AddonPlan[],
+  facts: ClusterFacts,
+  applications: () => Applications,
+): AddonPlan[] {
+  return addons.map((addon) => {
+    if (addon.name !== "crossplane-helm" || !addon.template) return addon;
+    const { namespace } = addons.find(({ name }) => name === "crossplane") ?? addon;
+    const hasProvider = addon.objects.some(({ kind }) => kind === "Provider");
+    const offered = applications();
+    const objectsFor = ({ name }: ClusterFacts): KubernetesObject[] => [
+      ...addon.objects,
+      ...(hasProvider ? [providerAccess(namespace.name)] : []),
+      localServiceDefinition(offered),
+      localComposition(offered, name),
+      // Must be last: it fails until the provider has defined its kind.
+      {
+        apiVersion,
+        kind: "ClusterProviderConfig",
+        metadata: { name: providerConfig },
+        spec: { credentials: { source: "InjectedIdentity" } },
+      },
+    ];
+    const template = { ...addon.template, objects: objectsFor(templateFacts(facts)) };
+    return { ...addon, objects: objectsFor(facts), template };
+  });
+}
+
+/** A chart can contain any kind, including roles. */
+function providerAccess(namespace: string): KubernetesObject {
+  return {
+    apiVersion: `${rbac}/v1`,
+    kind: "ClusterRoleBinding",
+    metadata: { name: helmProvider },
+    roleRef: { apiGroup: rbac, kind: "ClusterRole", name: "cluster-admin" },
+    subjects: [{ kind: "ServiceAccount", name: helmProvider, namespace }],
+  };
+}
+
+function localComposition(applications: Applications, cluster: string): KubernetesObject {
+  const json = rawJson(applications).replaceAll(tenantName, cluster).replaceAll(helmBraces, "{{");
+  return composition("PlatformService", `{{- $applications := fromJson ${json} -}}\n${releases}`);
+}
+
+/**
+ * An operator is never changed or deleted, because others can use it. The chart waits for it, but only once: Crossplane
+ * deletes an object that the template no longer contains. Empty values are left out, because server-side apply turns an
+ * object that loses its last key into null.
+ */
+const releases = `{{- define "release" -}}
+---
+apiVersion: ${apiVersion}
+kind: Release
+metadata:
+  name: {{ printf "%s.%s" .xr.metadata.name .key | quote }}
+  namespace: {{ .xr.metadata.namespace | quote }}
+  annotations:
+    gotemplating.fn.crossplane.io/composition-resource-name: {{ .key }}
+    crossplane.io/external-name: {{ .release | quote }}
+spec:
+  providerConfigRef: { kind: ClusterProviderConfig, name: ${providerConfig} }
+{{- if eq .key "operator" }}
+  managementPolicies: [Observe, Create]
+{{- else }}
+  rollbackLimit: 3
+{{- end }}
+  forProvider:
+    chart: {{ toRawJson .of.chart }}
+    namespace: {{ .of.namespace | quote }}
+    wait: {{ eq .key "operator" }}
+{{- with .of.values }}
+    values: {{ toRawJson . }}
+{{- end }}
+{{ end -}}
+{{- $xr := .observed.composite.resource -}}
+{{- $spec := $xr.spec -}}
+{{- if hasKey $spec "application" -}}
+{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
+{{- end -}}
+{{- $observed := dig "resources" dict .observed -}}
+{{- $state := "deployed" -}}
+{{- with get $spec "operator" -}}
+{{- include "release" (dict "xr" $xr "key" "operator" "release" .name "of" .) -}}
+{{- $state = dig "operator" "resource" "status" "atProvider" "state" "" $observed -}}
+{{- end -}}
+{{- if or (eq $state "deployed") (hasKey $observed "chart") -}}
+{{- include "release" (dict "xr" $xr "key" "chart" "release" $xr.metadata.name "of" $spec) -}}
+{{- end -}}
+`;
