@@ -7,7 +7,6 @@ import { ConfigError, clusterKey, locate, type Problem, sharedKey, stackFileName
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import { checkLater } from "../checks/late-check.ts";
@@ -140,7 +139,7 @@ export async function chartStepRefusal(
   };
 
   if (changed.length === 0) return refusalWith();
-  const live = await observeCharts(clusterInState(deployed, plan.facts.name), changed);
+  const live = await observeCharts(plan.facts.name, deployed, changed);
   const refusal = refusalWith(live);
   const silent = [...live].flatMap(([cluster = plan.facts.name, charts]) =>
     charts.isKnown ? [] : `the versions of ${cluster} are from the state, because it does not answer: ${charts.reason}`,

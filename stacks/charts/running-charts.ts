@@ -4,8 +4,8 @@ import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
+import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
 import {
   chartsOf,
@@ -41,9 +41,14 @@ export type ChartsByCluster = ReadonlyMap<string | undefined, Observation<Runnin
 
 const timeoutSeconds = 30;
 
-/** Asks each cluster that has one of the charts. @param own the stack's cluster */
-export async function observeCharts(own: RunningCluster, charts: readonly ChartId[]): Promise<ChartsByCluster> {
+/** Asks each cluster that has one of the charts. @param name of the stack's cluster */
+export async function observeCharts(
+  name: string,
+  deployed: Deployed,
+  charts: readonly ChartId[],
+): Promise<ChartsByCluster> {
   const read = async (cluster: string | undefined): Promise<RunningCharts> => {
+    const own = clusterInState(deployed, name);
     if (cluster === undefined) return runningCharts(inventoryOf(own, timeoutSeconds));
     return runningCharts(inventoryWith(await downstreamKubeconfig(own, cluster, timeoutSeconds), cluster));
   };
