@@ -43,6 +43,8 @@ export default defineAddon({
   // Longhorn manages its own priorities and disruption budgets: a budget protects the last replica of a volume.
   values: (facts, { dataPath, copies, defaultClass, reclaimPolicy }) => {
     const replicas = dataCopiesOf(facts, copies);
+    // Cluster API deletes the disk of a drained node, so only an explicit setting lifts that protection.
+    const drainsLastReplica = facts.clusterApi ? copies === 1 : nodesForPods(facts) === 1 || replicas === 1;
     // Volumes are also mounted on nodes with taints.
     const tolerations = tolerationsOf(facts.nodes);
     return {
@@ -53,7 +55,7 @@ export default defineAddon({
         defaultReplicaCount: replicas,
         // By default, a node with the last replica of a volume cannot be drained, and with a single node or replica
         // every replica is the last.
-        ...(nodesForPods(facts) === 1 || replicas === 1 ? { nodeDrainPolicy: "allow-if-replica-is-stopped" } : {}),
+        ...(drainsLastReplica ? { nodeDrainPolicy: "allow-if-replica-is-stopped" } : {}),
         // For the pods that the manager creates.
         taintToleration: tolerations.map(({ key, effect }) => `${key}:${effect}`).join(";") || undefined,
         // By default, volumes keep their engine after an upgrade. Only detached and healthy ones get the new one.

@@ -10,10 +10,10 @@
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, reference } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
-import { boundsOf, type MachineGroup } from "../../facts/machine-groups.ts";
+import { type MachineGroup, mostMachines } from "../../facts/machine-groups.ts";
 
 const apiVersion = "cluster.x-k8s.io/v1beta2";
-const deploymentLabel = "cluster.x-k8s.io/deployment-name";
+export const deploymentLabel = "cluster.x-k8s.io/deployment-name";
 const autoscaler = "cluster.x-k8s.io/cluster-api-autoscaler-node-group";
 
 export function clusterObject(
@@ -87,22 +87,24 @@ export function machineDeployment(
 /**
  * Replaces workers that are not ready, unless too many are affected: then the cause is elsewhere, and replacing
  * machines would make it worse. Control planes are excluded, because Talos' provider does not support this.
+ * One check counts all pools, because a group with a single worker could never have too many failures.
  */
-export function healthCheck(
-  { name, config }: DownstreamCluster,
-  group: MachineGroup,
-  deployment: KubernetesObject,
-): KubernetesObject {
+export function healthCheck({ name, config }: DownstreamCluster, groups: readonly MachineGroup[]): KubernetesObject {
   const { unhealthyAfterSeconds, startTimeoutSeconds } = config;
-  const most = boundsOf(group).max;
+  const most = mostMachines(groups);
+  const values = groups.map((group) => `${name}-${group.name}`).sort();
+  const selector =
+    values.length > 1
+      ? { matchExpressions: [{ key: deploymentLabel, operator: "In", values }] }
+      : { matchLabels: { [clusterLabel]: name, [deploymentLabel]: values[0] } };
   const timeoutSeconds = unhealthyAfterSeconds;
   return {
     apiVersion,
     kind: "MachineHealthCheck",
-    metadata: { name: deployment.metadata.name, namespace: name, labels: { [clusterLabel]: name } },
+    metadata: { name: `${name}-workers`, namespace: name, labels: { [clusterLabel]: name } },
     spec: {
       clusterName: name,
-      selector: { matchLabels: { [clusterLabel]: name, [deploymentLabel]: deployment.metadata.name } },
+      selector,
       checks: {
         nodeStartupTimeoutSeconds: startTimeoutSeconds,
         unhealthyNodeConditions: [

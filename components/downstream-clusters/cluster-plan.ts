@@ -98,7 +98,7 @@ export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
     .map((group) => {
       const [template, bootstrap] = [infrastructure.templateOf(group), workerConfig(args, group)];
       const deployment = machineDeployment(args, group, bootstrap, template);
-      return { templates: [template, bootstrap], deployment, check: healthCheck(args, group, deployment) };
+      return { templates: [template, bootstrap], deployment };
     });
   const scaler = autoscaler(args);
   const cluster = clusterObject(args, infrastructure.cluster, planes);
@@ -118,7 +118,7 @@ export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
       [infrastructure.cluster, planeTemplate, ...pools.flatMap(({ templates }) => templates)],
       [planes],
       ...pools.map(({ deployment }) => [deployment]),
-      pools.map(({ check }) => check),
+      [healthCheck(args, ofWorkers)],
     ],
   };
 }

@@ -49,6 +49,8 @@ export function replacedOfTenants(
   const [old, next] = [templateOf(before), templateOf(after)];
   return tenants.map(({ metadata, spec }) => {
     const { infrastructure, release, id } = spec as { infrastructure: string; release: string; id: number };
+    // Without addresses, as for a removed cluster on a LAN, the composition fails and changes nothing.
+    if (id in old.blocks && !(id in next.blocks)) return { name: metadata.name };
     const section = (name: string) => old.sections.get(`${infrastructure} ${name}`);
     const differs = (name: string) =>
       section(name) !== undefined && section(name) !== next.sections.get(`${infrastructure} ${name}`);

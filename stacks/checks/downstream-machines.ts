@@ -15,6 +15,7 @@ import type { Deployed } from "../../facts/facts.ts";
 import { groupName } from "../../facts/machine-groups.ts";
 import { waitingExtensions } from "../plan/downstream/extensions.ts";
 import { ignoresConfiguration } from "../plan/downstream/talos-platform.ts";
+import { transitionProblems } from "./downstream-room.ts";
 
 interface Planned {
   config: ClusterConfig;
@@ -31,6 +32,7 @@ export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Pr
   // With Git, `up` creates no machines, and the state does not show which exist.
   if (downstream.delivery === "git") return replaced;
   return [
+    ...downstream.clusters.flatMap((cluster) => transitionProblems(before, cluster)),
     ...replaced,
     ...misnamedProblems(before, downstream),
     ...extensionProblems(before, plan),

@@ -15,7 +15,7 @@ import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import { planDownstreamCluster } from "../cluster-plan.ts";
 import { readinessOf } from "../readiness.ts";
 import { composition } from "./definition.ts";
-import { groupContext, groupDefinitions, poolVariables } from "./groups.ts";
+import { groupContext, groupDefinitions, poolVariables, selectAllPools } from "./groups.ts";
 import { expressions, placeholders, withPlaceholders } from "./placeholders.ts";
 import { settled, wrapped, wrapping } from "./wrapping.ts";
 
@@ -96,6 +96,7 @@ function preamble(...[base, releases, blocks, offered]: Parameters<typeof tenant
     '  "release" (index $releases $xr.spec.release)',
     '  "block" (index $blocks (toString $xr.spec.id))',
     '  "most" $most',
+    '  "atMost" (max 1 (div $most 2))',
     `  "offered" (fromJson ${rawJson(offered)})`,
     "-}}",
     "",
@@ -158,6 +159,7 @@ function documents(base: DownstreamCluster, infrastructure: Infrastructure): { d
     const content = bounds
       ? `{{- if hasKey $c.spec.workers "max" }}\n${expressed(bounds, kind)}{{- else }}\n${expressed(object, kind)}{{- end }}`
       : expressed(object, kind);
+    if (kind === "MachineHealthCheck") return { isOfPool, definition: define(name, content), lines: [] };
     const deletes = isOfPool ? '(ne $g.suffix "")' : object === plan.cluster;
     const line = wrapped({
       key: `(print "${name}" $g.suffix)`,
@@ -174,6 +176,9 @@ function documents(base: DownstreamCluster, infrastructure: Infrastructure): { d
     groupContext("$pool", "$own"),
     ...parts.flatMap(({ isOfPool, lines }) => (isOfPool ? lines : [])),
     "{{- end }}",
+    `{{- $check := ${included("machinehealthcheck")} }}`,
+    selectAllPools,
+    wrapped({ key: '"machinehealthcheck"', manifest: "$check", deletes: false }),
   ];
   return { definitions: parts.map(({ definition }) => definition).join(""), body: `${body.join("\n")}\n` };
 }

@@ -1,5 +1,6 @@
 /** The control planes and the pools of a `TenantCluster`, as Orrery and as the composition's template read them. */
 import { defaultPool, tagPrefixes } from "../../../facts/machine-groups.ts";
+import { deploymentLabel } from "../cluster-api.ts";
 
 /** Optional keys of the specification. Nothing in them has a default. */
 export const groupKeys = ["controlPlane", "pools"] as const;
@@ -46,6 +47,13 @@ export function groupContext(pool: string, settings: string): string {
   return `{{- $g := omit $c "spec" }}{{ $_ := include "group" (dict "g" $g "spec" $c.spec "pool" ${pool} "own" ${settings}) }}`;
 }
 
+/** Makes the health check in `$check` select all pools, like ../cluster-api.ts. */
+export const selectAllPools: string = `{{- if gt (len $pools) 1 }}
+{{- $names := list (print $c.name "-workers") }}
+{{- range $pool, $own := omit $pools "${defaultPool}" }}{{ $names = append $names (print $c.name "-workers-" $pool) }}{{ end }}
+{{- $_ := set $check.spec "selector" (dict "matchExpressions" (list (dict "key" "${deploymentLabel}" "operator" "In" "values" $names))) }}
+{{- end }}`;
+
 /** Both change their arguments, and print nothing. The second does what machines/proxmox/cluster-api.ts does for a group. */
 export const groupDefinitions: string = `{{- define "group" -}}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]*[a-z0-9])?$" .pool) }}{{ fail (printf "the name of the pool %q can only have lower-case letters, digits and dashes" .pool) }}{{ end }}
@@ -56,7 +64,6 @@ export const groupDefinitions: string = `{{- define "group" -}}
 {{- $_ := set $spec "workers" .own }}
 {{- $_ := set .g "spec" $spec }}
 {{- $_ := set .g "suffix" (ternary "" (print "-" .pool) (eq .pool "${defaultPool}")) }}
-{{- $_ := set .g "atMost" (max 1 (div (dig "max" (dig "count" 0 .own) .own) 2)) }}
 {{- end -}}
 {{- define "ProxmoxMachineTemplate" -}}
 {{- $vm := .spec.template.spec }}

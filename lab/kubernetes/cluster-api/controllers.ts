@@ -11,6 +11,7 @@ import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { noteBootstrap } from "../cluster-dns.ts";
+import { selects } from "../label-selector.ts";
 import { takeControl } from "../owners.ts";
 import { autoscale } from "./autoscaler.ts";
 import type { Context, MachineGroup } from "./context.ts";
@@ -197,12 +198,15 @@ function groupOf(api: ClusterApi, cluster: string, object: KubernetesObject): Ma
 function remediate(context: Context, check: KubernetesObject): void {
   const { world, api, state } = context;
   const { selector, checks, remediation } = check.spec;
-  const deployment = selector?.matchLabels?.["cluster.x-k8s.io/deployment-name"];
-  const owner = `MachineDeployment.${group}/${check.metadata.namespace}/${deployment}`;
+  const namespace = String(check.metadata.namespace);
+  const owners = inNamespace(api, `machinedeployments.${group}`, namespace)
+    .filter(({ spec }) => selects(selector, spec.template.metadata?.labels))
+    .map(({ metadata }) => `MachineDeployment.${group}/${namespace}/${metadata.name}`);
   const conditions: Yaml[] = checks?.unhealthyNodeConditions ?? [];
   const timeoutMs = 1000 * Math.min(...conditions.map(({ timeoutSeconds }) => timeoutSeconds));
-  if (!(owner in api.state.objects)) return;
-  const staying = machinesOf(context, owner).filter(([, { deletingSinceMs }]) => deletingSinceMs === undefined);
+  const staying = owners
+    .flatMap((owner) => machinesOf(context, owner))
+    .filter(([, { deletingSinceMs }]) => deletingSinceMs === undefined);
   // Machines that have not started yet, or whose timeout has not expired, also count as unhealthy.
   const isSkipped = (name: string): boolean =>
     `${group}/skip-remediation` in

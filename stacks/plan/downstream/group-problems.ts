@@ -4,6 +4,7 @@ import { type Problem, problemIf, uniqueByPath } from "../../../config/problems.
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { groupsOf, inUse, type MachineGroup, mostMachines, poolsOf } from "../../../facts/machine-groups.ts";
 import { parseRange } from "../../../facts/ranges.ts";
+import { controlPlaneTaint, keepsPodsAway } from "../../../facts/scheduling.ts";
 import { repeatedTaints, restrictedLabels } from "../../../machines/nodes/node-labels.ts";
 import { managementIdOf, vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import { machineHosts } from "../../../machines/proxmox/cluster-api-hosts.ts";
@@ -23,6 +24,7 @@ export function groupProblems(
 ): Problem[] {
   return uniqueByPath([
     ...poolsOf(cluster.config).flatMap((pool) => settingsProblems(cluster, pool, shared)),
+    ...taintProblems(cluster),
     ...nameProblems(cluster),
     ...roomProblems(cluster),
     ...vmIdProblems(cluster, downstream),
@@ -64,6 +66,19 @@ function settingsProblems(
       ? []
       : unknownName(`${path}.storage`, storage, "storage", Object.keys(shared.proxmox.storages))),
   ];
+}
+
+/** Source: github.com/siderolabs/talos-cloud-controller-manager: docs/deploy/cloud-controller-manager.yml. */
+function taintProblems(cluster: DownstreamCluster): Problem[] {
+  if (cluster.config.infrastructure !== "proxmox") return [];
+  const { taints = [] } = poolsOf(cluster.config)[0].settings;
+  return taints.flatMap(({ key, effect }, index) =>
+    problemIf(keepsPodsAway({ effect }) && !(key === controlPlaneTaint && effect === "NoSchedule"), {
+      path: `${pathIn(cluster, "controlPlanes", "taints")}[${index}]`,
+      message: "keeps Talos' cloud controller manager from running, so no new node would accept pods",
+      hint: "remove it, or use the effect PreferNoSchedule",
+    }),
+  );
 }
 
 function nameProblems(cluster: DownstreamCluster): Problem[] {
@@ -136,6 +151,16 @@ function vmIdProblems(cluster: DownstreamCluster, downstream: DownstreamConfig):
 }
 
 export function groupWarnings(cluster: DownstreamCluster, shared: SharedConfig): string[] {
+  return [...hostWarnings(cluster, shared), ...taintWarnings(cluster)];
+}
+
+function taintWarnings({ name, config }: DownstreamCluster): string[] {
+  const pools = inUse(poolsOf(config).slice(1));
+  if (pools.length === 0 || pools.some(({ settings }) => !settings.taints?.some(keepsPodsAway))) return [];
+  return [`cluster ${name}: all workers have taints, so most add-ons cannot run; add a pool without taints`];
+}
+
+function hostWarnings(cluster: DownstreamCluster, shared: SharedConfig): string[] {
   const [{ replicas, storage, settings, hosts = cluster.hosts }] = groupsOf(cluster);
   const isLocal =
     cluster.config.infrastructure === "proxmox" && machineHosts(cluster.downstream, shared).isLocal(storage);
