@@ -8,12 +8,13 @@ import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
+import type { ProxmoxApi } from "../machines/proxmox/api.ts";
 import { type GroupProvider, providerOn } from "../machines/proxmox/group-providers.ts";
-import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
+import { type MachineTemplate, vmTemplateArguments, waitUntilListed } from "../machines/proxmox/vm-template.ts";
 import { reportMachines } from "../operations/downstream/machine-progress.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { endsWithEngine } from "../operations/hooks/ends-with-engine.ts";
-import { progressLog, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
+import { progressLog, resourceHook, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { type AutoscalerPlan, chartOfAutoscaler } from "./downstream-clusters/autoscaler.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cluster-plan.ts";
 import { machinesDigest } from "./downstream-clusters/control-plane-hooks.ts";
@@ -32,6 +33,8 @@ export interface DownstreamClustersArgs
   extends DownstreamObjects,
     Pick<SavedKeysArgs, "keys" | "asksAgain" | "isDestroyed"> {
   templates: MachineTemplate[];
+  /** @default nothing waits for new templates */
+  proxmox?: ProxmoxApi;
   /** Values of the clusters' secrets, by configuration key. */
   secrets: SecretKeys;
   kubernetes: pulumi.ProviderResource;
@@ -84,7 +87,11 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   }
 
   private createTemplate(template: MachineTemplate, previous: pulumi.Resource[]): pulumi.Resource {
-    return new VmLegacy(`${this.name}-template-${template.name}`, vmTemplateArguments(template), {
+    const name = `${this.name}-template-${template.name}`;
+    const { proxmox } = this.args;
+    const listed =
+      proxmox && resourceHook(`${name}-listed`, ({ id }) => waitUntilListed(proxmox.of(template.host), Number(id)));
+    return new VmLegacy(name, vmTemplateArguments(template), {
       parent: this,
       ...providerOn(this.args, template.host),
       // Proxmox VE does not reserve the next free VM ID, so two templates at the same time could get the same one.
@@ -94,6 +101,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       // The provider reports default speed limits as changes. As a result, manually set limits are kept. Existing
       // templates stay in their pool, because the API token cannot move them.
       ignoreChanges: ["disks[0].speed", "poolId"],
+      hooks: listed && { afterCreate: [listed] },
     });
   }
 

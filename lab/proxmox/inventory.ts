@@ -69,6 +69,7 @@ function guestsOf(state: ProxmoxState) {
       vmid: vmId,
       node: host,
       name: config.name,
+      ...(config.template ? { template: 1 } : {}),
       tags: config.tags?.join(";") || undefined,
       lock,
       hastate: haStateOf(state, vms[vmId] as VmState),

@@ -2,6 +2,8 @@
 import type { VmLegacyArgs } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type { Release } from "../../config/index.ts";
 import type { PublishedImage } from "../../facts/facts.ts";
+import { tryUntil } from "../wait.ts";
+import type { Client } from "./group-access.ts";
 import { hardware } from "./vm-arguments.ts";
 
 export interface MachineTemplate {
@@ -39,4 +41,19 @@ export function vmTemplateArguments(template: MachineTemplate): VmLegacyArgs {
     bootOrders: ["scsi0", "ide2"],
     stopOnDestroy: true,
   };
+}
+
+/** Hosts send their status every ten seconds. */
+const listedSeconds = 60;
+
+/**
+ * Waits until the list of guests marks a new template as one. Before that, a machine that needs it fails permanently.
+ * A timeout is no error, because the template exists and may not be needed yet.
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/vm.go (`createVM`).
+ */
+export async function waitUntilListed(api: Client, vmId: number): Promise<void> {
+  await tryUntil(async () => {
+    const guests = await api.call<{ vmid: number; template?: number }[]>("GET", "/cluster/resources?type=vm");
+    return guests.some(({ vmid, template }) => vmid === vmId && template) ? [] : ["not listed"];
+  }, listedSeconds);
 }

@@ -154,6 +154,7 @@ export function downstreamArgs(
   return {
     ...downstream,
     groups,
+    proxmox: plan.apiContext.api,
     removal,
     secrets,
     kubernetes: platform.kubernetes,
