@@ -71,7 +71,7 @@ export async function createTemplateByApi(target: Target, template: MachineTempl
 async function prepareTemplate(target: Target, template: MachineTemplate, iso = new Blob([Buffer.alloc(65_536)])) {
   const { api, hosts, pool, imageStorage, diskStorage } = target;
   const [host] = hosts;
-  const name = `orrery-test-${target.id}.iso`;
+  const name = `orrery-test-${target.firstVmId}.iso`;
   const fileId = `${imageStorage.name}:iso/${name}`;
   const storage = `/nodes/${host}/storage/${imageStorage.name}`;
   const form = new FormData();
