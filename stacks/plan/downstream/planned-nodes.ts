@@ -6,7 +6,7 @@ import { keepsPodsAway } from "../../../facts/scheduling.ts";
 
 /**
  * A scaled pool counts with its minimum. If that leaves one worker, a second one counts, so that data gets two copies.
- * @param assumesTwo workers without taints, even if the cluster cannot have as many
+ * @param assumesTwo workers without taints, whatever the cluster has
  */
 export function plannedNodes(name: string, config: DownstreamClusterConfig, assumesTwo: boolean): NodePlan[] {
   const node = (role: NodePlan["role"], pool: string, settings: NodePlan["settings"]): NodePlan => ({
@@ -22,10 +22,11 @@ export function plannedNodes(name: string, config: DownstreamClusterConfig, assu
   const groups = poolsOf(config);
   const ordinary = groups.filter(({ role, settings }) => role === "worker" && !settings.taints?.some(keepsPodsAway));
   const sum = (bound: "min" | "max"): number => ordinary.reduce((all, group) => all + boundsOf(group)[bound], 0);
-  const missing = assumesTwo || sum("max") > 1 ? 2 - sum("min") : 0;
+  const counted = groups.filter((group) => !assumesTwo || !ordinary.includes(group));
+  const missing = assumesTwo ? 2 : Math.min(2, sum("max")) - sum("min");
   return [
     // A larger number is refused, but only after this.
-    ...groups.flatMap((group) =>
+    ...counted.flatMap((group) =>
       Array.from({ length: Math.min(500, boundsOf(group).min) }, () => node(group.role, group.pool, group.settings)),
     ),
     ...Array.from({ length: missing }, () => node("worker", defaultPool, {})),

@@ -104,7 +104,7 @@ export function planPlatform(
     };
     const exact = planFor(hasTenants);
     // Version 1.2 has accepted settings that need two workers for every cluster.
-    const lenient = exact.problems.length > 0 ? planFor(true) : exact;
+    const lenient = exact.problems.length > 0 && !hasTenants ? planFor(true) : exact;
     const { addons: planned, problems: own, facts, platformFacts } = lenient.problems.length === 0 ? lenient : exact;
     addonFacts[target.name] = withOverrides(facts, ownConfig);
     const saved = planDownstreamBackups(target.name, ownConfig, planned, site);

@@ -80,6 +80,12 @@ describe("machines and networks of downstream clusters", () => {
     assert.deepEqual([1, 2, { min: 1, max: 3 }, { wk: { count: 1 }, tainted }].map(replicasWith), [1, 2, 2, 1]);
   });
 
+  it("plans for two workers while unknown clusters of tenants share the profiles", () => {
+    const workersWith = (tenantIds) =>
+      plan({ workers: 5 }, { crossplane: true, tenantIds }).addonFacts.media.nodes.length - 1;
+    assert.deepEqual([undefined, []].map(workersWith), [2, 5]);
+  });
+
   it("takes the blocks of an ID from an untagged /24", () => {
     const network = {
       ...lan,
