@@ -167,9 +167,18 @@ function chartText({ template }: AddonPlan, facts: ClusterFacts): string {
   return replacePlaceholders(text, (name) => `{{ ${annotation(downstreamAnnotations[name])} }}`);
 }
 
+/** Returns the options in a user's manifest, such as `Prune=false` for a volume. */
+function syncOptionsOf({ metadata }: KubernetesObject): string[] {
+  const options = metadata.annotations?.["argocd.argoproj.io/sync-options"];
+  return options ? [String(options)] : [];
+}
+
 function objectText({ template }: AddonPlan, facts: ClusterFacts): string | undefined {
   const { objectsBefore = [], objects = [] } = template ?? {};
-  const all = [...objectsBefore.map((object) => inWave(object, -1)), ...objects.map((object) => inWave(object, 1))];
+  const all = [
+    ...objectsBefore.map((object) => inWave(object, -1)),
+    ...objects.map((object) => inWave(object, 1, ...(template?.isPrivate ? syncOptionsOf(object) : []))),
+  ];
   if (all.length === 0) return undefined;
   return replacePlaceholders(textWith(inChart, all, facts), (name) => `{{ .Values.${name} }}`);
 }

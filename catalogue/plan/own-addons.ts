@@ -198,7 +198,7 @@ function definitionProblems(
         ...problemIf(kind === "Secret" && (data ?? stringData), {
           path,
           message: `${subject}is a Secret in plain text`,
-          hint: "use an ExternalSecret, or a chart value that refers to a secret key of the stack",
+          hint: "use an ExternalSecret or, except in a downstream cluster, a chart value that refers to a secret key",
         }),
       ];
     }),

@@ -7,6 +7,7 @@
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { helmProvider } from "../../../catalogue/addons/crossplane-helm.ts";
 import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
+import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
 import { tenantName } from "./applications.ts";
@@ -18,14 +19,14 @@ const apiVersion = "helm.m.crossplane.io/v1beta1";
 const providerConfig = "orrery-platform-services";
 const rbac = "rbac.authorization.k8s.io";
 
-/** Adds the kind to the add-on crossplane-helm, if the cluster has it. */
+/** Adds the kind to the add-on crossplane-helm, if the cluster has it. A site's own add-on of that name stays unchanged. */
 export function withLocalServices(
   addons: readonly AddonPlan[],
   facts: ClusterFacts,
   applications: () => Applications,
 ): AddonPlan[] {
   return addons.map((addon) => {
-    if (addon.name !== "crossplane-helm" || !addon.template) return addon;
+    if (addon.name !== "crossplane-helm" || !addon.template || hasAddonFile(addon.name)) return addon;
     const { namespace } = addons.find(({ name }) => name === "crossplane") ?? addon;
     const hasProvider = addon.objects.some(({ kind }) => kind === "Provider");
     const offered = applications();

@@ -12,6 +12,7 @@ import {
   selectingLabels,
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
+import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import { downstreamKeyProblems } from "../../../catalogue/plan/downstream-keys.ts";
 import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
@@ -176,7 +177,7 @@ function tenantOf([first]: readonly DownstreamPlatform[], site: Site): Downstrea
     release: first.facts.releaseName,
     delivery: "sveltos",
   });
-  config.addons = { crossplane, "crossplane-helm": helm };
+  config.addons = { crossplane, "crossplane-helm": !hasAddonFile("crossplane-helm") && helm };
   const { addons } = planAddons(config, first.facts, entries(), "repository");
   return { ...first, addons: withServices(addons, first.facts, site) };
 }

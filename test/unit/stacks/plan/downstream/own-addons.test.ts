@@ -1,4 +1,8 @@
 import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { useAddonsOf } from "../../../../../catalogue/plan/addon-folder.ts";
 import { checkCluster as checkValue } from "../../../../../config/check-value.ts";
 import type { StackFiles } from "../../../../../config/index.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
@@ -92,6 +96,32 @@ describe("own add-ons of downstream clusters", () => {
       assert.ok(rendered.includes(repository) && rendered.includes("from-a-file"));
     });
   }
+
+  it("keep the option that protects an object from pruning", () => {
+    const metadata = { name: "films", annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } };
+    const manifests = [{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata }];
+    const plan = planned({ films: { manifests } }, { platform: "argocd" });
+    const files = Object.entries(repositoryPart(plan.facts, plan.addons, plan.downstream).files);
+    assert.match(String(files.find(([path]) => path.includes("media-films/templates"))), /Prune=false,SkipDryRun/);
+  });
+
+  it("get no other objects, and are not offered to tenants unused, if their file is named crossplane-helm", () => {
+    const project = mkdtempSync(join(tmpdir(), "orrery-addons-"));
+    const text = `import { defineAddon, noSettings } from "${new URL("../../../../../catalogue/addon.ts", import.meta.url)}";
+      export default defineAddon({ description: "x", sources: [], namespace: { name: "default" }, settings: noSettings,
+        objects: () => [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "of-the-site" } }] });`;
+    try {
+      mkdirSync(join(project, "addons"));
+      writeFileSync(join(project, "addons/crossplane-helm.mjs"), text);
+      useAddonsOf(project);
+      const addons = planned({ "crossplane-helm": true }).downstream?.addons.media;
+      assert.equal(addons?.find(({ name }) => name === "crossplane-helm")?.objects.length, 1);
+      assert.deepEqual(mentioning(planned({}, { crossplane: true }), "of-the-site"), []);
+    } finally {
+      rmSync(project, { recursive: true });
+      useAddonsOf(project);
+    }
+  });
 
   it("are known to `outdated`, and are not in vendor/", () => {
     const plan = planned({ velero });
