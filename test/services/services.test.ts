@@ -285,6 +285,27 @@ describe("services for downstream clusters, with real servers", () => {
         assert.deepEqual([users(), asAdmin("select count(*) from films")], ["0", "0"]);
         assert.throws(() => bao(root, "read downstream-media/config/orders"), /No value found/);
       });
+
+      it("blocks a role whose users it cannot delete, and tries again", () => {
+        give({ orders: ["plex"] });
+        const answer = credentials("media", "plex", "media.plex.orders");
+        const [user, lease] = [
+          /v-[\w.-]+/.exec(answer.split("username")[1] ?? ""),
+          /downstream-media\/[\w./]+/.exec(answer),
+        ];
+        asAdmin(`create table own (); alter table own owner to "${user}"; select pg_sleep(1)`);
+        assert.throws(() => give({}), /cannot delete the users of media.plex.orders/);
+        assert.throws(() => credentials("media", "plex", "media.plex.orders"), /empty creation statements/);
+        assert.throws(() => bao(root, `lease renew ${lease}`), /past the max TTL/);
+        asAdmin("drop table own");
+        give({});
+        assert.equal(asAdmin(`select count(*) from pg_roles where rolname = '${user}'`), "0");
+      });
+
+      it("fails if it cannot list the roles", () => {
+        bao(root, "policy write register-downstream -", registrarPolicy("pki").replace(',"list"', ""));
+        assert.throws(() => give({}), /Error listing/);
+      });
     });
   });
 

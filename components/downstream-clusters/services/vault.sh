@@ -57,17 +57,40 @@ database() {
 # Prints the entries of the engine that DATABASES does not have. Arguments: folder, column of DATABASES.
 unwanted() {
   wanted=$(echo "$DATABASES" | cut -d ' ' -f "$2" | tr , '\n')
-  for each in $(bao list -format=json "$MOUNT/$1" | tr -d '[]{}",'); do
+  # The command also fails for an empty folder.
+  entries=$(bao list -format=json "$MOUNT/$1") || [ "$entries" = "{}" ] || return
+  for each in $(echo "$entries" | tr -d '[]{}",'); do
     echo "$wanted" | grep -qxF "$each" || echo "$each"
   done
 }
 
+# The role stays until its users are deleted, so that the next run tries again. It creates and renews no passwords.
+remove_role() {
+  bao write "$MOUNT/roles/$1" creation_statements= default_ttl=1s max_ttl=1s &&
+    bao lease revoke -sync -prefix "$MOUNT/creds/$1/" &&
+    bao delete "$MOUNT/roles/$1"
+}
+
+# Prints nothing if the engine does not exist, or if the policy is that of release 1.2.
+engine_description() {
+  if answer=$(bao read -field=description "sys/mounts/$MOUNT/tune" 2>&1); then
+    echo "$answer"
+  elif ! echo "$answer" | grep -q 'Code: 40[034]'; then
+    echo "$answer" >&2
+    return 1
+  fi
+}
+
 update_databases() {
-  for name in $(unwanted roles 5); do
-    bao delete "$MOUNT/roles/$name"
-    bao lease revoke -sync -prefix "$MOUNT/creds/$name/" || fail "cannot revoke the passwords of $name; they expire within an hour"
+  old_roles=$(unwanted roles 5)
+  old_connections=$(unwanted config 1)
+  for name in $old_roles; do
+    remove_role "$name" ||
+      fail "cannot delete the users of $name; if the database no longer exists, run this command as an administrator:" \
+        "bao lease revoke -force -prefix $MOUNT/creds/$name/"
   done
-  for name in $(unwanted config 1); do bao delete "$MOUNT/config/$name"; done
+  # Without its connection, OpenBAO can neither delete a user nor disable the engine.
+  [ "$status" != 0 ] || for name in $old_connections; do bao delete "$MOUNT/config/$name"; done
   while read -r name address user owner roles; do
     [ -z "$name" ] || database "$name" "$address" "$user" "$owner" "$roles" ||
       fail "cannot set up the database $name; check host and adminSecret in downstream.clusters.$CLUSTER.databases.$name"
@@ -107,7 +130,8 @@ EOF
 status=0
 DATABASES=${DATABASES:-}
 description="Databases of $CLUSTER, managed by Orrery"
-if [ "$(bao read -field=description "sys/mounts/$MOUNT/tune" 2>/dev/null)" = "$description" ]; then
+found=$(engine_description)
+if [ "$found" = "$description" ]; then
   update_databases
 elif [ -n "$DATABASES" ]; then
   if can_mount || update_own_policy; then
