@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "smol-toml";
 import { parse as parseYaml } from "yaml";
+import { poolsOf } from "../../../../facts/machine-groups.ts";
 import { specificPatches } from "../../../../machines/config/cluster-api-patches.ts";
 import { exampleCluster } from "../../components/downstream-clusters/example.ts";
 import { document, findings, generated } from "./planned.ts";
@@ -95,9 +96,10 @@ describe("the size of a node's pod range", () => {
   it("only gets another flag in a downstream cluster with Talos 1.14, because a changed patch replaces machines", () => {
     const patch = flags({ [legacy]: "25" });
     const patchesFor = (talos: string, role: "controlplane" | "worker") =>
-      specificPatches(exampleCluster("media", { patches: [patch] }, { talos, ...versions }), role).map((text) =>
-        parseYaml(text),
-      );
+      specificPatches(
+        exampleCluster("media", { patches: [patch] }, { talos, ...versions }),
+        poolsOf(exampleCluster("media").config)[role === "worker" ? 1 : 0],
+      ).map((text) => parseYaml(text));
     const versions = { kubernetes: "1.36.4", cilium: "1.20.5" };
     assert.deepEqual(patchesFor("v1.13.9", "controlplane"), [patch]);
     assert.deepEqual(patchesFor("v1.14.1", "worker"), [patch]);
