@@ -39,6 +39,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     },
     { repository: { url: repository.url, path: "apps", takesOver: true }, login: { ...login, exactIssuer: false } },
     { repository: { url: repository.url, layout: "downstream" } },
+    { repository: { url: repository.url, layout: "downstream-workloads" } },
   ],
   "argocd-agent": [{ principal: host, mode: "autonomous", issuer: "cluster-ca" }],
   "argocd-agent-principal": [{ host, issuer: "cluster-ca" }],
