@@ -7,6 +7,7 @@
  * 3.2, which the catalogue pins.
  */
 import { annotated } from "../../facts/annotated.ts";
+import { isPruneDisabled } from "../../operations/addons/git-readers.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
 
@@ -76,10 +77,13 @@ export function argoApplication(addon: DeliveredChart): KubernetesObject {
 /** Returns the additional objects of an add-on, in the waves around its chart. */
 export function argoObjects(addon: DeliveredAddon): KubernetesObject[] {
   const wave = waveOf(addon);
+  // A user's manifest can protect its object, such as a volume.
+  const pruneOf = (object: KubernetesObject): string =>
+    isPruneDisabled("argocd", object) ? "Prune=false" : prune(addon);
   return [
-    ...addon.objectsBefore.map((object) => inWave(object, wave - 1, prune(addon))),
+    ...addon.objectsBefore.map((object) => inWave(object, wave - 1, pruneOf(object))),
     // An add-on that nothing waits for needs manual steps to become ready.
-    ...addon.objects.map((object) => inWave(object, addon.awaited ? wave + 1 : wave, prune(addon))),
+    ...addon.objects.map((object) => inWave(object, addon.awaited ? wave + 1 : wave, pruneOf(object))),
   ];
 }
 

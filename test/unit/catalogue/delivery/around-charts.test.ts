@@ -136,3 +136,15 @@ describe("objects around a chart, and add-ons without one", () => {
     ]);
   });
 });
+
+describe("a manifest with Prune=false", () => {
+  it("keeps that option if Git manages its add-on", () => {
+    const key = "argocd.argoproj.io/sync-options";
+    const objects = [{ [key]: "Prune=false" }, {}].map((annotations) => ({ metadata: { name: "data", annotations } }));
+    const rendered = argoObjects({ fromGit: true, objectsBefore: [], objects });
+    assert.deepEqual(
+      rendered.map(({ metadata }) => metadata.annotations[key].split(",")[0]),
+      ["Prune=false", "Prune=true"],
+    );
+  });
+});
