@@ -48,7 +48,7 @@ const listedSeconds = 60;
 
 /**
  * Waits until the list of guests marks a new template as one. Before that, a machine that needs it fails permanently.
- * A timeout is no error, because the template exists and may not be needed yet.
+ * A timeout is not an error, because the template exists and may not be needed yet.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/vm.go (`createVM`).
  */
 export async function waitUntilListed(api: Client, vmId: number): Promise<void> {

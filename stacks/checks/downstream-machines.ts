@@ -92,7 +92,7 @@ function orphanProblems(before: readonly Inputs[], { clusters, delivery }: Downs
       path: pathOf(["downstream", "clusters", name, "workers"]),
       message:
         "cannot lose a pool or a host while writeAs or delivery changes, because nothing would delete its machines",
-      hint: "deploy the two changes one after the other",
+      hint: "deploy the two changes one at a time",
     });
   });
 }

@@ -47,7 +47,7 @@ export function groupContext(pool: string, settings: string): string {
   return `{{- $g := omit $c "spec" }}{{ $_ := include "group" (dict "g" $g "spec" $c.spec "pool" ${pool} "own" ${settings}) }}`;
 }
 
-/** Makes the health check in `$check` select all pools, like ../cluster-api.ts. */
+/** Gives the health check in `$check` a selector for all pools, like ../cluster-api.ts. */
 export const selectAllPools: string = `{{- if gt (len $pools) 1 }}
 {{- $names := list (print $c.name "-workers") }}
 {{- range $pool, $own := omit $pools "${defaultPool}" }}{{ $names = append $names (print $c.name "-workers-" $pool) }}{{ end }}

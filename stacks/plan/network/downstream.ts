@@ -16,7 +16,7 @@ const ids = Array.from({ length: 14 }, (_, index) => index + 1);
 /** Plans the addresses of all downstream clusters. Paths of problems are relative to `orrery:cluster`. */
 export function planDownstreamAddresses(downstream: DownstreamConfig): {
   plans: Record<string, DownstreamAddresses>;
-  /** Also those of the IDs that are reserved for tenants. */
+  /** Includes those of the IDs that are reserved for tenants. */
   claims: Claim[];
   problems: Problem[];
 } {

@@ -52,7 +52,7 @@ describe("own add-ons of downstream clusters", () => {
   }
 
   for (const crossplane of [false, true]) {
-    it(`are no dependency of a shared profile, ${crossplane ? "with" : "without"} tenants`, () => {
+    it(`are not a dependency of a shared profile, ${crossplane ? "with" : "without"} tenants`, () => {
       const provides = ["default-storage-class", "storage-class:fast"];
       const plan = planned({ velero: { ...velero, provides }, seaweedfs: true }, { crossplane });
       const names = namesOf(mentioning(plan, "media-velero"));
