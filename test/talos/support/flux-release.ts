@@ -8,8 +8,8 @@ import { ownAddress } from "./bucket.ts";
 const port = 18334;
 const version = "1.0.0";
 
-/** Pulumi waits until Flux has begun its first attempt. */
-const annotations = { "pulumi.com/waitFor": "jsonpath={.status.lastAttemptedRevision}" };
+/** Pulumi waits until Flux can begin. It accepts no status of a HelmRelease that is still retrying. */
+const annotations = { "pulumi.com/waitFor": "condition=Ready" };
 
 /** Returns the objects for Flux. After each timeout, it uninstalls the chart and tries again. */
 export function fluxRelease(name: string, timeout: string): object[] {
@@ -18,11 +18,11 @@ export function fluxRelease(name: string, timeout: string): object[] {
   const target = { releaseName: name, targetNamespace: name };
   return [
     {
-      ...{ apiVersion: "source.toolkit.fluxcd.io/v1", kind: "HelmRepository", metadata: { name } },
+      ...{ apiVersion: "source.toolkit.fluxcd.io/v1", kind: "HelmRepository", metadata: { name, annotations } },
       spec: { interval: "10m", url: `http://${ownAddress()}:${port}` },
     },
     {
-      ...{ apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata: { name, annotations } },
+      ...{ apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata: { name } },
       spec: { ...target, interval: "10m", timeout, chart, install: { remediation: { retries: -1 } } },
     },
   ];
