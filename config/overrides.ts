@@ -82,6 +82,9 @@ const optionalGuards: Rule[] = [
   { paths: ["rollout.healthChecks"], allows: "reboots without this check" },
 ];
 
+/** Paths of all settings that a preview can list. docs/overrides.md must describe each. */
+export const overridePaths: readonly string[] = [...overrides, ...optionalGuards].flatMap(({ paths }) => paths);
+
 /** Returns the overrides that the next `up` obeys. @param stored settings of the last `up` */
 export function overridesIn(config: StackConfig, stored?: GuardSettings): Override[] {
   const lacks = (list: Setting[], { setting, value }: Setting): boolean =>
