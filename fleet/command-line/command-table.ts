@@ -14,7 +14,7 @@ type Line = [summary: string, load: () => Promise<{ default: Command }>];
 
 const groups: Record<string, Record<string, Line>> = {
   "Get started": {
-    init: ["create a project with stack files", () => import("../commands/init.ts")],
+    init: ["create a site with stack files", () => import("../commands/init.ts")],
     start: ["try a cluster in the lab, a simulated data center", () => import("../commands/start.ts")],
     tokens: ["print a script that creates the API tokens in Proxmox VE", () => import("../commands/tokens.ts")],
     secrets: ["create the random secrets, and ask for the others", () => import("../commands/secrets.ts")],

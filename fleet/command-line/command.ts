@@ -35,6 +35,9 @@ export interface Call<O extends Options = Options> {
   options: { [Name in keyof O]: Value<O[Name]> };
 }
 
+/** The line starts with the command's name, and has the quotes that a shell needs. */
+export type Example = readonly [purpose: string, line: string];
+
 export interface Command<O extends Options = Options> {
   /** Names after the command, which also sets their allowed number: `<cluster> [node]`, `[stacks...]`. @default none */
   names?: string;
@@ -42,6 +45,8 @@ export interface Command<O extends Options = Options> {
   words?: readonly string[];
   /** Paragraphs for the help text of the command. @default none */
   details?: string;
+  /** For the help text and `docs/commands.md`. A test parses each one. */
+  examples: readonly Example[];
   options: O;
   /** Whether all words after the first name are names too, even those that look like options. @default false */
   passesOn?: boolean;
@@ -69,7 +74,7 @@ export const exitCodes = { ok: 0, failed: 1, wrong: 2 } as const;
 export const commonOptions = {
   lab: { type: "boolean", description: "use the simulated data center in .orrery/lab" },
   json: { type: "boolean", description: "print a single JSON document to standard output" },
-  folder: { type: "string", value: "path", description: "folder with the stack files (default: this project)" },
+  folder: { type: "string", value: "path", description: "folder with the stack files (default: this site)" },
 } as const satisfies Options;
 
 /** For the commands that wait for nodes. */

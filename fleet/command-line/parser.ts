@@ -55,6 +55,13 @@ export function parseCall(name: string, command: Command, words: string[]): Call
   return call;
 }
 
+export const exitCodesText = `  0    success
+  1    an operation failed
+  2    the command line or a stack file is invalid, or a credential is missing;
+       nothing was started
+  3    drift has found differences
+  130  Ctrl-C has stopped a command that deploys nothing, such as backup`;
+
 export function generalHelp(): string {
   const parser = newParser(commandName())
     .usage("<command> [options]")
@@ -65,25 +72,30 @@ export function generalHelp(): string {
   for (const [name, { group, summary }] of commandTable) parser.command(name).summary(summary).helpGroup(`${group}:`);
   return `${parser.helpInformation()}
 Exit codes:
-  0    success
-  1    an operation failed
-  2    the command line or a stack file is invalid, or a credential is missing;
-       nothing was started
-  3    drift has found differences
-  130  Ctrl-C has stopped a command that deploys nothing, such as backup
+${exitCodesText}
 
-For the options of a command, run ${commandName()} <command> --help
+For options and examples, run ${commandName()} <command> --help
 `;
 }
 
 export function commandHelp(name: string, summary: string, command: Command): string {
+  const help = parserOf(name, command).usage(usageOf(command)).description(descriptionOf(summary, command));
+  // Commander would break long examples, which then cannot be copied.
+  return `${help.helpInformation()}\nExamples:\n${examplesOf(command, commandName()).replace(/^(?=.)/gm, "  ")}\n`;
+}
+
+export function usageOf({ names, passesOn }: Command): string {
+  return (passesOn ? ["[options]", names] : [names, "[options]"]).filter(Boolean).join(" ");
+}
+
+/** Returns each paragraph as one line, which Commander breaks at the width of the terminal. Indented lines stay. */
+export function descriptionOf(summary: string, { details }: Command): string {
   const sentence = `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
-  // Commander breaks the lines of a paragraph at the width of the terminal.
-  const details = command.details?.replace(/(?<=\S)\n(?=\S)/g, " ");
-  return parserOf(name, command)
-    .usage([command.names, "[options]"].filter(Boolean).join(" "))
-    .description([sentence, details].filter(Boolean).join("\n\n"))
-    .helpInformation();
+  return [sentence, details?.replace(/(?<=\S)\n(?=\S)/g, " ")].filter(Boolean).join("\n\n");
+}
+
+export function examplesOf({ examples }: Command, program: string): string {
+  return examples.map(([purpose, line]) => `# ${purpose}\n${program} ${line}`).join("\n\n");
 }
 
 /** Returns a parser that throws instead of printing and ending the process. */
@@ -102,7 +114,7 @@ function parserOf(name: string, command: Command): Parser {
   return parser;
 }
 
-function flagOf(key: string, { type, short, value, choices, multiple, hidden, description }: Option): Flag {
+export function flagOf(key: string, { type, short, value, choices, multiple, hidden, description }: Option): Flag {
   const placeholder = type === "string" ? ` <${value ?? choices?.join("|") ?? "value"}>` : "";
   const flag = new Flag(`${short ? `-${short}, ` : ""}--${key}${placeholder}`, description).hideHelp(hidden === true);
   return multiple ? flag.argParser((next: string, earlier: string[] = []) => [...earlier, next]) : flag;

@@ -10,6 +10,11 @@ export default defineCommand({
     "and saves the recovery file of the site. Without a cluster, it only saves the recovery file.\n" +
     "With a bucket, it also runs the scheduled job for etcd, unless that has already succeeded with its current settings.\n" +
     "If etcd has no quorum, it copies the database of a control plane.",
+  examples: [
+    ["Back up the cluster luna, and save the recovery file", "backup luna"],
+    ["Write the recovery file to a USB drive, encrypted with the site's key", "backup --to /media/usb"],
+    ["Print the S3 policy for an access key that only luna uses", "backup luna --policy"],
+  ],
   options: {
     to: { type: "string", value: "path", description: "write the recovery file to this new file, or into this folder" },
     "public-key": {

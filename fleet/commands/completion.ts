@@ -12,6 +12,10 @@ export const completion = (loadCommands: () => Promise<Described[]>): Command =>
   bash  source the file in ~/.bashrc
   zsh   source the file in ~/.zshrc, after compinit
   fish  save it as ~/.config/fish/completions/orrery.fish`,
+    examples: [
+      ["Print the script for Bash", "completion bash"],
+      ["Print the script for fish", "completion fish"],
+    ],
     options: {},
     tools: "none",
     check({ names: [shell] }) {

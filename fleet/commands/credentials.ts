@@ -14,8 +14,12 @@ export default defineCommand({
   details: `Writes <name>.kubeconfig and <name>.talosconfig to .orrery/<cluster>, for you to hand to that person.
 A reader can read most objects and all logs, but no Secrets. An operator can also reboot nodes and take snapshots of etcd.
 Talos cannot revoke a certificate, so choose a short lifetime. docs/fleet.md has the limits of each role.`,
+  examples: [
+    ["Give alice read access to the cluster luna", "credentials luna alice"],
+    ["Give bob the role operator for two hours", "credentials luna bob --role operator --hours 2"],
+  ],
   options: {
-    role: { type: "string", value: "role", choices: roles, description: "what the person can do (default: reader)" },
+    role: { type: "string", choices: roles, description: "what the person can do (default: reader)" },
     hours: { type: "string", value: "number", description: `lifetime of both files (default: ${defaultHours})` },
     ...commonOptions,
   },

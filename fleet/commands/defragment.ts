@@ -6,6 +6,10 @@ export default defineCommand({
     "Frees the unused space in the database of etcd: one member at a time, and the leader last. No node reboots.\n" +
     "It then disarms the alarm NOSPACE if all members have room. It refuses a cluster with the alarm CORRUPT.\n" +
     "After an interruption, run the same command again.",
+  examples: [
+    ["Free the unused space in etcd of the cluster luna", "defragment luna"],
+    ["Do the same, and print the sizes before and after as JSON", "defragment luna --json"],
+  ],
   options: { verbose, ...commonOptions },
   async run({ names: [name = ""], options }) {
     const [{ openTerminal }, { interruptible, report }, { notDeployed, withCluster }, { Defragment }, { sizeText }] =

@@ -10,6 +10,10 @@ export default defineCommand({
     "For a deployed site, it warns if the recovery file is missing or outdated.",
     "The exit code is 1 if a check finds an error; warnings do not count.",
   ].join("\n"),
+  examples: [
+    ["Check the whole site before the first up", "doctor"],
+    ["Check what the cluster luna needs", "doctor luna"],
+  ],
   options: commonOptions,
   async run({ names, options: { lab, json, folder } }) {
     // Imported on demand, so that help is shown immediately.

@@ -35,6 +35,10 @@ Exit codes
   1  a stack could not be checked
   2  the command line or a stack file is invalid
   3  drift was found, or a certificate expires within 30 days`,
+  examples: [
+    ["Check all stacks", "drift"],
+    ["Check the cluster luna, and print the result as Markdown for an issue", "drift luna --format markdown"],
+  ],
   options: {
     ...commonOptions,
     format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },

@@ -15,6 +15,17 @@ export default defineCommand({
     "It fails for a snapshot of another cluster, and if the scheduled job has missed two snapshots.\n" +
     "It also restores each volume and database of the setting backup beside its original, and deletes that copy.\n" +
     "Without names, it tests all deployed clusters with the add-on talos-backup. Requires the programs of etcd on the PATH.",
+  examples: [
+    ["Test the newest backups of all clusters", "drill --key ~/backup-key.txt"],
+    [
+      "Test the backups of the cluster luna, except the data of applications",
+      "drill luna --key ~/backup-key.txt --no-data",
+    ],
+    [
+      "Of that data, test only the volume library in the namespace photos",
+      "drill luna --key ~/backup-key.txt --item photos/library",
+    ],
+  ],
   options: {
     from: {
       type: "string",

@@ -28,6 +28,12 @@ init has saved. All words after its name are its own, and the exit code is that 
 that folder.`,
   tools: "all",
   passesOn: true,
+  examples: [
+    ["List the pods of the cluster luna", "exec --stack luna kubectl get pods -A"],
+    ["List its nodes in the lab", "exec --stack luna --lab kubectl get nodes"],
+    ["Show the state of etcd on a control plane", "exec --stack luna talosctl -n 192.168.1.11 service etcd"],
+    ["Show the outputs of its stack", "exec --stack luna pulumi stack output"],
+  ],
   options: {
     stack: {
       type: "string",

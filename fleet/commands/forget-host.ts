@@ -6,6 +6,10 @@ export default defineCommand({
   details: `Removes the VMs, images and settings of a standalone host, or of a whole Proxmox cluster, from the states of all stacks.
 The next \`up\` creates its nodes again with empty disks, so the host must stay off. It refuses while the host
 or one of its nodes answers, or Kubernetes reports such a node as ready.`,
+  examples: [
+    ["Remove the lost standalone host pve03 from all states", "forget-host pve03"],
+    ["Remove all hosts of a lost Proxmox cluster", "forget-host pve01 pve02 pve03"],
+  ],
   options: {
     unchecked: { type: "boolean", description: "continue if the nodes of the host cannot be checked" },
     yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },

@@ -3,6 +3,10 @@ import { checkEngineOptions, engineOptions, engineRequest, perform } from "../co
 
 export default defineCommand({
   details: "With --prune, it refuses if the stack shared has other changes, because they would be deployed too.",
+  examples: [
+    ["Show the boot images", "images"],
+    ["Delete the unused ones", "images --prune"],
+  ],
   options: {
     prune: { type: "boolean", description: "delete the images that neither a release nor a VM uses" },
     ...engineOptions,

@@ -7,6 +7,14 @@ export default defineCommand({
   details:
     "Gives a running Talos cluster a state, and a stack file if it has none. It changes no node and no VM, and overwrites\n" +
     "neither a file nor a state. After an interruption, run the same command again.",
+  examples: [
+    ["Show the stack file for a running cluster, and write nothing", "import home --talosconfig talosconfig --dry-run"],
+    [
+      "Import it as the stack home, through one of its control planes",
+      "import home --talosconfig talosconfig --node 192.168.1.50",
+    ],
+    ["Rebuild the lost state of a cluster that Orrery has created", "import luna"],
+  ],
   options: {
     talosconfig: {
       type: "string",
@@ -33,7 +41,7 @@ export default defineCommand({
       type: "string",
       value: "file",
       multiple: true,
-      description: "a patch file in the project, to which a new stack file refers for the nodes that run it",
+      description: "a patch file in the site, to which a new stack file refers for the nodes that run it",
     },
     "dry-run": {
       type: "boolean",

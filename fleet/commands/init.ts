@@ -34,6 +34,12 @@ PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PR
 
 It never overwrites a file: in a folder with stack files, it only adds what is missing, also to its renovate.json.`,
   tools: "none",
+  examples: [
+    ["Answer questions to create a site in the current folder", "init"],
+    ["Read the hosts from Proxmox VE, and create an API token there", "init --endpoint 192.168.1.2 --create-token"],
+    ["Write stack files with the defaults, without connecting to a host", "init --yes --endpoint none"],
+    ["Add workflows for GitHub to an existing site", "init --ci github"],
+  ],
   options: {
     name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
     endpoint: {
@@ -61,7 +67,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     },
     ci: { type: "string", choices: ["github"], description: "also write workflows for review, deployment and drift" },
     yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
-    folder: { type: "string", value: "path", description: "folder of the project (default: the current one)" },
+    folder: { type: "string", value: "path", description: "folder of the site (default: the current one)" },
   },
   async run({ options: { name, backend, ci, yes, folder: place, ...others } }) {
     const { endpoint, fingerprint, insecure, "create-token": createsToken, ...given } = others;

@@ -15,6 +15,11 @@ export default defineCommand({
   details: `Adds a context with the administrator's credentials for each deployed cluster and for its downstream clusters, and
 <cluster>-oidc if the cluster has a login. The files are those of KUBECONFIG and TALOSCONFIG, or else ~/.kube/config and
 ~/.talos/config. With --lab, they are in .orrery/lab.`,
+  examples: [
+    ["Add a context for each cluster", "kubeconfig"],
+    ["Add the cluster luna as the context home-luna", "kubeconfig luna --prefix home-"],
+    ["Update its context after a rotation of its certificate authorities", "kubeconfig luna --replace"],
+  ],
   options: {
     prefix: { type: "string", value: "text", description: "begin the names of the contexts with this text" },
     replace: { type: "boolean", description: "replace entries of other clusters with the same name, after a backup" },

@@ -19,6 +19,10 @@ The installer has no digest, and a cluster that was created with an earlier Talo
 A node that Orrery 1.0 has created also keeps the time server time.cloudflare.com.
 After a change of the endpoint, the issuer of tokens is the one that up or status has last read on this machine.`,
   tools: "lab",
+  examples: [
+    ["Print the configuration of a control plane of the cluster luna", "machine-config luna lunacp01"],
+    ["Print that of a worker as JSON", "machine-config luna lunawk01 --json"],
+  ],
   options: commonOptions,
   async run({ names: [stack = "", name = ""], options }) {
     const { plan } = planFromFiles(projectFolder(options), stack);

@@ -7,6 +7,11 @@ export default defineCommand({
     "Shows a plan, and then takes the nodes of all clusters off a Proxmox VE host. It migrates their VMs where that\n" +
     "works, and otherwise drains the nodes and shuts them down. It refuses if a cluster would lose its quorum or its last\n" +
     "node for pods. `resume` brings everything back.",
+  examples: [
+    ["Show what would happen to each node on the host pve01", "maintain pve01 --dry-run"],
+    ["Take the nodes off that host", "maintain pve01"],
+    ["Shut its nodes down, even those that could migrate", "maintain pve01 --no-migration"],
+  ],
   options: {
     "dry-run": { type: "boolean", description: "only show the plan" },
     "no-migration": { type: "boolean", description: "shut all VMs down instead of migrating them" },

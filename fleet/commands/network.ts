@@ -13,16 +13,21 @@ import { planFromFiles } from "../project/planned-cluster.ts";
 export default defineCommand({
   names: "<cluster> <part>",
   details: `Reads only the stack files, so it works before the first up. The parts:
-  routes      static routes to a cluster in mode sdn, for your machine or your router
+  routes      static routes to a cluster in mode sdn, for a machine or router
   hosts       script for every Proxmox host, in mode sdn
   vyos        commands for a VyOS router
   frr         configuration for FRR
-  downstream  commands for a VyOS router that is the gateway of the downstream clusters
+  downstream  commands for a VyOS router as the gateway of downstream clusters
   dns         commands with which a VyOS router forwards the zones of PowerDNS
-  host-setup  hosts, after commands that install FRR and disable the reverse path filter
+  host-setup  like hosts; also installs FRR and disables the reverse path filter
   gateway     routes, downstream and dns together, for a VyOS router`,
   words: ["routes", "hosts", "vyos", "frr", "downstream", "dns", "host-setup", "gateway"],
   tools: "lab",
+  examples: [
+    ["Print the static routes to the cluster luna", "network luna routes"],
+    ["Print the script that prepares a host for it", "network luna host-setup"],
+    ["Print the commands for a VyOS router", "network luna vyos"],
+  ],
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
     const { plan, shared } = planFromFiles(projectFolder(options), stack);

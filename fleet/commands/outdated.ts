@@ -11,6 +11,11 @@ Exit codes
   0  all sources have answered
   1  a version is unknown, or a stack file cannot be edited
   2  the command line or a stack file is invalid`,
+  examples: [
+    ["Show the newer versions for all clusters", "outdated"],
+    ["Write the newest patches to the stack files", "outdated --update patches"],
+    ["Write the newest versions that fit the cluster luna", "outdated luna --update newest"],
+  ],
   options: {
     update: {
       type: "string",

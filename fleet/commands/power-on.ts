@@ -5,6 +5,10 @@ export default defineCommand({
   details:
     "Starts the control planes, and then the workers, of the named clusters or of all, and waits until they are healthy.\n" +
     "Their downstream clusters start too. It waits for hosts that are still starting. Switch bare-metal machines on yourself.",
+  examples: [
+    ["Start all clusters", "power-on"],
+    ["Start the cluster luna and its downstream clusters", "power-on luna"],
+  ],
   options: {
     yes: { type: "boolean", short: "y", hidden: true, description: "has no effect, because the command never asks" },
     verbose,

@@ -14,6 +14,11 @@ export default defineCommand({
   names: "[stacks...]",
   details: `Plans the named stacks with shared, or all stacks, and changes nothing. With --format markdown, it prints a comment
 for a pull request, and the exit code is 1 if up would refuse a change.`,
+  examples: [
+    ["Show the changes of all stacks", "preview"],
+    ["Include changes that were made to the cluster luna outside Orrery", "preview luna --refresh"],
+    ["Print a comment for a pull request", "preview --format markdown"],
+  ],
   options: {
     ...planOptions,
     yes: unusedYes,

@@ -7,6 +7,11 @@ export default defineCommand({
   details:
     "Drains, reboots and uncordons one node at a time, and only while its cluster can lose it. Name a cluster and its\n" +
     "nodes, or use --host for the nodes on a Proxmox VE host: those of all clusters, unless you name one.",
+  examples: [
+    ["Reboot two workers of the cluster luna", "reboot luna lunawk01 lunawk02"],
+    ["Restart a VM to apply its pending changes", "reboot luna lunawk01 --power-cycle"],
+    ["Reboot the nodes of all clusters on the host pve01", "reboot --host pve01"],
+  ],
   options: {
     host: { type: "string", value: "name", description: "reboot all nodes on this host" },
     "power-cycle": { type: "boolean", description: "restart the VMs, which applies their pending changes" },

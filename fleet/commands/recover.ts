@@ -11,6 +11,15 @@ export default defineCommand({
     "After an interruption, run the same command again.",
   // The backend may not exist yet.
   tools: "all",
+  examples: [
+    ["Show what is lost, and the plan to bring it back", "recover --key ~/backup-key.txt --dry-run"],
+    ["Bring back everything that is lost", "recover --key ~/backup-key.txt"],
+    ["Restore only the states and credentials, such as on a new laptop", "recover --key ~/backup-key.txt --state-only"],
+    [
+      "Rebuild the lost cluster luna with its data of an earlier time",
+      "recover luna --key ~/backup-key.txt --at 2026-05-04T13:30Z",
+    ],
+  ],
   options: {
     key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
     from: {

@@ -4,6 +4,10 @@ import { projectFolder } from "../project/folders.ts";
 export default defineCommand({
   names: "<cluster>",
   details: "Writes the manifests of the add-ons that Argo CD, Flux or Sveltos delivers. It neither commits nor pushes.",
+  examples: [
+    ["Write the add-ons of the cluster luna to a clone of your Git repository", "render luna --to ../gitops"],
+    ["Also delete the files of downstream clusters that up has taken over", "render sol --to ../gitops --taken-back"],
+  ],
   options: {
     to: { type: "string", value: "folder", required: true, description: "folder of the Git repository" },
     "taken-back": {

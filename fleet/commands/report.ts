@@ -1,6 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { commandName } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -9,8 +8,12 @@ import { generator, renderPage } from "../report/page.ts";
 
 export default defineCommand({
   details: `Writes index.html, a page with the clusters, the hosts and the address plan, from the data of
-${commandName()} status --json. The page contains no secrets and loads no other files.
+\`status --json\`. The page contains no secrets and loads no other files.
 The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
+  examples: [
+    ["Write report/index.html", "report --to report"],
+    ["Write a page about the lab", "report --to lab-report --lab"],
+  ],
   options: {
     to: { type: "string", value: "folder", required: true, description: "folder for the page" },
     lab: commonOptions.lab,

@@ -8,10 +8,16 @@ export default defineCommand({
     "--from restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
     "unless you pass --discard-corrupt. It refuses a snapshot that is damaged or from another cluster.\n" +
     "Workers that still run pods are rebooted afterwards.\n" +
-    "Cluster API is paused for downstream clusters, and stays paused where its machines do not match the VMs: see resume.\n" +
+    "Cluster API is paused for downstream clusters, and stays paused where its machines do not match the VMs: see resume.\n\n" +
     "--volume, --database and --openbao list the backups of that data. With --at, they test one beside the original,\n" +
-    "and then replace the data. Argo CD and Flux can keep running.\n" +
+    "and then replace the data. Argo CD and Flux can keep running.\n\n" +
     "After an interruption, run the same command again.",
+  examples: [
+    ["List the backups of the volume library in the namespace photos", "restore luna --volume photos/library"],
+    ["Replace its data with the newest backup", "restore luna --volume photos/library --at latest"],
+    ["Return a database to an earlier time", "restore luna --database shop/orders --at 2026-05-04T13:30Z"],
+    ["Restore a lost etcd from the newest snapshot", "restore luna --from latest --key ~/backup-key.txt"],
+  ],
   options: {
     from: {
       type: "string",

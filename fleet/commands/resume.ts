@@ -5,8 +5,13 @@ export default defineCommand({
   names: "<host>",
   details:
     "Ends the maintenance of a host: starts and uncordons the nodes that `maintain` has shut down, and migrates the others\n" +
-    "back, one at a time.\n" +
-    "For a downstream cluster, it makes the machines match the VMs, and ends the pause of Cluster API. No VM changes.",
+    "back, one at a time.\n\n" +
+    "If you name a downstream cluster instead, it makes the machines match the VMs, and ends the pause of Cluster API. No VM changes.",
+  examples: [
+    ["Bring the nodes back to the host pve01", "resume pve01"],
+    ["End the maintenance of a host that does not return", "resume pve01 --abandon"],
+    ["End the pause of media, a downstream cluster of sol", "resume sol/media"],
+  ],
   options: {
     abandon: { type: "boolean", description: "the host or a node does not return: only remove the tags of the VMs" },
     verbose,

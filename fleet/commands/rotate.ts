@@ -8,6 +8,10 @@ export default defineCommand({
     "Replaces certificate authorities, so that all earlier talosconfigs or kubeconfigs are refused. It changes nothing\n" +
     "if a node is down. For --kubernetes, it drains and reboots one node at a time, so that pods trust the new\n" +
     "authority before it is used. After an interruption, run the same command again.",
+  examples: [
+    ["Revoke all kubeconfigs of the cluster luna, after one has leaked", "rotate luna --kubernetes"],
+    ["Revoke a leaked talosconfig, and the kubeconfigs that it could fetch", "rotate luna --talos --kubernetes"],
+  ],
   options: {
     talos: { type: "boolean", description: "rotate the authority of the Talos API" },
     kubernetes: { type: "boolean", description: "rotate the authority of the Kubernetes API" },

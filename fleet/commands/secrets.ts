@@ -15,6 +15,10 @@ export default defineCommand({
   details: `Stores the missing secrets in the stack files, encrypted. It creates those that are random, unless the cluster already
 has a value, and asks for the others. Without a terminal, it lists them. It never changes a secret that is set.
 The exit code is 1 if a secret is still missing.`,
+  examples: [
+    ["Set the missing secrets of all stacks", "secrets"],
+    ["Set those of the cluster luna, after you have enabled an add-on", "secrets luna"],
+  ],
   options: { json: commonOptions.json, folder: commonOptions.folder },
   async run({ names, options: { json, folder } }) {
     const request = { folder, lab: false };

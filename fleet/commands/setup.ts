@@ -7,6 +7,10 @@ export default defineCommand({
   details:
     "Every command installs the tools and plugins that it needs. Run this one before you use the Pulumi CLI directly.",
   tools: "all",
+  examples: [
+    ["Install the tools and plugins for real clusters", "setup"],
+    ["Install only what the lab needs", "setup --lab"],
+  ],
   options: { lab, folder },
   async run({ options }) {
     const missing = options.lab ? [] : missingPlugins(process.env).map(({ name }) => name);

@@ -7,6 +7,10 @@ export default defineCommand({
     "Shuts down the workers, and then the control planes, of the named clusters or of all. Their downstream clusters\n" +
     "stop too. It drains no node, continues after failures, and leaves the hosts running. For a UPS script, add --yes and\n" +
     "--force.",
+  examples: [
+    ["Stop the cluster luna", "shutdown luna"],
+    ["Stop all clusters from a UPS script, with one minute for each VM", "shutdown --yes --force --timeout 60"],
+  ],
   options: {
     yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
     force: { type: "boolean", description: "continue although another run is changing nodes" },

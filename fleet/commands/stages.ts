@@ -21,6 +21,10 @@ export default defineCommand({
   details: `A cluster is in the stage staging if its purpose is staging, development, dev, test or testing, and it does not wait
 for a production cluster with "after". All others are in the stage production.`,
   tools: "none",
+  examples: [
+    ["List the clusters of each stage", "stages"],
+    ["Print them as one line of JSON, for a step in CI", "stages --json"],
+  ],
   options: { json, folder },
   async run({ options }) {
     const stages = stagesOf(readStackFiles(projectFolder(options)).clusters);

@@ -11,7 +11,11 @@ import {
 
 export default defineCommand({
   names: "[stacks...]",
-  details: "It is the same as up --lab. Without names, it deploys luna, or else the first cluster.",
+  details: "It is the same as `up --lab`. Without names, it deploys luna, or else the first cluster.",
+  examples: [
+    ["Deploy one cluster in the lab", "start"],
+    ["Deploy the clusters luna and sol in the lab", "start luna sol"],
+  ],
   options: { ...planOptions, ...engineOptions, lab: { ...engineOptions.lab, hidden: true } },
   tools: "lab",
   check: checkEngineOptions,

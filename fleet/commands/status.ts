@@ -16,6 +16,11 @@ export default defineCommand({
   details: `Shows the named stacks, or all, with their health and the state and versions of their nodes. It warns about a failed up,
 changes that are not deployed, pending restarts, expiring certificates and unused boot images.
 The Pulumi program does not run. Only with --wait does the exit code depend on the health.`,
+  examples: [
+    ["Show all stacks", "status"],
+    ["Show the stacks in the lab", "status --lab"],
+    ["Wait up to five minutes until the cluster luna is healthy", "status luna --wait --timeout 300"],
+  ],
   options: {
     wait: { type: "boolean", description: "wait until the clusters are healthy; otherwise, the exit code is 1" },
     timeout: { type: "string", value: "seconds", description: `limit of --wait (default: ${waitSeconds})` },

@@ -9,6 +9,10 @@ export default defineCommand({
   names: "[clusters...]",
   details: `Writes one text file with the versions, the stack files, the results of doctor and status, and the logs of the nodes.
 It removes every secret of the stacks and the environment. Names and addresses stay, so read the file before you share it.`,
+  examples: [
+    ["Write a file about all clusters", "support"],
+    ["Write a file with this name about the cluster luna", "support luna --to support.txt"],
+  ],
   options: {
     to: { type: "string", value: "file", description: "new file for the bundle (default: .orrery/support-<time>.txt)" },
     ...commonOptions,

@@ -13,6 +13,10 @@ export default defineCommand({
   details: `Reads only the stack files, and needs no credentials. Run the script as root on one host of each endpoint. It creates the
 pools, roles, users and tokens that the stack files use, keeps those that exist, and prints the secrets of new tokens.`,
   tools: "none",
+  examples: [
+    ["Print the script, to read it before you run it on a host", "tokens"],
+    ["Print a script that creates a second token for Orrery", "tokens --token-id 'orrery@pve!second'"],
+  ],
   options: {
     "token-id": { type: "string", value: "id", description: `Orrery's own token (default: ${ownToken})` },
     ...commonOptions,

@@ -11,6 +11,12 @@ export default defineCommand({
   names: "[stacks...]",
   details: `Deploys shared first, and then the clusters in parallel. A stack has the name of its file, Pulumi.<name>.yaml, and the
 default is all stacks. After an interruption, run the same command again.`,
+  examples: [
+    ["Deploy all stacks", "up"],
+    ["Deploy the stack shared, and then the cluster luna", "up luna"],
+    ["Try the same in the lab", "up luna --lab"],
+    ["Also repair what was changed or deleted outside Orrery", "up luna --refresh"],
+  ],
   options: {
     ...planOptions,
     exclusive: { type: "boolean", description: "for CI jobs that never overlap: remove the lock of a cancelled job" },

@@ -11,6 +11,11 @@ export default defineCommand({
     "first failure, and continues there when you run it again with the same command.\n\n" +
     "Your command runs on this machine, with the variables ORRERY_HOST and ORRERY_HOST_ADDRESS. With --lab, it does not\n" +
     "run, and the simulated host reboots instead.",
+  examples: [
+    ["Show the plan for all hosts", "update-hosts --run ./update-host.sh --dry-run"],
+    ["Update and reboot each host with your own script", "update-hosts --run ./update-host.sh"],
+    ["Only reboot the host pve01", "update-hosts pve01 --run 'ssh root@$ORRERY_HOST reboot'"],
+  ],
   options: {
     run: {
       type: "string",

@@ -56,7 +56,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   backup: ["backup"],
   defragment: ["defragment"],
   restore: ["restore"],
-  recover: ["up --refresh", "restore"],
+  recover: ["up --refresh", "restore", "rotate"],
   credentials: ["credentials"],
   shutdown: ["always"],
   "power-on": ["always"],

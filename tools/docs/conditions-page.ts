@@ -18,7 +18,7 @@ const titles: Record<Action, string> = {
   up: "`up` without changes",
   "up with changes": "`up` that changes add-ons, adds workers or repairs nodes",
   "up that changes nodes": "`up` that changes or removes nodes, or adds control planes",
-  "up --refresh": "`up --refresh`, `drift`",
+  "up --refresh": "`up --refresh`, `drift`, `recover`³",
   upgrade: "`upgrade`, and `up` with another release",
   destroy: "`destroy`",
   replace: "`replace`",
@@ -59,12 +59,14 @@ A downstream cluster has one condition of its own: [Cluster API is paused](downs
 
 ## What each command does in each condition
 
-A command that is not allowed fails before its first change, and names the commands to run first. \`preview\` and \`start\` have the rows of \`up\`.
+A command that is not allowed fails before its first change, and names the commands to run first. The rules for \`up\` also apply to \`preview\` and \`start\`.
 
 ${markdown(["command", ...columns.map((column) => conditions[column][0])], rows)}
 
 ¹ Refused if it needs a node that is off or migrated: the VM that it changes or removes, a node on the next host, or any control plane for \`restore\`.\\
-² Refused if all control planes are off.
+² Refused if all control planes are off.\\
+³ \`recover\` restores the states in every condition. It checks a cluster later, just before it repairs or rebuilds it, so \`--dry-run\` does not show this refusal.
+If it restores etcd, the rules for \`restore\` also apply. Before \`--new-keys\` deletes a running cluster, those for \`rotate\` apply.
 
 These commands are allowed in every condition: ${rowsWith("always")}.
 

@@ -11,7 +11,7 @@ import {
 } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../facts/message.ts";
-import { commandTable } from "../../../fleet/command-line/command-table.ts";
+import { commandTable, loadCommands } from "../../../fleet/command-line/command-table.ts";
 import { parseCall, splitCommand, unknownCommand } from "../../../fleet/command-line/parser.ts";
 import { readSources, type Samples, type SourceCall } from "../../support/hinted-commands.ts";
 import { calledWith } from "../../support/hints.ts";
@@ -151,7 +151,9 @@ describe("the hints in the sources", () => {
     );
   });
 
-  it("are not written without the builder", () => {
+  it("are not written without the builder", async () => {
+    // The help adds the program's name to these.
+    const examples = (await loadCommands()).flatMap(({ command }) => command.examples.map(([, line]) => line));
     const names = [...commandTable.keys()].join("|");
     const commands = [
       /`(kubectl|talosctl) |(^| )(kubectl|talosctl)( [\w.,/-]+){0,3} [-<]/,
@@ -159,7 +161,8 @@ describe("the hints in the sources", () => {
       new RegExp(`([rR]un \`?orrery|npx orrery|npm run fleet --) (${names})\\b|[rR]un \`?(${names}) (luna|--|<)`),
     ];
     const found = sources.texts.filter(
-      ({ file, text }) => !withoutHints.test(file) && commands.some((each) => each.test(text)),
+      ({ file, text }) =>
+        !withoutHints.test(file) && !examples.includes(text) && commands.some((each) => each.test(text)),
     );
     assert.deepEqual(
       found.map(({ file, line, text }) => `${file}:${line}: ${text}`),

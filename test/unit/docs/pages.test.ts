@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { commandTable } from "../../../fleet/command-line/command-table.ts";
+import { commandsPage } from "../../../fleet/commands-page.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
 import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
@@ -26,6 +28,41 @@ describe("docs/conditions.md", () => {
   it("matches the table of conditions", () => {
     const written = readFileSync(join(root, "docs/conditions.md"), "utf8");
     assert.equal(written, conditionsPage(), "run `npm run docs` and commit docs/conditions.md");
+  });
+
+  it("gives the rules for every command", () => {
+    const [, section = ""] = conditionsPage().split(/^## /m);
+    // A command that only a footnote or a remark mentions has no rules.
+    const rules =
+      section.match(/^\| .*|The rules for `up` also apply to .*|allowed in every condition: .*/gm)?.join() ?? "";
+    assert.deepEqual(
+      [...commandTable.keys()].filter((name) => !rules.includes(`\`${name}\``)),
+      [],
+    );
+  });
+});
+
+describe("docs/commands.md", function () {
+  this.timeout(60_000);
+
+  it("matches the help texts", async () => {
+    const written = readFileSync(join(root, "docs/commands.md"), "utf8");
+    assert.equal(written, await commandsPage(), "run `npm run docs` and commit docs/commands.md");
+  });
+
+  it("has every command with its visible options and its examples", async () => {
+    const sections = (await commandsPage()).split(/^## /m);
+    for (const [name, { load }] of commandTable) {
+      const section = sections.find((each) => each.startsWith(`${name}\n`)) ?? assert.fail(`${name} is missing`);
+      const { options, examples } = await load();
+      const listed =
+        section
+          .match(/^\| `[^`]*`|^\[Common options\].*/gm)
+          ?.join()
+          .match(/(?<=--)[\w-]+/g) ?? [];
+      assert.deepEqual(new Set(listed), new Set(Object.keys(options).filter((key) => !options[key]?.hidden)), name);
+      for (const [, line] of examples) assert.ok(section.includes(`\nnpx orrery ${line}\n`), line);
+    }
   });
 });
 

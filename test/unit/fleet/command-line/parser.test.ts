@@ -153,6 +153,11 @@ describe("fleet/command-line/parser", function () {
     }
   });
 
+  it("shows the options of exec before the program, which gets all later words", async () => {
+    const command = (await commandTable.get("exec")?.load()) ?? assert.fail();
+    assert.match(commandHelp("exec", "summary", command), /^Usage: .* exec \[options\] <program> /);
+  });
+
   it("prints help and the version", () => {
     const output = (...args: string[]) =>
       spawnSync(process.execPath, [join(repository, "fleet/main.ts"), ...args], { encoding: "utf8" }).stdout;
