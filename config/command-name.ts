@@ -8,7 +8,7 @@ import { hasArguments, hintedStack, invocation } from "./hint-context.ts";
 /** True if Orrery runs as a dependency of a site, and false in its own repository. */
 export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_modules${sep}`);
 
-export const programCommandsPage = "docs/site.md#commands-for-a-cluster-with-arguments";
+export const programCommandsPage = "docs/own-program.md#commands";
 
 type Tool = "pulumi" | "kubectl" | "talosctl";
 
