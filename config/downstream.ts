@@ -225,7 +225,7 @@ export const downstreamSchema = z.strictObject({
    */
   apps: apps.default("none"),
   /**
-   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-services.md#an-application-for-each-workload).
+   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-apps.md#an-application-for-each-workload).
    * With `single`, a cluster has one for all.
    * @default single
    */

@@ -13,7 +13,7 @@ import type { ObjectCondition } from "../clients/objects.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine, resourceTypes, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 
-const drainHint = "if its drain does not end, see docs/downstream-clusters.md#a-drain-does-not-end";
+const drainHint = "if its drain does not end, see docs/downstream-repairs.md#a-drain-does-not-end";
 
 /**
  * Replaces the machines of a request that still exist.

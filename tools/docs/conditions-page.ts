@@ -55,7 +55,7 @@ Some commands leave a cluster in a condition that lasts until another command en
 
 ${markdown(["condition", "meaning", "command that ends it"], meanings)}
 
-A downstream cluster has one condition of its own: [Cluster API is paused](downstream-clusters.md#cluster-api-is-paused). \`resume <cluster>\` ends it.
+A downstream cluster has one condition of its own: [Cluster API is paused](downstream-repairs.md#cluster-api-is-paused). \`resume <cluster>\` ends it.
 
 ## What each command does in each condition
 
@@ -90,9 +90,9 @@ These commands are allowed in every condition: ${rowsWith("always")}.
 | case | way out |
 | --- | --- |
 | A host or a node does not return from a maintenance | [\`resume <host> --abandon\`](hosts.md#if-a-host-or-a-node-does-not-return) |
-| A host does not return after a shutdown | Run \`power-on\`, which starts the other nodes, and see [A host is lost](recovery.md#a-host-is-lost) |
+| A host does not return after a shutdown | Run \`power-on\`, which starts the other nodes, and see [A host is lost](lost-nodes.md#a-host-is-lost) |
 | An import fails each time | Delete the incomplete state with \`pulumi stack rm <cluster> --force --preserve-config\`. The cluster keeps running |
-| A node is lost during a rotation | [A rotation has stopped](recovery.md#a-rotation-has-stopped) |
+| A node is lost during a rotation | [A rotation has stopped](replace-credentials.md#a-rotation-has-stopped) |
 | An upgrade fails each time | Fix the cause, and run \`up\` again. Set the previous release only if the minor versions are the same: [upgrade.md](upgrade.md) |
 `;
 }

@@ -106,13 +106,13 @@ async function deletionProblem(picture: ClusterPicture, plan: ClusterPlan): Prom
   const seen = picture.stored?.hasDownstream ? await downstreamNames(picture) : [];
   const downstream = [...new Set([...clusters, ...seen])];
   if (downstream.length > 0)
-    return `it would lose its downstream clusters ${downstream.join(", ")}; back them up and remove them first: docs/recovery.md#new-keys`;
+    return `it would lose its downstream clusters ${downstream.join(", ")}; back them up and remove them first: docs/replace-credentials.md#new-keys`;
   const metal = facts.nodes.filter((node) => node.metal);
   const stored = picture.stored?.nodes.filter(({ vmId, formerVm }) => vmId === undefined && !formerVm) ?? [];
   const unplanned = stored.find((node) => !metal.some((each) => each.name === node.name));
   if (unplanned) return `its stack file no longer has ${unplanned.name}; first run ${orrery(`up ${name}`)}`;
   if (metal.length > 0 && addons.some((addon) => addon.name.startsWith("rook-ceph")))
-    return "a new Ceph cluster ignores disks with old data, so erase the machines yourself: docs/recovery.md#new-keys";
+    return "a new Ceph cluster ignores disks with old data, so erase the machines yourself: docs/replace-credentials.md#new-keys";
   for (const node of gateNodesOf(facts)) {
     const planned = metal.find((each) => each.name === node.name);
     if (!planned) continue;
