@@ -42,9 +42,9 @@ export function plainVersion(version: string): string {
 const chartOverride = z.strictObject({
   /** Exact version of the chart. It does not wait for the cluster in `after`. @default that of the release, or of the catalogue */
   version: chartVersion.optional(),
-  /** Deployed version from which the chart can skip a minor version or go back: [upgrade.md](upgrade.md#upgrade-paths). */
+  /** Deployed version from which the chart can skip a minor version or go back: [chart-versions.md](chart-versions.md#upgrade-paths). */
   allowFrom: chartVersion.optional(),
-  /** Deploys a [breaking version](upgrade.md#limits-of-charts), for example because another tool installs what it needs. @default false */
+  /** Deploys a [breaking version](chart-versions.md#limits-of-charts), for example because another tool installs what it needs. @default false */
   allowBreaking: z.boolean().optional(),
   /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. @default none */
   omitValues: z.array(z.string().min(1)).optional(),
@@ -68,7 +68,7 @@ export const manifest = z.looseObject({
 export const clusterAddon = addonSettings.extend({
   /** Delivery of this add-on; not in downstream clusters. @default the cluster's `delivery` */
   delivery: delivery.optional(),
-  /** Helm chart of your own add-on, or [another version](upgrade.md#versions-of-charts) of a chart of the catalogue. */
+  /** Helm chart of your own add-on, or [another version](chart-versions.md) of a chart of the catalogue. */
   chart: chartOverride
     .extend({
       /** Chart repository, or folder in a registry. It must be readable without a login. @default none: `path` is set */

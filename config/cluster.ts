@@ -262,7 +262,7 @@ export const clusterSchema = z.strictObject({
       workersAtOnce: z.number().int().min(1).optional(),
       /**
        * Names of the nodes that get the Talos system of a new release. The rest of the release waits until you remove this
-       * setting: [upgrade.md](upgrade.md#canary-nodes). @default none
+       * setting: [staging.md](staging.md#canary-nodes). @default none
        */
       canaries: z.array(z.string()).optional(),
       /**
@@ -277,7 +277,7 @@ export const clusterSchema = z.strictObject({
       drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),
       /**
        * Disruption budgets whose pods a drain deletes if it cannot evict them, as `<namespace>/<name>`; `*` matches any
-       * text: [upgrade.md](upgrade.md#disruption-budgets). @default none
+       * text: [rollouts.md](rollouts.md#disruption-budgets). @default none
        */
       overrideBudgets: z
         .array(
@@ -302,7 +302,7 @@ export const clusterSchema = z.strictObject({
       storageChecks: z.boolean().default(true),
       /**
        * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
-       * `"*"` also allows this while the volumes cannot be read: [clusters.md](clusters.md#other-drivers). @default none
+       * `"*"` also allows this while the volumes cannot be read: [volumes.md](volumes.md#other-drivers). @default none
        */
       trustedVolumeDrivers: z
         .array(z.string().regex(/^(\*|[\w.-]+)$/, 'the name of a driver, such as csi.example.net, or "*"'))
@@ -335,7 +335,7 @@ export const clusterSchema = z.strictObject({
   adopt: z.array(z.string()).optional(),
   /**
    * Keeps the copies of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`:
-   * [clusters.md](clusters.md#copies-on-different-hosts). @default `hosts` for new ones with the delivery `direct`
+   * [volumes.md](volumes.md#copies-on-different-hosts). @default `hosts` for new ones with the delivery `direct`
    */
   spreadDataOver: z.enum(["hosts", "nodes"]).optional(),
   /**

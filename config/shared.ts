@@ -90,7 +90,7 @@ export const releaseSchema = z.strictObject({
     .string()
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
-  /** Versions of charts, by the names of their add-ons: [upgrade.md](upgrade.md#versions-of-charts). @default those of the catalogue */
+  /** Versions of charts, by the names of their add-ons: [chart-versions.md](chart-versions.md). @default those of the catalogue */
   charts: z.record(z.string(), chartVersion).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
@@ -129,7 +129,7 @@ const hostSchema = z.strictObject({
   diskStorage: z.string().optional(),
   /** Storage for boot images. @default the shared `imageStorage` */
   imageStorage: z.string().optional(),
-  /** Gives the host no new boot images while it [waits for repair](clusters.md#a-machine-that-waits-for-repair). @default false */
+  /** Gives the host no new boot images while it [waits for repair](offline-nodes.md). @default false */
   offline: z.boolean().optional(),
   /** Addresses of the host, for EVPN peering and firewall rules. */
   addresses: z.array(ipAddress).default([]),

@@ -55,7 +55,7 @@ interface Finding extends Pick<Shortage, "before" | "after"> {
   volumes: string[];
 }
 
-const guide = "docs/clusters.md#too-few-nodes";
+const guide = "docs/volumes.md#too-few-nodes";
 
 /** Number of volumes that a message names. */
 const named = 5;

@@ -41,7 +41,7 @@ export async function renewLonghornDisks(
     }
   } catch (error) {
     log(
-      `cannot check whether Longhorn has disks on ${nodes.join(", ")}: ${messageOf(error)}; if it rejects them, see docs/clusters.md#longhorn`,
+      `cannot check whether Longhorn has disks on ${nodes.join(", ")}: ${messageOf(error)}; if it rejects them, see docs/volumes.md#longhorn`,
     );
   }
 }

@@ -36,7 +36,7 @@ interface Report {
 type DaemonCopy = Copy & { labels: Record<string, string> };
 
 const poolTypes: readonly string[] = ["cephblockpools", "cephfilesystems", "cephobjectstores"];
-const guide = "docs/clusters.md#ceph";
+const guide = "docs/volumes.md#ceph";
 
 /** Time in which a new node gets its OSDs. */
 const preparationMs = 1_200_000;
