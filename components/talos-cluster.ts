@@ -18,10 +18,10 @@ import { parkVms, protectVms } from "../machines/proxmox/proxmox.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
 import type { StoreAccess } from "../operations/backup/store.ts";
+import { controlPlanesOf } from "../operations/clients/cluster-nodes.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { rejectUnlessDestroyed } from "../operations/guards/rejection.ts";
 import { keepSecrets, machineGuard } from "../operations/guards/replacement-hooks.ts";
-import { controlPlanesOf } from "../operations/health/health.ts";
 import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import {
   type BootstrapRequest,

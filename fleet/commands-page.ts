@@ -1,6 +1,6 @@
 import { commonOptions, type Option, verbose } from "./command-line/command.ts";
-import { commandTable, type Entry } from "./command-line/command-table.ts";
-import { descriptionOf, examplesOf, exitCodesText, flagOf, usageOf } from "./command-line/parser.ts";
+import { commandTable, type Entry } from "./dispatch/command-table.ts";
+import { descriptionOf, examplesOf, exitCodesText, flagOf, usageOf } from "./dispatch/parser.ts";
 
 type NamedOption = [key: string, option: Option];
 

@@ -7,12 +7,12 @@ import { projectFolder } from "../tools/setup/places.js";
 import { SetupError, SetupInterrupted } from "../tools/setup/run-quietly.js";
 import { type EngineRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
-import { commandTable } from "./command-line/command-table.ts";
-import { usesPlugins } from "./command-line/install-tools.ts";
-import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
-import { prepare } from "./command-line/prepare.ts";
 import { printError } from "./command-line/screen-text.ts";
-import { remedyFor } from "./run/failure.ts";
+import { usesPlugins } from "./context/install-tools.ts";
+import { prepare } from "./context/prepare.ts";
+import { commandTable } from "./dispatch/command-table.ts";
+import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./dispatch/parser.ts";
+import { remedyFor } from "./summary/failure.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();

@@ -69,7 +69,7 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: charts/proxmox-csi-plugin 0.5.9, docs/install.md, docs/options-node.md, pkg/csi/node.go: nodes without region and zone are refused",
-    // operations/health/disk-gate.ts explains why nodes are drained before their disks change.
+    // operations/gate/disk-gate.ts explains why nodes are drained before their disks change.
     "https://github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go: volumes take the first free interface from scsi1 on; pkg/config/config.go: they belong to VM ID 9999",
   ],
   chart: { repository: "oci://ghcr.io/sergelogvinov/charts", name: "proxmox-csi-plugin", version: "0.5.9" },

@@ -7,7 +7,7 @@
  * 3.2, which the catalogue pins.
  */
 import { annotated } from "../../facts/annotated.ts";
-import { isPruneDisabled } from "../../operations/addons/git-readers.ts";
+import { isPruneDisabled } from "../../operations/picture/git-readers.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
 

@@ -7,7 +7,8 @@ import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { types as resourceTypes } from "../../facts/resource-types.ts";
 import { allowed, refusedIf } from "../../facts/verdict.ts";
-import { engineTypes } from "../../operations/addons/engines.ts";
+import { engineTypes } from "../../operations/clients/custom-objects.ts";
+import { type Guard, guardHook, readOnce, type Step } from "../../operations/hooks/guard-hooks.ts";
 import {
   engineNames,
   enginesWithGit,
@@ -17,8 +18,7 @@ import {
   type ObjectIdentity,
   placeOf,
   readerWith,
-} from "../../operations/addons/git-readers.ts";
-import { type Guard, guardHook, readOnce, type Step } from "../../operations/hooks/guard-hooks.ts";
+} from "../../operations/picture/git-readers.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
 import { isAddonResource, type PlatformHookArgs } from "./deletion-hook.ts";

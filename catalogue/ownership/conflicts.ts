@@ -1,7 +1,7 @@
 /** Finds what other tools have installed in the place of an add-on. Pure functions. */
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
-import { idOfObject, placeOf } from "../../operations/addons/git-readers.ts";
+import { idOfObject, placeOf } from "../../operations/picture/git-readers.ts";
 import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/picture/owner-inventory.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";

@@ -1,5 +1,5 @@
 /** Lists what a run writes into Kubernetes for the first time. Pure functions. */
-import { idOfObject } from "../../operations/addons/git-readers.ts";
+import { idOfObject } from "../../operations/picture/git-readers.ts";
 import { type ChartPlace, chartsOf } from "../../operations/picture/owner-inventory.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject, PodSecurity } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";

@@ -3,8 +3,9 @@
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`fieldManagerName`), and
  * provider/pkg/version/version.go (the user agent, after which the API server names the manager of Helm's records).
  */
-import { type GitReader, idOfObject, placeOf, readersIn, readerWith } from "../../operations/addons/git-readers.ts";
+
 import { restoredAnnotation } from "../../operations/backup/data/folders.ts";
+import { type GitReader, idOfObject, placeOf, readersIn, readerWith } from "../../operations/picture/git-readers.ts";
 import {
   type ChartPlace,
   chartsOf,

@@ -3,7 +3,7 @@
  * add-ons are uninstalled. Claims are left to the guard of volumes.
  */
 import { cli } from "../../config/command-name.ts";
-import { idOfObject } from "../../operations/addons/git-readers.ts";
+import { idOfObject } from "../../operations/picture/git-readers.ts";
 import type { NamespaceContents } from "../../operations/picture/namespace-contents.ts";
 import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/picture/owner-inventory.ts";
 import { catalogue } from "../addons/index.ts";

@@ -5,13 +5,13 @@ import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.
 import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../config/command-name.ts";
-import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
 import { failedWith } from "../../operations/clients/errors.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
 import { kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 import { statusLog } from "../../operations/hooks/status-log.ts";
+import { enginesWithGit, gitReaders } from "../../operations/picture/git-readers.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";

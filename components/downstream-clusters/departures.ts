@@ -10,9 +10,10 @@ import { parseAllDocuments } from "yaml";
 import { leavesOf } from "../../config/leaves.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import { typeOfKind } from "../../operations/downstream/control-planes.ts";
 import type { Departure } from "../../operations/downstream/machine-loss.ts";
-import { type Machine, resourceTypes } from "../../operations/downstream/machines.ts";
+import type { Machine } from "../../operations/downstream/machines.ts";
 import type { ManagementView } from "../../operations/downstream/management-view.ts";
 import { type Inputs, replacedBy, withoutDefaults } from "./new-machines.ts";
 

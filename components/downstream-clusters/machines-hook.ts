@@ -8,13 +8,13 @@ import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { waitUntil } from "../../machines/wait.ts";
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import {
   type Departure,
   departureVerdict,
   describeDeparture,
   type LossSettings,
 } from "../../operations/downstream/machine-loss.ts";
-import { resourceTypes } from "../../operations/downstream/machines.ts";
 import { type ManagementView, withManagementView } from "../../operations/downstream/management-view.ts";
 import { type ClusterObject, pauseVerdict } from "../../operations/downstream/pause.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";

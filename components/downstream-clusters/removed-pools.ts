@@ -1,8 +1,9 @@
 /** Pools are the only groups of machines whose objects can be deleted while their cluster stays. */
 import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import type { Departure } from "../../operations/downstream/machine-loss.ts";
-import { isPool, resourceTypes } from "../../operations/downstream/machines.ts";
+import { isPool } from "../../operations/downstream/machines.ts";
 import type { ManagementView } from "../../operations/downstream/management-view.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
 import type { Inputs } from "./new-machines.ts";

@@ -8,6 +8,7 @@ import type { AddonPlan } from "../../catalogue/addon.ts";
 import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { readOnce, refusalHook } from "../../operations/hooks/guard-hooks.ts";
 import {
   engineNames,
   enginesWithGit,
@@ -18,8 +19,7 @@ import {
   liveObjects,
   placeOf,
   unpruned,
-} from "../../operations/addons/git-readers.ts";
-import { readOnce, refusalHook } from "../../operations/hooks/guard-hooks.ts";
+} from "../../operations/picture/git-readers.ts";
 
 /**
  * Creates the hook that runs before Pulumi creates one of the objects. A preview only warns. The hook checks all

@@ -1,10 +1,10 @@
 import type { NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { finalPatches, placedClusterPatches } from "../../machines/config/patches.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
-import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { type PublicValues, publicRecord } from "../../operations/configuration/public-values.ts";
 import { sendReport } from "../../operations/hooks/hooks.ts";
 

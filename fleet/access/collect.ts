@@ -2,14 +2,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
-import { withEngine } from "../engine/with-engine.ts";
+import { unfinishedUp } from "../context/with-cluster.ts";
+import { withEngine } from "../context/with-engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { readPictures } from "../picture/many-stacks.ts";
-import { unfinishedUp } from "../picture/with-cluster.ts";
+import { select } from "../picture/stack-selection.ts";
+import type { RunOptions } from "../progress/run-options.ts";
 import type { Folders } from "../project/folders.ts";
-import type { RunOptions } from "../run/run-options.ts";
-import { select } from "../run/stack-selection.ts";
 import { addStoredClusters } from "../run/stored-selection.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
 
 /** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */

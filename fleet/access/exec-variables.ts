@@ -8,10 +8,10 @@ import { sharedStack } from "../../stacks/names.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { isExpired } from "../picture/expired.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
-import { isExpired } from "../rotation/expired.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 
 /**
  * If the file in `TALOSCONFIG` does not exist, `talosctl` uses `~/.talos/config`, which can belong to another cluster.

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { issueCredentials, type Person } from "../../operations/access/personal-credentials.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import { notDeployed, withStoredCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 
 /** `kubeconfig` and `talosconfig` are paths. */
 type Written = Record<"cluster" | "name" | "role" | "expires" | "kubeconfig" | "talosconfig", string>;

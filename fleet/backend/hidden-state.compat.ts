@@ -1,7 +1,7 @@
 /** Earlier versions resolved the backend in `.orrery/work`. A state there stays in use until the user moves it. */
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import type { FileBackend } from "../engine/cli.ts";
+import type { FileBackend } from "./cli.ts";
 import { stacksInBackend } from "./deployed-stacks.ts";
 
 const manual = "docs/update-orrery.md#a-state-in-a-relative-folder";

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { orrery } from "../../config/command-name.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
-import { fileBackend, runCli } from "../engine/cli.ts";
 import { projectSettings } from "../project/project-settings.ts";
+import { fileBackend, runCli } from "./cli.ts";
 
 const manual = "docs/state.md";
 

@@ -6,8 +6,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { fileBackend, reportedUrl } from "../engine/cli.ts";
 import type { Folders } from "../project/folders.ts";
+import { fileBackend, reportedUrl } from "./cli.ts";
 import { chooseBackend, warnOfLeftState } from "./hidden-state.compat.ts";
 import { checkLocalBackend } from "./local-backend.ts";
 import { backendUrl, credentialsFile } from "./login.ts";

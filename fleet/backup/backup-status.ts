@@ -1,9 +1,5 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { isScheduled, openStore, type Store } from "../../operations/backup/store.ts";
-import type { Folders } from "../project/folders.ts";
+import { isScheduled, type Store } from "../../operations/backup/store.ts";
 
 export interface BackupStatus {
   /** `s3://backups/etcd/luna/` */
@@ -12,27 +8,6 @@ export interface BackupStatus {
   newest?: { name: string; time: string; ageSeconds: number };
   /** Why the cluster has no current backup. @default it has one */
   problem?: string;
-}
-
-function storeFile({ root }: Folders, stack: string): string {
-  return join(root, stack, "backup-store.json");
-}
-
-/** Saves the output `backupStore` next to the cluster's other credentials, or deletes the file. */
-export function writeStoreFile(folders: Folders, stack: string, access: unknown): void {
-  const file = storeFile(folders, stack);
-  if (!access) {
-    rmSync(file, { force: true });
-    return;
-  }
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  writeAtomically(file, JSON.stringify(access), 0o600);
-}
-
-export function storeOf(folders: Folders, stack: string): Store | undefined {
-  const file = storeFile(folders, stack);
-  const isLab = folders.root === join(folders.project, ".orrery", "lab");
-  return existsSync(file) ? openStore(JSON.parse(readFileSync(file, "utf8")), isLab) : undefined;
 }
 
 export async function backupStatus(store: Store, nowMs = Date.now()): Promise<BackupStatus> {

@@ -6,19 +6,19 @@ import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/priv
 import { Backup } from "../../operations/backup/backup.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
 import { isRehearsal, noEtcdText } from "../../operations/backup/rehearsal.ts";
-import { Restore, type RestoreOptions } from "../../operations/backup/restore.ts";
-import { restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import { pauseInSnapshot } from "../../operations/downstream/paused-snapshot.ts";
 import { restoreDownstream } from "../../operations/downstream/restore-cluster.ts";
-import { controlPlanesOf } from "../../operations/health/health.ts";
+import { Restore, type RestoreOptions } from "../../operations/restore/restore.ts";
+import { restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { proxmoxFor, resumptionOf } from "../conditions/resume-downstream.ts";
-import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../picture/with-cluster.ts";
+import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
 import { keyFileWarnings } from "./key-file.compat.ts";
+import { proxmoxFor, resumptionOf } from "./resume-downstream.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
 /** Value of `--from` for a cluster that starts empty. */

@@ -5,9 +5,9 @@ import { backupsIn, type DataBackups, dataOwner, dataPasswords } from "../../ope
 import type { DataContext } from "../../operations/backup/data/types.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { identityIn } from "../../operations/backup/identity.ts";
-import type { ClusterCommand } from "../picture/with-cluster.ts";
-import { machineSecretsIn } from "../rotation/state-edits.ts";
+import type { ClusterCommand } from "../context/with-cluster.ts";
 import { resourcesOf } from "../state/format.ts";
+import { machineSecretsIn } from "../state/key-edits.ts";
 
 /**
  * Runs `work` with the items of the last successful `up`. The cluster only has to answer if `work` calls kubectl.

@@ -7,7 +7,7 @@ import { methodOf } from "../../operations/backup/data/methods.ts";
 import { type DataBackups, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import type { ClusterCommand } from "../picture/with-cluster.ts";
+import type { ClusterCommand } from "../context/with-cluster.ts";
 import { withDataContext } from "./data-context.ts";
 import { dataStatus, dataTimeMs } from "./data-status.ts";
 

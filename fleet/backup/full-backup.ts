@@ -4,12 +4,12 @@ import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
-import { type ClusterCommand, withStoredCluster } from "../picture/with-cluster.ts";
-import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "../recovery-file/commands.ts";
+import { type ClusterCommand, withStoredCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { backUp } from "./commands.ts";
 import { withDataContext } from "./data-context.ts";
+import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
 
 export interface FullBackup {
   cluster?: string;

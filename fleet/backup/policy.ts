@@ -4,8 +4,8 @@ import { readStackFiles } from "../../config/load.ts";
 import { accessPolicy } from "../../operations/backup/access-policy.ts";
 import { bucketOf, withBackupAddons } from "../../stacks/plan/backups/settings.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { requireCluster, withStoredCluster } from "../picture/with-cluster.ts";
+import { requireCluster, withStoredCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 
 /** Needs no state, unless a program has the settings of the cluster. */

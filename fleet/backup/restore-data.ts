@@ -8,8 +8,8 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../../operations/backup/data/types.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { type ClusterCommand, notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import { type ClusterCommand, notDeployed, withStoredCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { withDataContext } from "./data-context.ts";
 import { choosePoint, shownTime } from "./restore-point.ts";
 

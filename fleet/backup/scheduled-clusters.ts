@@ -2,10 +2,10 @@ import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts
 import { clusterStacksIn } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { withStoredCluster } from "../picture/with-cluster.ts";
+import { withStoredCluster } from "../context/with-cluster.ts";
+import { select } from "../picture/stack-selection.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
-import { select } from "../run/stack-selection.ts";
 
 /** Returns the clusters whose stack file enables scheduled snapshots. States decide for programs and for invalid files. */
 export async function clustersWithStore(request: ProjectRequest, { options }: Terminal): Promise<string[]> {

@@ -47,9 +47,9 @@ export default defineCommand({
   },
   async run({ names: [cluster], options }) {
     const [{ openTerminal }, { backupLines, fullBackup }, { interruptible, report }] = await Promise.all([
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
       import("../backup/full-backup.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/result.ts"),
     ]);
     if (options.policy) {
       const { policyOf } = await import("../backup/policy.ts");

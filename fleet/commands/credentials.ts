@@ -34,8 +34,8 @@ Talos cannot revoke a certificate, so choose a short lifetime. docs/fleet.md has
   },
   async run({ names: [cluster = "", name = ""], options }) {
     const [{ openTerminal }, { interruptible, report }, { writeCredentials }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../access/personal-files.ts"),
     ]);
     const { role = "reader", hours = defaultHours } = options;

@@ -14,10 +14,10 @@ export default defineCommand({
   async run({ names: [name = ""], options }) {
     const [{ openTerminal }, { interruptible, report }, { notDeployed, withCluster }, { Defragment }, { sizeText }] =
       await Promise.all([
-        import("../command-line/terminal.ts"),
-        import("../command-line/result.ts"),
-        import("../picture/with-cluster.ts"),
-        import("../../operations/etcd/defragment.ts"),
+        import("../progress/terminal.ts"),
+        import("../progress/result.ts"),
+        import("../context/with-cluster.ts"),
+        import("../../operations/nodes/defragment.ts"),
         import("../../operations/clients/etcd-status.ts"),
       ]);
     const terminal = interruptible(openTerminal(options));

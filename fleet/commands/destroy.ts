@@ -1,5 +1,5 @@
 import { defineCommand, yesOption } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks } from "../command-line/stack-options.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

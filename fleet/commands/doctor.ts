@@ -20,7 +20,7 @@ export default defineCommand({
     const [{ examine }, { renderResults }, { print }] = await Promise.all([
       import("../doctor/examine.ts"),
       import("../doctor/findings.ts"),
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
     ]);
     const checks = await examine({ stacks: names, lab, folder });
     checks.push(...(await (await import("../doctor/recovery-file.ts")).checkRecoveryFile({ lab, folder })));

@@ -45,7 +45,7 @@ Exit codes
   },
   async run({ names, options: { lab, json, folder, format } }) {
     const { findDrift } = await import("../drift/find-drift.ts");
-    const { openTerminal, print } = await import("../command-line/terminal.ts");
+    const { openTerminal, print } = await import("../progress/terminal.ts");
     const { options } = openTerminal({ lab, json: json || format === "markdown" });
     const found = await findDrift({ stacks: names, lab, json, folder, parallel: 2 }, options);
     await print(json ? `${JSON.stringify(found, undefined, 2)}\n` : driftText(found, format === "markdown"));

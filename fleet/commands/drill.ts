@@ -50,11 +50,11 @@ export default defineCommand({
   },
   async run({ names, options }) {
     const [{ openTerminal, print }, { interruptible }, { drill }, { clustersWithStore }, deployed] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../backup/commands.ts"),
       import("../backup/scheduled-clusters.ts"),
-      import("../picture/with-cluster.ts"),
+      import("../context/with-cluster.ts"),
     ]);
     const terminal = interruptible(openTerminal({ ...options, json: true }));
     const cwd = process.cwd();
@@ -77,7 +77,7 @@ export default defineCommand({
       if (result) clusters.push({ cluster, ...result });
       else if (names.length > 0) deployed.notDeployed(cluster);
     }
-    const { drillRecoveryFile, drilledFileLines } = await import("../recovery-file/commands.ts");
+    const { drillRecoveryFile, drilledFileLines } = await import("../backup/recovery-file.ts");
     const recoveryFile =
       clusters.length > 0 && options.from === undefined ? await drillRecoveryFile(options) : undefined;
     const ok =

@@ -81,8 +81,8 @@ that folder.`,
     const saved = cluster ? savedToolAccess(folders, cluster) : undefined;
     // An engine would overwrite the copies of the stack files, which a running command can be using.
     if (saved && !lab) return enter(saved);
-    const { withEngine } = await import("../engine/with-engine.ts");
-    const { usableFiles } = await import("../hosts/usable-files.ts");
+    const { withEngine } = await import("../context/with-engine.ts");
+    const { usableFiles } = await import("../project/usable-files.ts");
     const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
     return withEngine(options, sources, async (engine) => {
       const call = isPulumi ? pulumiCall(args, stack) : undefined;

@@ -17,8 +17,8 @@ or one of its nodes answers, or Kubernetes reports such a node as ready.`,
   },
   async run({ names: hosts, options }) {
     const [{ confirm, openTerminal }, { report }, { forgetHosts }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/forget-hosts.ts"),
     ]);
     const what = (vms: string[]) => `${hosts.join(", ")}${vms.length > 0 ? ` with the VMs of ${vms.join(", ")}` : ""}`;

@@ -56,9 +56,9 @@ export default defineCommand({
   },
   async run({ names: [stack = ""], options }) {
     const [{ openTerminal }, { runImport }, { report }] = await Promise.all([
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
       import("../import/run-import.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/result.ts"),
     ]);
     const { node: nodes, patch: patches, "dry-run": dryRun, json, lab } = options;
     const id = options.id === undefined ? undefined : Number(options.id);

@@ -6,8 +6,8 @@ import { createLocalBackend, localBackendOf, newBackendUrl } from "../backend/lo
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command-line/command.ts";
+import { withDialog } from "../command-line/dialog.ts";
 import { type Answers, questions } from "../init/answers.ts";
-import { withDialog } from "../init/dialog.ts";
 import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
 import { nextSteps } from "../init/next-steps.ts";
 import { missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";

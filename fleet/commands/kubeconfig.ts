@@ -6,8 +6,8 @@ import { collectAccess } from "../access/collect.ts";
 import { canBeConfig, editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
-import { interruptible } from "../command-line/result.ts";
-import { openTerminal, print } from "../command-line/terminal.ts";
+import { interruptible } from "../progress/result.ts";
+import { openTerminal, print } from "../progress/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({

@@ -3,13 +3,13 @@ import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { describe } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
-import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { readTokenIssuer } from "../picture/cluster-files.ts";
+import { planFromFiles } from "../picture/planned-cluster.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { planFromFiles } from "../project/planned-cluster.ts";
-import { readTokenIssuer } from "../summary/cluster-files.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",

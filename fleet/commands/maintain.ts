@@ -21,8 +21,8 @@ export default defineCommand({
   },
   async run({ names: [host = ""], options }) {
     const [{ confirm }, { openStoppable, printResult }, { maintainHost }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/maintenance.ts"),
     ]);
     const { "dry-run": dryRun, "no-migration": noMigration } = options;

@@ -7,8 +7,8 @@ import { forwardingOf } from "../../stacks/plan/dns/forwarding.ts";
 import { routerOf } from "../../stacks/plan/network/router-access.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { planFromFiles } from "../picture/planned-cluster.ts";
 import { projectFolder } from "../project/folders.ts";
-import { planFromFiles } from "../project/planned-cluster.ts";
 
 export default defineCommand({
   names: "<cluster> <part>",

@@ -25,7 +25,7 @@ Exit codes
     ...commonOptions,
   },
   async run({ names, options }) {
-    const { report } = await import("../command-line/result.ts");
+    const { report } = await import("../progress/result.ts");
     const { findOutdated } = await import("../outdated/outdated.ts");
     const { outdatedText } = await import("../outdated/text.ts");
     const found = findOutdated({ ...options, stacks: names });

@@ -16,8 +16,8 @@ export default defineCommand({
   },
   async run({ names: clusters, options }) {
     const [{ openTerminal }, { interruptible, printResult }, { powerOn }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/power.ts"),
     ]);
     const outcome = await powerOn({ ...options, clusters }, interruptible(openTerminal(options)));

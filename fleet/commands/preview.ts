@@ -1,6 +1,6 @@
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
-import { prepare } from "../command-line/prepare.ts";
+import { prepare } from "../context/prepare.ts";
 import {
   checkEngineOptions,
   engineOptions,
@@ -8,7 +8,7 @@ import {
   performOnStacks,
   planOptions,
   unusedYes,
-} from "../command-line/stack-options.ts";
+} from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -33,7 +33,7 @@ for a pull request, and the exit code is 1 if up would refuse a change.`,
   },
   async run(call) {
     const request = fleetRequest("preview", call);
-    if (call.options.format === "markdown") return (await import("../review/print.ts")).printReview(request);
+    if (call.options.format === "markdown") return (await import("../run/print-review.ts")).printReview(request);
     await prepare(request);
     return performOnStacks(request);
   },

@@ -26,8 +26,8 @@ export default defineCommand({
   },
   async run({ names: [cluster, ...nodes], options }) {
     const [{ print }, { openStoppable }, { rebootNodes }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/reboot.ts"),
     ]);
     const terminal = openStoppable(options);

@@ -75,8 +75,8 @@ export default defineCommand({
   },
   async run({ names, options }) {
     const [{ confirm }, { openStoppable, report }, { recover }, { resultLines }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../recover/recover.ts"),
       import("../recover/outcome.ts"),
     ]);

@@ -1,5 +1,5 @@
 import { defineCommand, verbose, yesOption } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, engineRequest, perform } from "../command-line/stack-options.ts";
+import { checkEngineOptions, engineOptions, engineRequest, perform } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",

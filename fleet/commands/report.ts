@@ -23,7 +23,7 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
     const file = pageFile(to);
     const [{ runFleet }, { openTerminal, print }] = await Promise.all([
       import("../run/run.ts"),
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
     ]);
     const { options, log } = openTerminal({ lab, json: false });
     const outcome = await runFleet({ verb: "status", stacks: [], lab, folder, json: true, parallel: 4 }, options);

@@ -62,9 +62,9 @@ export default defineCommand({
   },
   async run({ names: [cluster = ""], options }) {
     const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
       import("../backup/commands.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/result.ts"),
     ]);
     const { from } = options;
     const terminal = interruptible(openTerminal(options));

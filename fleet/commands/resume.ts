@@ -19,7 +19,7 @@ export default defineCommand({
   },
   async run({ names: [host = ""], options }) {
     const [{ openStoppable, printResult, report }, { resumeHost }] = await Promise.all([
-      import("../command-line/result.ts"),
+      import("../progress/result.ts"),
       import("../hosts/maintenance.ts"),
     ]);
     const [{ findAnyDownstream }, { projectFolder }, { checkStackFiles }] = await Promise.all([
@@ -31,11 +31,11 @@ export default defineCommand({
     const isHost = options.abandon || Object.hasOwn(checkStackFiles(project).shared?.proxmox.hosts ?? {}, host);
     const downstream = isHost ? undefined : findAnyDownstream(project, host);
     if (downstream) {
-      const { resumeDownstream, resumedText } = await import("../conditions/resume-downstream.ts");
+      const { resumeDownstream, resumedText } = await import("../backup/resume-downstream.ts");
       return report(options.json, resumeDownstream(downstream, options, openStoppable(options)), resumedText);
     }
     if (options.abandon) {
-      const { abandonMaintenance } = await import("../conditions/abandon-maintenance.ts");
+      const { abandonMaintenance } = await import("../hosts/abandon-maintenance.ts");
       return report(options.json, abandonMaintenance({ ...options, host }, openStoppable(options)), (result) => {
         if (result.abandoned.length === 0) return `${host} is not in maintenance`;
         const next = orrery(["up", ...result.clusters, "--refresh"].join(" "));

@@ -32,9 +32,9 @@ export default defineCommand({
   async run({ names: [cluster = ""], options }) {
     const apis = (["talos", "kubernetes"] as const).filter((api) => options[api]);
     const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }] = await Promise.all([
-      import("../command-line/terminal.ts"),
+      import("../progress/terminal.ts"),
       import("../rotation/rotate.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/result.ts"),
       import("../../operations/rotation/record.ts"),
     ]);
     const request = { ...options, apis, reboot: !options["no-reboot"] };

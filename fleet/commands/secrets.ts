@@ -2,10 +2,10 @@ import { backupSecretDescription, backupSecretKey } from "../../catalogue/addons
 import { printable } from "../../config/printable.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
-import { print } from "../command-line/terminal.ts";
-import { withEngine } from "../engine/with-engine.ts";
+import { withEngine } from "../context/with-engine.ts";
+import { select } from "../picture/stack-selection.ts";
+import { print } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
-import { select } from "../run/stack-selection.ts";
 import { askSecret } from "../secrets/ask.ts";
 import { completeSecrets, completeShared, type SecretResult } from "../secrets/complete.ts";
 import { storeOf } from "../secrets/store.ts";

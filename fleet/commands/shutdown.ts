@@ -25,8 +25,8 @@ export default defineCommand({
   async run({ names: clusters, options }) {
     const { timeout } = options;
     const [{ confirm, openTerminal }, { interruptible, printResult }, { shutDown }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/power.ts"),
     ]);
     const ask = (names: string[]) => confirm(`This stops all nodes of ${names.join(", ")}.`, "shutdown");

@@ -1,13 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { siteFolder } from "../../tools/setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
-import {
-  checkEngineOptions,
-  engineOptions,
-  fleetRequest,
-  performOnStacks,
-  planOptions,
-} from "../command-line/stack-options.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -21,7 +15,7 @@ export default defineCommand({
   check: checkEngineOptions,
   async run({ names, options }) {
     const stacks = names.length > 0 ? names : [firstCluster(options.folder)];
-    const { useInHints } = await import("../command-line/invocation.ts");
+    const { useInHints } = await import("../context/invocation.ts");
     useInHints({ ...options, lab: true, stacks });
     return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },

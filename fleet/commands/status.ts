@@ -3,11 +3,11 @@ import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, perform, unusedYes } from "../command-line/stack-options.ts";
-import type { Terminal } from "../command-line/terminal.ts";
 import { checkTimeout } from "../command-line/timeout.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { FleetOutcome } from "../run/outcome.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, perform, unusedYes } from "../run/stack-options.ts";
+import type { FleetOutcome } from "../summary/outcome.ts";
 
 const waitSeconds = 600;
 
@@ -39,7 +39,7 @@ The Pulumi program does not run. Only with --wait does the exit code depend on t
       if (!call.options.wait) return (await import("../run/run.ts")).runFleet(request, terminal.options);
       const [{ waitForHealth }, { interruptible }] = await Promise.all([
         import("../run/wait-for-health.ts"),
-        import("../command-line/result.ts"),
+        import("../progress/result.ts"),
       ]);
       return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal));
     };

@@ -23,8 +23,8 @@ It removes every secret of the stacks and the environment. Names and addresses s
   },
   async run({ names, options }) {
     const [{ openTerminal }, { interruptible, report }, { collectBundle }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../support/bundle.ts"),
     ]);
     const { to, lab, folder, json } = options;

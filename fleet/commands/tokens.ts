@@ -2,9 +2,9 @@ import { clusterKey, describe, locate, stackFileName, usesProxmox } from "../../
 import { isTokenId, tokenIdRule } from "../../config/token-id.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
-import { print } from "../command-line/terminal.ts";
+import { select } from "../picture/stack-selection.ts";
+import { print } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
-import { select } from "../run/stack-selection.ts";
 import { tokenScript } from "../tokens/script.ts";
 
 const ownToken = "orrery@pve!pulumi";

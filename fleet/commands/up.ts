@@ -1,11 +1,5 @@
 import { defineCommand } from "../command-line/command.ts";
-import {
-  checkEngineOptions,
-  engineOptions,
-  fleetRequest,
-  performOnStacks,
-  planOptions,
-} from "../command-line/stack-options.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

@@ -38,8 +38,8 @@ export default defineCommand({
   },
   async run({ names: hosts, options }) {
     const [{ confirm }, { openStoppable, printResult }, { runHostCommand }, { updateHosts }] = await Promise.all([
-      import("../command-line/terminal.ts"),
-      import("../command-line/result.ts"),
+      import("../progress/terminal.ts"),
+      import("../progress/result.ts"),
       import("../hosts/host-command.ts"),
       import("../hosts/update-hosts.ts"),
     ]);

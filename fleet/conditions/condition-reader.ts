@@ -7,13 +7,13 @@ import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
-import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../../operations/conditions/old-marks.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
+import { readProgress, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { withCurrentMarks } from "../../stacks/read/live-vms.ts";
-import { proxmoxOf } from "../access/proxmox.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
+import { proxmoxOf } from "../engine/proxmox.ts";
 import { resourcesOf } from "../state/format.ts";
 
 /** The table of conditions has refused a command, which has changed nothing. */

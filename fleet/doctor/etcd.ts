@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises";
 import { aboutStack } from "../../config/hint-context.ts";
 import { splitOffline } from "../../facts/offline.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 import { type CheckResult, error, type Finding, type Planned, resultOf, warning } from "./findings.ts";
 
 /** Returns no result without a finding, because a cluster can be off or not deployed. */

@@ -8,11 +8,11 @@ import { hasCredentials, stackVariables, tokenVariable, type Variables } from ".
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import { withEngine } from "../engine/with-engine.ts";
+import { withEngine } from "../context/with-engine.ts";
+import { hasProxmoxKeys, secretProblems, usesEsc } from "../engine/stack-secrets.ts";
 import { configKeys } from "../engine/work-copy.ts";
+import { type Selection, select } from "../picture/stack-selection.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
-import { hasProxmoxKeys, secretProblems, usesEsc } from "../project/stack-secrets.ts";
-import { type Selection, select } from "../run/stack-selection.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";

@@ -1,6 +1,6 @@
+import { withSite } from "../backup/recovery-file.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { readStates } from "../recovery-file/backend-states.ts";
-import { withSite } from "../recovery-file/commands.ts";
 import { recoveryStatus } from "../recovery-file/status.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type CheckResult, resultOf, warning } from "./findings.ts";

@@ -1,8 +1,8 @@
 import { types } from "../../facts/resource-types.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { manualChanges } from "../../operations/configuration/manual-changes.ts";
+import { versionsIn } from "../../operations/picture/configured-versions.ts";
 import { storedSystem } from "../../operations/picture/running-differences.ts";
-import { versionsIn } from "../../operations/upgrade/node-versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";

@@ -6,8 +6,12 @@ import { messageOf } from "../../facts/message.ts";
 import type { Lab } from "../../lab/lab.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Purpose } from "../../stacks/options.ts";
+import { backendFolder, runCli } from "../backend/cli.ts";
+import { userAgent } from "../backend/cloud-locks.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
+import { removeTornSidecars } from "../backend/sidecars.ts";
+import { type HistoryEntry, StateFolder } from "../backend/state-folder.ts";
 import type { Folders } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { deployedOf } from "../state/deployed.ts";
@@ -15,10 +19,6 @@ import { type Bag, type ExportedState, outputsIn, recordedOutputs } from "../sta
 import { type Lock, locksIn } from "../state/locks.ts";
 import { plainOutputs, revealed } from "../state/secrets.ts";
 import { type ReadOptions, StackState } from "../state/stack-state.ts";
-import { type HistoryEntry, StateFolder } from "../state/state-folder.ts";
-import { userAgent } from "../state-repair/cloud-locks.ts";
-import { removeTornSidecars } from "../state-repair/sidecars.ts";
-import { backendFolder, runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
 import { openStack, openWorkspace, readOutputs } from "./workspace.ts";
 

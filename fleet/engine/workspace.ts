@@ -1,6 +1,6 @@
 /** The workspace and the stacks of the Automation API. They start the CLI less often than the SDK's own. */
 import type { automation } from "@pulumi/pulumi";
-import { noUpdateCheck, runCli } from "./cli.ts";
+import { noUpdateCheck, runCli } from "../backend/cli.ts";
 
 type Options = Required<Pick<automation.LocalWorkspaceOptions, "program" | "workDir" | "envVars">> &
   Pick<automation.LocalWorkspaceOptions, "secretsProvider">;

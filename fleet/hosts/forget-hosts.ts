@@ -18,18 +18,18 @@ import {
 } from "../../machines/proxmox/stored-groups.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
+import { withEngine } from "../context/with-engine.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { withEngine } from "../engine/with-engine.ts";
 import { listStacks, timeLimit } from "../picture/many-stacks.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import { usableFiles } from "../project/usable-files.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, without } from "../state/format.ts";
 import { requireRightEndpoints } from "../state-repair/endpoints.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { readNotes, writeNotes } from "../state-repair/pending-creations.ts";
 import { requireKnown } from "./hosted-clusters.ts";
 import { requireLostNodes } from "./lost-nodes.ts";
-import { usableFiles } from "./usable-files.ts";
 
 export interface ForgetRequest extends ProjectRequest {
   hosts: string[];

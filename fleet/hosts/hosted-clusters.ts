@@ -27,18 +27,18 @@ import type { StoredNode } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
 import { readConditions } from "../conditions/condition-reader.ts";
+import { withEngine } from "../context/with-engine.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
-import { withEngine } from "../engine/with-engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import { listStacks, readPictures, timeLimit } from "../picture/many-stacks.ts";
+import { missingCluster, withoutSettings } from "../picture/program-clusters.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { refuseDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
-import { missingCluster, withoutSettings } from "../project/program-clusters.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
-import { type UsableFiles, usableFiles } from "./usable-files.ts";
+import { type UsableFiles, usableFiles } from "../project/usable-files.ts";
 
 export interface ClustersRequest extends ProjectRequest {
   /** @default all */

@@ -1,13 +1,13 @@
 /** Checks the nodes of a host whose endpoint is silent. Its VMs keep running if only the API has failed. */
 import { readFile } from "node:fs/promises";
 import { orrery } from "../../config/command-name.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { type Life, signsOfLife } from "../../operations/picture/life.ts";
 import { livesOnHost } from "../../operations/picture/life-on-host.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 
 /**
  * @param names of the nodes on the hosts

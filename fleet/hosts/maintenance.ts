@@ -7,8 +7,8 @@ import { type OtherGuest, planMaintenance, requireOnline } from "../../operation
 import { Resumption } from "../../operations/hosts/resumption.ts";
 import { describeStray, findStrayVms } from "../../operations/hosts/stray-vms.ts";
 import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { requireMaintainable } from "../conditions/host-checks.ts";
+import type { Terminal } from "../progress/terminal.ts";
+import { requireMaintainable } from "./host-checks.ts";
 import { withClusters } from "./hosted-clusters.ts";
 
 export interface MaintainRequest extends ProjectRequest {

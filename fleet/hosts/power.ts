@@ -2,11 +2,11 @@
 import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
+import { describePowerLoss } from "../../operations/gate/stop-node.ts";
 import { type HostedCluster, nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { otherGuests } from "../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../operations/hosts/power-on.ts";
 import { type NodeFailure, type ShutdownOptions, shutDownClusters } from "../../operations/hosts/shutdown.ts";
-import { describePowerLoss } from "../../operations/hosts/stop-node.ts";
 import {
   accountedVms,
   describeStray,
@@ -15,7 +15,7 @@ import {
   type StrayVm,
 } from "../../operations/hosts/stray-vms.ts";
 import { isBadInput } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { type ClustersRequest, type FirstAnswer, withClusters } from "./hosted-clusters.ts";
 import { describeGuests } from "./maintenance.ts";
 

@@ -1,9 +1,9 @@
 /** Reboots nodes of a downstream cluster. Cluster API is paused meanwhile, because its health check would replace them. */
 import { whilePaused } from "../../operations/downstream/pause.ts";
-import { Reboot } from "../../operations/nodes/reboot.ts";
+import { Reboot } from "../../operations/gate/reboot.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { notDeployed, withCluster } from "../picture/with-cluster.ts";
+import { notDeployed, withCluster } from "../context/with-cluster.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { type DownstreamName, fullName } from "../project/downstream-names.ts";
 import { requireKnown } from "./hosted-clusters.ts";
 

@@ -7,13 +7,13 @@ import { type HostPlan, HostUpdate, otherMaintenance } from "../../operations/ho
 import type { HostedCluster } from "../../operations/hosts/hosted-cluster.ts";
 import type { OtherGuest } from "../../operations/hosts/maintenance.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import { requireMaintainable } from "../conditions/host-checks.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import { usableFiles } from "../project/usable-files.ts";
+import { requireMaintainable } from "./host-checks.ts";
 import { requireKnown, withClusters } from "./hosted-clusters.ts";
 import { describeGuests, describeSteps } from "./maintenance.ts";
 import { UpdateRound } from "./update-round.ts";
-import { usableFiles } from "./usable-files.ts";
 
 export interface UpdateRequest extends ProjectRequest {
   /** In the order of their updates. @default all of the stack files */

@@ -1,11 +1,12 @@
 /** Generates the configuration that a node in `kept` has before the import adds its patches. It needs no valid stack file. */
+
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { documentForm, olderForm } from "../../machines/config/forms/versions.ts";
 import { requestedPatches } from "../../machines/config/kept-nodes.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { generate } from "../../machines/config/talosctl-generate.ts";
 import { reasonOf } from "../../machines/tools/run-tool.ts";
-import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
 import type { Description } from "./describe-cluster.ts";
 import type { FoundNode } from "./describe-network.ts";

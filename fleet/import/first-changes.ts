@@ -1,13 +1,13 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 import { messageOf } from "../../facts/message.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
-import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
 import { listedChanges } from "../../operations/import/listed-changes.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
-import { runsSystem, versionsIn } from "../../operations/upgrade/node-versions.ts";
+import { runsSystem, versionsIn } from "../../operations/picture/configured-versions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { formatOf, plannedConfiguration, timeRecordOf } from "./planned-configuration.ts";
 

@@ -4,9 +4,9 @@ import { ConfigError, clusterKey, locate, stackFileName } from "../../config/ind
 import type { DeployedNode, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { recordedImage } from "../../operations/import/installed-image.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import { fixedImageProblems } from "../../stacks/checks/fixed-images.ts";

@@ -4,7 +4,7 @@ import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { describe } from "../../config/index.ts";
 import { identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { placeOf } from "../../operations/addons/git-readers.ts";
+import { placeOf } from "../../operations/picture/git-readers.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { InventoryReader } from "../../operations/picture/owner-inventory.ts";
 import { ownershipQuestion } from "../../stacks/checks/foreign-objects.ts";

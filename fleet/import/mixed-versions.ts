@@ -5,7 +5,7 @@
 import { cli, orrery } from "../../config/command-name.ts";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { Versions } from "../../facts/facts.ts";
-import { controlPlanesOf } from "../../operations/health/health.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 
 const parts = { talos: "Talos", kubernetes: "Kubernetes" } as const;

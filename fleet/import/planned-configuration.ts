@@ -4,11 +4,11 @@ import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
 import { defaultTimeServer } from "../../config/default-time-servers.ts";
 import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { changedPathsOf, documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { documentForm, formOf } from "../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
-import { changedPathsOf, documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 

@@ -1,6 +1,6 @@
 import { Address4 } from "ip-address";
 import { UsageError } from "../command-line/arguments.ts";
-import type { Ask } from "./dialog.ts";
+import type { Ask } from "../command-line/dialog.ts";
 import { addressIn } from "./free-addresses.ts";
 
 export interface Question {

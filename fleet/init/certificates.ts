@@ -9,9 +9,10 @@ import { checkServerIdentity, type TLSSocket } from "node:tls";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { UsageError } from "../command-line/arguments.ts";
+import type { Dialog } from "../command-line/dialog.ts";
+import { agrees } from "../command-line/dialog.ts";
 import type { Get } from "../doctor/findings.ts";
 import { canSaveAuthorities } from "../project/saved-access.ts";
-import { agrees, type Dialog } from "./dialog.ts";
 
 /** Returns the certificate of an endpoint, and whether this machine trusts it. */
 export function readCertificate(endpoint: string): Promise<{ certificate: X509Certificate; isTrusted: boolean }> {

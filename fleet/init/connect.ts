@@ -6,10 +6,11 @@ import { hasStatus } from "../../facts/request-error.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { UsageError } from "../command-line/arguments.ts";
+import type { Dialog } from "../command-line/dialog.ts";
+import { agrees } from "../command-line/dialog.ts";
 import type { Get } from "../doctor/findings.ts";
 import { accountOf } from "../doctor/needs.ts";
 import { authorityOf, confirmCertificate, obstacleOf, readCertificate } from "./certificates.ts";
-import { agrees, type Dialog } from "./dialog.ts";
 
 export interface Session {
   endpoint: string;

@@ -1,11 +1,12 @@
 /** Finds out which endpoints a new site has, and reads them. */
 import { hasCredentials, type Variables } from "../../machines/proxmox/credentials.ts";
 import { UsageError } from "../command-line/arguments.ts";
+import type { Dialog } from "../command-line/dialog.ts";
+import { agrees } from "../command-line/dialog.ts";
 import { Permissions } from "../doctor/needs.ts";
 import { canCreateToken, ownUser } from "../tokens/create.ts";
 import { type Answers, listOf } from "./answers.ts";
 import { connect, endpointOf, type Session } from "./connect.ts";
-import { agrees, type Dialog } from "./dialog.ts";
 import { type Survey, survey } from "./survey.ts";
 
 /** The options of `init` for the connection. */

@@ -6,8 +6,8 @@ import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
+import { keysFromShared } from "../engine/stack-secrets.ts";
 import type { Folders } from "../project/folders.ts";
-import { keysFromShared } from "../project/stack-secrets.ts";
 
 /**
  * Sets the expected secrets of a stack in the lab. They are generated once and stored in the copy of the stack file.

@@ -10,12 +10,12 @@ import { locatedCluster } from "../../operations/picture/addresses.ts";
 import { clusterResources, type StoredCluster, storedCluster } from "../../operations/picture/stored.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
-import { settingsIn } from "../project/program-clusters.ts";
-import { isExpired, validTalosconfig } from "../rotation/expired.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
-import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
+import { isExpired, validTalosconfig } from "./expired.ts";
+import { settingsIn } from "./program-clusters.ts";
 
 /** Time for the control planes to issue a kubeconfig. */
 const answerMs = 30_000;

@@ -2,11 +2,11 @@
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { sharedStack } from "../../stacks/names.ts";
-import { runCli } from "../engine/cli.ts";
+import { runCli } from "../backend/cli.ts";
 import type { Engine } from "../engine/engine.ts";
-import { runSteps } from "../run/schedule.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
+import { clusterFiles } from "./cluster-files.ts";
 import { ClusterPicture } from "./cluster-picture.ts";
+import { runSteps } from "./schedule.ts";
 
 interface Limits {
   /** @default none */

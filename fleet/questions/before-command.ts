@@ -1,7 +1,7 @@
 import type { ProjectRequest } from "../command-line/arguments.ts";
-import { usableFiles } from "../hosts/usable-files.ts";
+import type { RunOptions } from "../progress/run-options.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { RunOptions } from "../run/run-options.ts";
+import { usableFiles } from "../project/usable-files.ts";
 import { NotConfirmed } from "./not-confirmed.ts";
 
 /**

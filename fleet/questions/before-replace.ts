@@ -1,5 +1,5 @@
 import { orrery } from "../../config/command-name.ts";
-import type { StackOutcome } from "../run/outcome.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
 import { consequenceLines, consequencesOf } from "./consequences.ts";
 

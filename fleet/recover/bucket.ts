@@ -12,8 +12,8 @@ import { bucketOf, usesSiteBucket } from "../../stacks/plan/backups/settings.ts"
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import { destinationOf, secretOf, secretVariable, withGivenKey } from "../recovery-file/destination.ts";
-import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { resourcesOf } from "../state/format.ts";
+import { machineSecretsIn } from "../state/key-edits.ts";
 import type { ListedItem } from "./losses.ts";
 
 type Place = Pick<BucketAccess, "endpoint" | "bucket">;

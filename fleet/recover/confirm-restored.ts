@@ -6,7 +6,7 @@ import { readClusters } from "../../operations/downstream/pause.ts";
 import { managementOf } from "../../operations/downstream/running-cluster.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { noSnapshot } from "../backup/commands.ts";
-import { withStoredCluster } from "../picture/with-cluster.ts";
+import { withStoredCluster } from "../context/with-cluster.ts";
 import type { DataReport } from "../recovery-file/records.ts";
 import { itemWith, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";

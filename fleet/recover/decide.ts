@@ -1,6 +1,6 @@
 /** Decides what a recovery does with each state and each cluster. Pure functions. */
 import { isOfFamily } from "../../facts/resource-types.ts";
-import type { NodeRemains, Remains } from "../../operations/picture/remains.ts";
+import type { NodeRemains, Remains } from "../../operations/restore/remains.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import type { Journal } from "../recovery-file/records.ts";
 import { isDestroyed, versionOf } from "../recovery-file/versions.ts";

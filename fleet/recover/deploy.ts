@@ -7,13 +7,13 @@ import { nameOf } from "../../facts/urn.ts";
 import { groupVariables } from "../../machines/proxmox/credentials.ts";
 import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { variablesOf } from "../access/proxmox.ts";
-import { runCli } from "../engine/cli.ts";
+import { runCli } from "../backend/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { variablesOf } from "../engine/proxmox.ts";
+import type { RecoveryStep } from "../progress/run-options.ts";
 import { writeRecord } from "../recovery-file/records.ts";
 import { excludedBeforeRestore } from "../run/before-restore.ts";
 import { runFleet } from "../run/run.ts";
-import type { RecoveryStep } from "../run/run-options.ts";
 import {
   type DeploymentResource,
   hasPendingOperations,

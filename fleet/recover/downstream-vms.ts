@@ -1,6 +1,6 @@
 import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
 import { gapIn, type Inventory } from "../../machines/proxmox/vm-inventory.ts";
-import { downstreamRoleOf } from "../../operations/hosts/downstream-machines.ts";
+import { downstreamRoleOf } from "../../operations/downstream/vm-roles.ts";
 import type { Observation } from "../../operations/picture/observation.ts";
 import type { Circumstances } from "./decide.ts";
 

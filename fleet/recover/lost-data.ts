@@ -5,7 +5,7 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { restoreData } from "../backup/restore-data.ts";
-import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import { notDeployed, withStoredCluster } from "../context/with-cluster.ts";
 import type { DataList, Fate, Journal } from "../recovery-file/records.ts";
 import { fateOf } from "./losses.ts";
 import type { Session } from "./session.ts";

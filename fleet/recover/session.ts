@@ -1,7 +1,7 @@
 import type { StackFiles } from "../../config/load.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
 import type { Engine } from "../engine/engine.ts";
+import type { Terminal } from "../progress/terminal.ts";
 
 export interface RecoverRequest extends ProjectRequest {
   json: boolean;

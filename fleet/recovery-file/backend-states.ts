@@ -1,10 +1,10 @@
 /** Reads all states of a site. */
 import { Readable } from "node:stream";
+import { runCli } from "../backend/cli.ts";
 import { backendUrl } from "../backend/login.ts";
-import { runCli } from "../engine/cli.ts";
+import type { HistoryEntry } from "../backend/state-folder.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import type { HistoryEntry } from "../state/state-folder.ts";
 import { type Versions, versionOf } from "./versions.ts";
 
 /** By stack name, with encrypted secrets. */

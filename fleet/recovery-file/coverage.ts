@@ -8,9 +8,9 @@ import { clusterStacksIn } from "../../config/load.ts";
 import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { bucketOf } from "../../stacks/plan/backups/settings.ts";
-import { storeOf } from "../backup/backup-status.ts";
 import type { Engine } from "../engine/engine.ts";
-import { usableFiles } from "../hosts/usable-files.ts";
+import { storeOf } from "../picture/cluster-files.ts";
+import { usableFiles } from "../project/usable-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { States } from "./backend-states.ts";
 

@@ -10,8 +10,8 @@ import { Store } from "../../operations/backup/store.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { entryOf } from "../../stacks/plan/backups/settings.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
-import { storeOf } from "../backup/backup-status.ts";
 import type { Engine } from "../engine/engine.ts";
+import { storeOf } from "../picture/cluster-files.ts";
 import { type BucketChoice, choicesOf } from "./coverage.ts";
 import { RecoveryStore, type Retention } from "./store.ts";
 

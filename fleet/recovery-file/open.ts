@@ -9,7 +9,7 @@ import { storedCluster } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
-import { usableFiles } from "../hosts/usable-files.ts";
+import { usableFiles } from "../project/usable-files.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";

@@ -15,7 +15,7 @@ import type { ClusterConfig } from "../../config/index.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { checksumsFile, imagesFolder } from "../../machines/tools/checksums.ts";
-import { isPruneDisabled, unpruned } from "../../operations/addons/git-readers.ts";
+import { isPruneDisabled, unpruned } from "../../operations/picture/git-readers.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 import { keepsNodes } from "../../stacks/plan/downstream/fixed-addresses.ts";

@@ -17,7 +17,7 @@ import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repos
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
-import { withoutPlan } from "../project/program-clusters.ts";
+import { withoutPlan } from "../picture/program-clusters.ts";
 import { rejectHarmfulCommit } from "./harmful-commits.ts";
 import {
   filesToKeep,

@@ -2,9 +2,9 @@
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
 import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
+import type { FleetOutcome, StackOutcome } from "../summary/outcome.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { count, type Level, span } from "./html.ts";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { FleetOutcome } from "../run/outcome.ts";
+import type { FleetOutcome } from "../summary/outcome.ts";
 import { addressesSection } from "./addresses.ts";
 import { clustersSection, timeOf } from "./clusters.ts";
 import { viewOf } from "./fleet-view.ts";

@@ -1,6 +1,6 @@
 import { types } from "../../facts/resource-types.ts";
 import { chainOf, fullTypeOf } from "../../facts/urn.ts";
-import { reported, type StackOutcome } from "../run/outcome.ts";
+import { reported, type StackOutcome } from "../summary/outcome.ts";
 import type { StackReview } from "./stack-review.ts";
 
 /** Assumed minutes for each kind of work. Nodes are created at the same time, and change one at a time. */

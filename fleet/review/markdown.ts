@@ -2,7 +2,7 @@
 import { ConfigError, describe } from "../../config/problems.ts";
 import { upgradeLines } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
-import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../run/outcome.ts";
+import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";

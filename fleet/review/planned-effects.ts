@@ -4,7 +4,7 @@ import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { labelOf } from "../progress/labels.ts";
 import type { Change, Reported } from "../progress/tracker.ts";
-import type { StackOutcome } from "../run/outcome.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
 
 /** The result is sorted, because the order of the engine's events varies. */
 export function plannedEffects({ changes, comparison }: StackOutcome, reported: Reported): Effect[] {

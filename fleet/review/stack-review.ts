@@ -5,8 +5,8 @@ import { describeChange, type EffectKind, type PlannedChange } from "../../facts
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
 import { labeled } from "../progress/labels.ts";
-import { reported, type StackOutcome } from "../run/outcome.ts";
-import { type Comparison, newChartVersions, type StackView, type Versions, viewOf } from "./comparison.ts";
+import { type Comparison, newChartVersions, type StackView, type Versions, viewOf } from "../summary/comparison.ts";
+import { reported, type StackOutcome } from "../summary/outcome.ts";
 
 export interface StackReview {
   /** Reasons why the preview has failed, or why `up` will. */

@@ -4,31 +4,31 @@ import type { ClusterConfig } from "../../config/cluster.ts";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineNames } from "../../facts/offline.ts";
-import { createAuthority } from "../../operations/access/client-certificate.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
-import { controlPlanesOf } from "../../operations/health/health.ts";
 import { issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
+import { createAuthority } from "../../operations/rotation/client-certificate.ts";
 import { KubernetesSteps } from "../../operations/rotation/kubernetes-steps.ts";
 import { readNodes, requireLost, requireStartable } from "../../operations/rotation/preflight.ts";
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
-import type { EngineStack } from "../engine/engine.ts";
 import {
   type ClusterCommand,
   notDeployed,
   requireCluster,
   unfinishedUp,
   withCluster,
-} from "../picture/with-cluster.ts";
+} from "../context/with-cluster.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { confirmCommand } from "../questions/before-command.ts";
 import { NotConfirmed } from "../questions/not-confirmed.ts";
 import { resourcesOf } from "../state/format.ts";
-import { recordIn } from "./state-edits.ts";
+import { recordIn } from "../state/key-edits.ts";
 import { StoredRotation } from "./stored-rotation.ts";
 
 export interface RotateRequest extends ProjectRequest {

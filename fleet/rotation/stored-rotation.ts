@@ -6,6 +6,7 @@ import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { writeClusterFiles } from "../picture/cluster-files.ts";
 import { dated } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import {
@@ -16,10 +17,9 @@ import {
   resourcesOf,
   withResources,
 } from "../state/format.ts";
+import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "../state/key-edits.ts";
 import { revealed } from "../state/secrets.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
-import { writeClusterFiles } from "../summary/cluster-files.ts";
-import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "./state-edits.ts";
 
 export class StoredRotation {
   private readonly stack: EngineStack;

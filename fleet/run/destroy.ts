@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
+import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
+import { removeClusterFiles } from "../picture/cluster-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import { settle } from "../state-repair/settle.ts";
-import { removeClusterFiles } from "../summary/cluster-files.ts";
 import type { StackRun } from "./stack-run.ts";
 
 export async function destroy(run: StackRun): Promise<void> {

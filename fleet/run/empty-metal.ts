@@ -10,8 +10,8 @@ import { checkJoiningControlPlanes } from "../../stacks/checks/joining-control-p
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 import { clearLastUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
 import type { StackRun } from "./stack-run.ts";

@@ -3,10 +3,10 @@ import { sharedKey } from "../../config/load.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type ImagesRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
+import type { RunOptions } from "../progress/run-options.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { FleetOutcome } from "./outcome.ts";
+import type { FleetOutcome } from "../summary/outcome.ts";
 import { runFleet } from "./run.ts";
-import type { RunOptions } from "./run-options.ts";
 
 /**
  * Shows the boot images, or deletes those that neither a release nor a VM uses.

@@ -14,7 +14,7 @@ import { deployedSteps, missingItems } from "../../operations/backup/data/step-r
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { usesEsc } from "../project/stack-secrets.ts";
+import { usesEsc } from "../engine/stack-secrets.ts";
 import type { ExportedState } from "../state/format.ts";
 import type { StackRun } from "./stack-run.ts";
 

@@ -1,6 +1,6 @@
 import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { Selection } from "./stack-selection.ts";
+import type { Selection } from "../picture/stack-selection.ts";
 
 /**
  * Completes the validation of the stack files with the settings that only deployed clusters can have.

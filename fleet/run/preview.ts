@@ -6,14 +6,14 @@ import { sharedStack } from "../../stacks/names.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { viewOf } from "../review/comparison.ts";
+import { expiryProblem } from "../picture/expired.ts";
 import { plannedEffects } from "../review/planned-effects.ts";
-import { expiryProblem } from "../rotation/expired.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import { managedByGitIn } from "../state-repair/git-managed.ts";
+import { viewOf } from "../summary/comparison.ts";
+import { reported } from "../summary/outcome.ts";
 import { isUpToDate } from "./last-up.ts";
-import { reported } from "./outcome.ts";
 import { addOverrides } from "./overrides.ts";
 import { unrefreshedUrns } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
@@ -45,7 +45,7 @@ export async function preview(run: StackRun): Promise<void> {
   const { plan, outcome } = run;
   if (request.lab && plan) await setLabSecrets(run.stack, engine.folders, plan);
   await previewStack(run, stack, afterShared).catch(async (error: unknown) => {
-    const expired = request.refresh && expiryProblem(run, await stack.outputs());
+    const expired = request.refresh && expiryProblem(run.stack, await stack.outputs());
     if (!expired) throw error;
     // The Kubernetes provider reports each object, and recommends deleting it from the state.
     run.tracker.clearFailures();

@@ -1,11 +1,11 @@
 import { orrery } from "../../config/command-name.ts";
 import type { FleetRequest, ReplaceRequest } from "../command-line/arguments.ts";
+import { select } from "../picture/stack-selection.ts";
+import type { RunOptions } from "../progress/run-options.ts";
 import { projectFolder } from "../project/folders.ts";
 import { pendingLines } from "../questions/before-replace.ts";
-import type { FleetOutcome } from "./outcome.ts";
+import type { FleetOutcome } from "../summary/outcome.ts";
 import { runFleet } from "./run.ts";
-import type { RunOptions } from "./run-options.ts";
-import { select } from "./stack-selection.ts";
 
 /**
  * Creates a broken node again, with the same name, addresses and data disks. The node leaves its cluster first. After

@@ -4,13 +4,13 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { ConditionReader } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
+import type { Selection } from "../picture/stack-selection.ts";
 import type { Display } from "../progress/display.ts";
 import { labeled } from "../progress/labels.ts";
+import type { RunOptions } from "../progress/run-options.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
 import type { Settled } from "../state-repair/settle.ts";
-import { emptyOutcome, type StackOutcome } from "./outcome.ts";
-import type { RunOptions } from "./run-options.ts";
-import type { Selection } from "./stack-selection.ts";
+import { emptyOutcome, type StackOutcome } from "../summary/outcome.ts";
 
 /** Data that all stacks of a run share. */
 export interface FleetRun {

@@ -8,21 +8,21 @@ import { factsOfState } from "../../operations/health/node-states.ts";
 import { readNodeVersions } from "../../operations/picture/node-versions.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { backupStatus, storeOf } from "../backup/backup-status.ts";
+import { backupStatus } from "../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../backup/data-status.ts";
+import { clusterFiles, storeOf } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { expiryProblem } from "../rotation/expired.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
+import { expiryProblem } from "../picture/expired.ts";
 import { readDifferences } from "../summary/differences.ts";
-import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
-import { addDownstreamNodes } from "../summary/downstream-nodes.ts";
-import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { healthOf } from "../summary/health.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
-import { undeployedWarnings } from "../summary/undeployed.ts";
-import { unusedImageNotices } from "../summary/unused-images.ts";
+import { reportDownstreamAddons } from "./downstream-addons.ts";
+import { addDownstreamNodes } from "./downstream-nodes.ts";
+import { reportHandedAddons } from "./handed-addons.ts";
 import { addOverrides } from "./overrides.ts";
 import type { StackRun } from "./stack-run.ts";
+import { undeployedWarnings } from "./undeployed.ts";
+import { unusedImageNotices } from "./unused-images.ts";
 
 /** Shows the deployed stack and its differences from the stack file, without running the program. */
 export async function status(run: StackRun): Promise<void> {
@@ -33,7 +33,7 @@ export async function status(run: StackRun): Promise<void> {
   addOverrides(run, stack?.opened);
   const picture = stack && (await ClusterPicture.read(stack));
   const outputs = picture?.outputs ?? {};
-  const expired = expiryProblem(run, outputs);
+  const expired = expiryProblem(run.stack, outputs);
   if (expired) run.outcome.warnings.push(expired);
   await picture?.saveCredentials();
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
@@ -97,7 +97,7 @@ export async function status(run: StackRun): Promise<void> {
     run.outcome.warnings.push(...(await unusedImageNotices(run, outputs, prune)));
   }
   // Imported on demand, because it loads the Pulumi SDK.
-  if (request.json) await (await import("../summary/read-details.ts")).addDetails(run, picture);
+  if (request.json) await (await import("./read-details.ts")).addDetails(run, picture);
   if (summary?.kind === "cluster") run.outcome.health = healthOf(summary, conditions);
   run.outcome.result = run.outcome.summary ? "shown" : "absent";
 }

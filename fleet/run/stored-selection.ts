@@ -1,8 +1,8 @@
 import { ConfigError } from "../../config/problems.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";
 import type { Engine } from "../engine/engine.ts";
-import { hasClusterComponent, readSettings, withoutSettings } from "../project/program-clusters.ts";
-import { type Selection, skippedFile } from "./stack-selection.ts";
+import { hasClusterComponent, readSettings, withoutSettings } from "../picture/program-clusters.ts";
+import { type Selection, skippedFile } from "../picture/stack-selection.ts";
 
 /**
  * Completes a selection that was created with `readsStates`: adds the clusters that programs define, and skips the other

@@ -10,8 +10,8 @@ import { types } from "../../facts/resource-types.ts";
 import { isSilence } from "../../machines/proxmox/connection.ts";
 import { hostOf } from "../../machines/proxmox/stored-groups.ts";
 import { type ListedHost, readInventory } from "../../machines/proxmox/vm-inventory.ts";
-import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { proxmoxOf } from "../engine/proxmox.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { StackRun } from "./stack-run.ts";
 

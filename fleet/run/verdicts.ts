@@ -4,8 +4,8 @@ import { nameOf } from "../../facts/urn.ts";
 import { errorOf, type Finding, refused, stopsRun } from "../../facts/verdict.ts";
 import { labeled } from "../progress/labels.ts";
 import type { Reported } from "../progress/tracker.ts";
-import { type Cause, remedyFor } from "./failure.ts";
-import type { StackOutcome } from "./outcome.ts";
+import { type Cause, remedyFor } from "../summary/failure.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** The result is sorted, because the order of the engine's events varies. */

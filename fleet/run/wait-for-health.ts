@@ -2,9 +2,9 @@
 import { waitUntil } from "../../machines/wait.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import type { Terminal } from "../command-line/terminal.ts";
 import { plainDisplay } from "../progress/display.ts";
-import type { FleetOutcome, StackOutcome } from "./outcome.ts";
+import type { Terminal } from "../progress/terminal.ts";
+import type { FleetOutcome, StackOutcome } from "../summary/outcome.ts";
 import { runFleet } from "./run.ts";
 
 /** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */

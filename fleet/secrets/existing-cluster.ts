@@ -6,12 +6,12 @@ import { groupVariables, hasCredentials } from "../../machines/proxmox/credentia
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import { signOfCluster } from "../../operations/picture/unstored-cluster.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { proxmoxOf, variablesOf } from "../access/proxmox.ts";
 import { probePort } from "../doctor/addresses.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { proxmoxOf, variablesOf } from "../engine/proxmox.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { resourcesOf } from "../state/format.ts";
-import { clusterFiles } from "../summary/cluster-files.ts";
 
 /** The cluster exists, but the state does not have it. The message is the sign of the cluster. */
 export class UnstoredCluster extends Error {}

@@ -10,8 +10,8 @@ import { groupVariables, tokenSource, type Variables } from "../../machines/prox
 import { checkEndpoints, describeEndpointProblem } from "../../machines/proxmox/group-access.ts";
 import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { misreadNodes } from "../../stacks/checks/misread-vms.ts";
-import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { proxmoxOf } from "../engine/proxmox.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf, without, withResources, withValues } from "../state/format.ts";
 import { withTokenVariable } from "../state/private-fields.ts";

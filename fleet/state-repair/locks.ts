@@ -2,9 +2,9 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { isRunning } from "../../machines/tools/is-running.ts";
+import { updateInProgress } from "../backend/cloud-locks.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Lock } from "../state/locks.ts";
-import { updateInProgress } from "./cloud-locks.ts";
 
 /**
  * Removes the locks of ended processes.

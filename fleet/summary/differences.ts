@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
-import { reportedVersions } from "../../operations/picture/running-kubelet.ts";
+import { reportedVersions } from "../../operations/clients/running-kubelet.ts";
 import type { StoredNode } from "../../operations/picture/stored.ts";
 
 /** Certificates are reported this long before they expire. */

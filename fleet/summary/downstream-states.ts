@@ -1,5 +1,6 @@
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
-import { describeMachines, type Machine, parseMachines, resourceTypes } from "../../operations/downstream/machines.ts";
+import { describeMachines, type Machine, parseMachines } from "../../operations/downstream/machines.ts";
 
 /** Reads the machines of downstream clusters from a management cluster, by cluster. */
 export async function readDownstreamMachines(

@@ -1,7 +1,7 @@
 /** Formats what the guards have decided about a stack, and its warnings. Each message appears once. */
 import { describeOverride } from "../../config/overrides.ts";
 import { errorOf } from "../../facts/verdict.ts";
-import type { StackOutcome } from "../run/outcome.ts";
+import type { StackOutcome } from "./outcome.ts";
 
 export function isRefused({ refusals = [] }: StackOutcome): boolean {
   return refusals.length > 0;

@@ -2,8 +2,8 @@ import { isAbsolute, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { shellWord } from "../../facts/shell-word.ts";
-import type { FleetOutcome } from "../run/outcome.ts";
 import { isRefused } from "./findings-text.ts";
+import type { FleetOutcome } from "./outcome.ts";
 
 const kubectl = fileURLToPath(new URL("../../lab/bin/kubectl", import.meta.url));
 

@@ -7,14 +7,14 @@ import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
 import { labelOf } from "../progress/labels.ts";
-import { newChartVersions } from "../review/comparison.ts";
-import { renderFailure, untouched } from "../run/failure.ts";
-import { countChanges, describeChanges, type FleetOutcome, reported, type StackOutcome } from "../run/outcome.ts";
+import { newChartVersions } from "./comparison.ts";
 import { etcdText } from "./etcd-text.ts";
+import { renderFailure, untouched } from "./failure.ts";
 import { findingLines, isInRefusal, isRefused, warningLines } from "./findings-text.ts";
 import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import { nodeTable } from "./node-table.ts";
+import { countChanges, describeChanges, type FleetOutcome, reported, type StackOutcome } from "./outcome.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
 export function renderOutcome(outcome: FleetOutcome, folder: string): string {

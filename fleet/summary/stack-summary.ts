@@ -10,8 +10,8 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";
 import type { StackOutputs } from "../engine/engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
-import { clusterFiles } from "./cluster-files.ts";
 import { readDownstreamMachines, stateOf } from "./downstream-states.ts";
 
 const node = z.object({

@@ -1,14 +1,14 @@
 import { stringify } from "yaml";
 import { leavesOf } from "../../config/leaves.ts";
-import { issueCertificate } from "../../operations/access/client-certificate.ts";
 import { authorityInBundle, parseBundle, readBundle } from "../../operations/downstream/keys.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
+import { issueCertificate } from "../../operations/rotation/client-certificate.ts";
 import type { Authority } from "../../operations/rotation/record.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { ClusterCommand, FoundDownstream } from "../picture/cluster-command.ts";
-import { authorityIn } from "../rotation/state-edits.ts";
 import type { DeploymentResource } from "../state/format.ts";
+import { authorityIn } from "../state/key-edits.ts";
 
 const hourMs = 3_600_000;
 

@@ -9,8 +9,8 @@ import { canContainSecret } from "../../config/secret-names.ts";
 import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
-import { machineSecretsIn } from "../rotation/state-edits.ts";
 import type { DeploymentResource } from "../state/format.ts";
+import { machineSecretsIn } from "../state/key-edits.ts";
 import { isDecryptedSecret, revealed } from "../state/secrets.ts";
 
 /** Values that only look secret by their place are often words such as `true`, which all logs contain. */

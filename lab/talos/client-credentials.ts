@@ -1,6 +1,6 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { privateKeyOf } from "../../operations/access/client-certificate.ts";
+import { privateKeyOf } from "../../operations/rotation/client-certificate.ts";
 import { TalosError } from "./errors.ts";
 
 /** Credentials of a caller of the Talos API; all PEM, base64 encoded. */

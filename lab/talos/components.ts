@@ -1,8 +1,8 @@
 /** Effects of a machine configuration on the kubelet, etcd and the static pods. Talos does not check their settings. */
 import { distance } from "fastest-levenshtein";
 import { minorNumber } from "../../config/compatibility.ts";
+import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { Yaml } from "./interface.ts";
 import type { ComponentFacts } from "./state.ts";
 

@@ -1,6 +1,8 @@
 /** Disks as Talos reports them. Source: github.com/siderolabs/talos, pkg/machinery/resources/block/disk.go. */
+
+import type { InstallDisk } from "../../operations/clients/cluster-nodes.ts";
 import type { Disk } from "../../operations/clients/talosctl.ts";
-import { bytesIn, type InstallDisk, selects } from "../../operations/nodes/install-disk.ts";
+import { bytesIn, selects } from "../../operations/picture/install-disk.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { Machine } from "./state.ts";
 

@@ -5,7 +5,7 @@
  */
 import { parse } from "yaml";
 import { minorNumber } from "../../config/compatibility.ts";
-import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { World } from "../world/world.ts";
 import { schematicOfInstaller } from "./installers.ts";
 import type { Machine } from "./state.ts";

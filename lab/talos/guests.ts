@@ -5,7 +5,7 @@
  */
 import { parse, stringify } from "yaml";
 import { minorNumber } from "../../config/compatibility.ts";
-import { issueCertificate, validFor } from "../../operations/access/client-certificate.ts";
+import { issueCertificate, validFor } from "../../operations/rotation/client-certificate.ts";
 import type { TalosApi } from "./api.ts";
 import type { ClientCredentials } from "./client-credentials.ts";
 import { TalosError } from "./errors.ts";

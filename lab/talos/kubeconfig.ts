@@ -1,5 +1,5 @@
-import { issueCertificate } from "../../operations/access/client-certificate.ts";
-import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
+import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
+import { issueCertificate } from "../../operations/rotation/client-certificate.ts";
 import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
 import type { Yaml } from "./interface.ts";
 

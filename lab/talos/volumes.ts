@@ -2,7 +2,7 @@
  * Volumes that Talos 1.14 can move out of EPHEMERAL.
  * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config/types/block/volume_config.go (`RuntimeValidate`).
  */
-import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { Machine } from "./state.ts";
 
 /** Returns for each volume with a document whether it is a partition. */

@@ -4,8 +4,8 @@ import { requireWithin } from "../../machines/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { fieldManager, readObject, withKubectl } from "../clients/kubectl.ts";
 import { credentialsIn, withCredentials } from "../rotation/certificates.ts";
+import { issueCertificate } from "../rotation/client-certificate.ts";
 import type { Api, Authority } from "../rotation/record.ts";
-import { issueCertificate } from "./client-certificate.ts";
 import { grantsOf, type Role, userOf } from "./roles.ts";
 
 export interface Person {

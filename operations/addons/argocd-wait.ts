@@ -6,8 +6,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { tryUntil } from "../../machines/wait.ts";
 import type { ApplicationObject } from "../clients/custom-objects.ts";
+import { engineTypes } from "../clients/custom-objects.ts";
 import { readObject, withKubectl } from "../clients/kubectl.ts";
-import { engineTypes, type ObjectPlace } from "./engines.ts";
+import type { ObjectPlace } from "./engines.ts";
 
 /** Waits until Argo CD has deployed the current chart and values. @throws Error with Argo CD's message after the timeout */
 export async function waitForApplication(

@@ -1,15 +1,9 @@
 /** Changes the objects by which Argo CD, Flux and Sveltos install an add-on, before Pulumi deletes them. */
 
+import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { listType, patchObject, withKubectl } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-
-/** Resource types of these objects. */
-export const engineTypes = {
-  argocd: "applications.argoproj.io",
-  flux: "helmreleases.helm.toolkit.fluxcd.io",
-  sveltos: "clusterprofiles.config.projectsveltos.io",
-} as const;
 
 export interface ObjectPlace {
   name: string;

@@ -1,14 +1,14 @@
 /** Saves a snapshot of etcd on request. */
 import { messageOf } from "../../facts/message.ts";
+import { controlPlanesOf, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
 import { alarmReason, alarmTypes } from "../clients/etcd-status.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { alarmIn } from "../etcd/alarms.ts";
 import { corruptIds, readEtcd, statusOf } from "../etcd/members.ts";
-import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
-import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
 import { identityOf } from "./identity.ts";
 import { type JobOptions, scheduledJobProblem } from "./scheduled-job.ts";
+import { keepSnapshot, uploadSnapshot } from "./snapshot.ts";
 import { requireIntact } from "./snapshot-file.ts";
 import type { Store } from "./store.ts";
 import { copyDatabase, withQuorum } from "./take.ts";

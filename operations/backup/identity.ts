@@ -1,6 +1,7 @@
 /** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
+
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 
 export interface ClusterIdentity {
   /** Key in etcd of the Secret with the cluster's bootstrap token, which Talos creates. */

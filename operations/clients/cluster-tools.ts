@@ -1,13 +1,13 @@
+import type { HealthCheck } from "../../config/health-check.ts";
 import type { WarningLog } from "../../facts/effects.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
-import { controlPlanesOf, type EtcdHealth, type GateNode, queryControlPlanes } from "../health/health.ts";
-import type { Progress } from "../health/progress.ts";
-import type { RecoveryOptions } from "../health/recovery.ts";
-import { bootstrapState } from "../nodes/bootstrap.ts";
 import { ApiEndpoints } from "./api-endpoints.ts";
+import { bootstrapState } from "./bootstrap-state.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode, queryControlPlanes } from "./cluster-nodes.ts";
 import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
+import type { Progress } from "./progress.ts";
 import { Talosctl } from "./talosctl.ts";
 
 /** A node before its cluster is split into `nodes` and `offline`. */
@@ -121,4 +121,11 @@ export class ClusterTools {
     const kubectl = kubectlFor(await write("kubeconfig", this.kubeconfig), this.signal);
     return new KubernetesNodes(this.endpoints.withFallback(kubectl));
   }
+}
+
+export interface RecoveryOptions {
+  /** Checks of the user. @default none */
+  healthChecks?: readonly HealthCheck[];
+  /** Whether Ceph clusters of Rook and volumes of Longhorn are checked. @default false */
+  storageChecks?: boolean;
 }

@@ -52,3 +52,19 @@ export type BackupObject = NamespacedObject & {
   spec: { cluster: { name: string } };
   status?: { phase?: string; error?: string; backupId?: string; stoppedAt?: string };
 };
+
+/** Full resource types of Cluster API, because other API groups also have machines and clusters. */
+export const resourceTypes = {
+  cluster: "clusters.cluster.x-k8s.io",
+  machine: "machines.cluster.x-k8s.io",
+  controlPlane: "taloscontrolplanes.controlplane.cluster.x-k8s.io",
+  deployment: "machinedeployments.cluster.x-k8s.io",
+  set: "machinesets.cluster.x-k8s.io",
+} as const;
+
+/** Resource types of the objects with which Argo CD, Flux and Sveltos install a chart. */
+export const engineTypes = {
+  argocd: "applications.argoproj.io",
+  flux: "helmreleases.helm.toolkit.fluxcd.io",
+  sveltos: "clusterprofiles.config.projectsveltos.io",
+} as const;

@@ -1,9 +1,9 @@
 import type { Versions } from "../../facts/facts.ts";
 import { reasonOf, ToolError } from "../../machines/tools/run-tool.ts";
-import { reportedVersions } from "../picture/running-kubelet.ts";
 import { serverFlags } from "./api-endpoints.ts";
 import type { Kubectl } from "./kubectl.ts";
 import type { AttachmentObject, NodeObject, PodObject } from "./objects.ts";
+import { reportedVersions } from "./running-kubelet.ts";
 
 export interface KubernetesNode {
   name: string;

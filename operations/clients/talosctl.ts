@@ -4,6 +4,7 @@
  */
 
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import {
@@ -15,7 +16,6 @@ import {
   ToolTimeout,
 } from "../../machines/tools/run-tool.ts";
 import { commandOf } from "../../machines/tools/tool-errors.ts";
-import { documentsOf } from "../configuration/configuration-diff.ts";
 import { failedWith } from "./errors.ts";
 import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
 

@@ -1,9 +1,9 @@
 import { contains, parseRange } from "../../facts/ranges.ts";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { acceptKeyOf, advertisementLinkOf } from "../../machines/config/router-advertisements.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { objectsIn, type Talosctl } from "../clients/talosctl.ts";
-import type { GateNode } from "../health/health.ts";
-import { mainDocumentOf } from "./configuration-diff.ts";
 
 /** Source of both: github.com/siderolabs/talos, v1.14.1: pkg/machinery/resources/network. */
 interface AddressStatus {

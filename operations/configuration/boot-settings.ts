@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { minorNumber } from "../../config/compatibility.ts";
-import { isReadAtBoot } from "../import/differences.ts";
-import { changedPathsOf, changesOf, foldedDocumentsOf } from "./configuration-diff.ts";
+import { changedPathsOf, changesOf, foldedDocumentsOf } from "../../machines/config/configuration-diff.ts";
 import { namingOf } from "./host-name.ts";
 import { changesStartSettings } from "./start-settings.ts";
 
@@ -27,4 +26,18 @@ export function rebootsOn(talos: string, running: string, next: string): boolean
 /** Returns whether a change only names another installer, which an installed node does not read. */
 export function changesOnlyInstaller(running: string, next: string): boolean {
   return isDeepStrictEqual(changedPathsOf(running, next), ["machine.install.image"]);
+}
+
+/** Source: github.com/siderolabs/talos, v1.13.9: `CanApplyImmediate` in internal/app/machined/pkg/runtime/v1alpha1. */
+const immediate = new RegExp(
+  `^(debug|cluster|machine\\.(${[
+    "ca|acceptedCAs|time|certSANs|install|network|sysfs|sysctls|logging|controlPlane|kubelet|kernel|registries|pods",
+    "seccompProfiles|nodeAnnotations|nodeLabels|nodeTaints",
+    "features\\.(kubernetesTalosAPIAccess|kubePrism|hostDNS|imageCache|nodeAddressSortAlgorithm)",
+  ].join("|")}))(\\.|$)`,
+);
+
+/** Returns whether Talos up to 1.13 reboots if a setting changes, even from an empty list to none. */
+export function isReadAtBoot(path: readonly string[]): boolean {
+  return path.length > 0 && !immediate.test(path.join("."));
 }

@@ -1,14 +1,14 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
+import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { documentId, listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import { movableVolumes, ownPartitions } from "../../machines/nodes/system-partitions.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { smallerQuotaProblem } from "../etcd/smaller-quota.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
-import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
 import { hostNameProblem } from "./host-name.ts";

@@ -3,8 +3,8 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/encryption.go (`Open`, `syncKeys`).
  */
 import { cli } from "../../config/command-name.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
-import { documentsOf } from "./configuration-diff.ts";
 
 /** Returns the encryption settings of all encrypted volumes, by name. A document overrides the older key. */
 export function encryptionsIn(documents: readonly Plain[]): Map<string, unknown> {

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { GateNode } from "../health/health.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { endpointHostIn, vipsIn } from "../health/vip.ts";
 import { observe } from "../picture/observation.ts";
 

@@ -3,6 +3,7 @@ import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
 import {
@@ -16,7 +17,7 @@ import {
 } from "./adopted-objects.ts";
 import { fieldManagers } from "./field-managers.ts";
 import { forgetOthers } from "./forget-machines.ts";
-import { isPool, machineOf, resourceTypes } from "./machines.ts";
+import { isPool, machineOf } from "./machines.ts";
 import { isControlPlane, type ProxmoxClusterObject, proxmoxTypes, type VmMatch } from "./vm-match.ts";
 
 const configTemplates = "talosconfigtemplates.bootstrap.cluster.x-k8s.io";

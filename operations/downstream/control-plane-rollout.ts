@@ -9,8 +9,9 @@
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
-import { reporting } from "../health/progress.ts";
+import { reporting } from "../clients/progress.ts";
 import { observe } from "../picture/observation.ts";
 import { ControlPlaneSteps, isMemberOf, type RolloutSettings, type StepOptions } from "./control-plane-steps.ts";
 import {
@@ -25,7 +26,7 @@ import {
   trialAnnotation,
 } from "./control-planes.ts";
 import { departureVerdict, type LossSettings, readDownstreamVolumes } from "./machine-loss.ts";
-import { describeMachines, type Machine, machinesOf, patchMachine, resourceTypes } from "./machines.ts";
+import { describeMachines, type Machine, machinesOf, patchMachine } from "./machines.ts";
 import { createControlPlane } from "./new-control-plane.ts";
 import type { Management } from "./running-cluster.ts";
 import type { SnapshotPlace } from "./snapshot.ts";

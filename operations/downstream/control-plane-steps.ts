@@ -1,10 +1,11 @@
 /** The steps of a rollout inside a downstream cluster, with the operations of all other clusters. */
 import { requireWithin, tryUntil, type Unmet } from "../../machines/wait.ts";
+import { type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { reporting } from "../clients/progress.ts";
 import type { EtcdMember } from "../clients/talosctl.ts";
-import { type GateNode, queryControlPlanes, readEtcdHealth } from "../health/health.ts";
+import { readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { reporting } from "../health/progress.ts";
 import { Removal } from "../nodes/removal.ts";
 import type { Machine } from "./machines.ts";
 import { downstreamCluster, type Management } from "./running-cluster.ts";

@@ -6,9 +6,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { orrery } from "../../config/command-name.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listObjects, listType, readObject } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-import { type Machine, machineOf, machinesIn, resourceTypes } from "./machines.ts";
+import { type Machine, machineOf, machinesIn } from "./machines.ts";
 
 const pauseAnnotation = "cluster.x-k8s.io/paused";
 /** Tells Orrery's pause from that of a user. */

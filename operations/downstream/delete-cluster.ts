@@ -4,10 +4,11 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
 import { abandon } from "./control-planes.ts";
-import { describeMachines, machinesOf, resourceTypes } from "./machines.ts";
+import { describeMachines, machinesOf } from "./machines.ts";
 import { describePause, readPause } from "./pause.ts";
 
 interface DeletionOptions {

@@ -8,9 +8,9 @@
  * github.com/pulumi/pulumi-kubernetes: provider/pkg/provider (those of Pulumi begin with `pulumi-kubernetes`).
  */
 
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, withKubectl } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-import { resourceTypes } from "./machines.ts";
 
 /** Prefixes of the field managers' names. */
 export const fieldManagers = { pulumi: "pulumi-kubernetes", crossplane: "provider-kubernetes/" } as const;

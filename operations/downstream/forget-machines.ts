@@ -3,10 +3,10 @@
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: pkg/kubernetes/ipam/ipam.go (names of claims).
  */
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { fieldManager, type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-import { resourceTypes } from "./machines.ts";
 import { proxmoxTypes } from "./vm-match.ts";
 
 /** Returns the name of the claim and of the address of a VM. */

@@ -5,6 +5,7 @@
  */
 import { cli, downstreamCli } from "../../config/command-name.ts";
 import { allowed, refused, unknown, type Verdict } from "../../facts/verdict.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
@@ -12,7 +13,7 @@ import type { Observation } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
 import { longhornDriver } from "../picture/volume-longhorn.ts";
 import { type Holding, onlyCopy, type VolumeCopies } from "../picture/volume-types.ts";
-import { deleteAnnotation, type Machine, machineEntry, resourceTypes } from "./machines.ts";
+import { deleteAnnotation, type Machine, machineEntry } from "./machines.ts";
 import { readCredentials } from "./running-cluster.ts";
 
 /** Machines that a change deletes with their disks. */

@@ -8,17 +8,9 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { fieldManager, type Kubectl } from "../clients/kubectl.ts";
-
-/** Full resource types, because other API groups also have machines and clusters. */
-export const resourceTypes = {
-  cluster: "clusters.cluster.x-k8s.io",
-  machine: "machines.cluster.x-k8s.io",
-  controlPlane: "taloscontrolplanes.controlplane.cluster.x-k8s.io",
-  deployment: "machinedeployments.cluster.x-k8s.io",
-  set: "machinesets.cluster.x-k8s.io",
-} as const;
 
 export const deleteAnnotation = "cluster.x-k8s.io/delete-machine";
 

@@ -6,9 +6,9 @@
 import { orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { refusedIf, type Verdict } from "../../facts/verdict.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listType } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-import { resourceTypes } from "./machines.ts";
 
 export const pauseAnnotation = "orrery/paused-by";
 

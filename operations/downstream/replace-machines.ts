@@ -8,9 +8,10 @@
  */
 
 import { waitUntil } from "../../machines/wait.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
-import { describeMachines, type Machine, machinesOf, patchMachine, resourceTypes, successorHook } from "./machines.ts";
+import { describeMachines, type Machine, machinesOf, patchMachine, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 
 const drainHint = "if its drain does not end, see docs/downstream-repairs.md#a-drain-does-not-end";

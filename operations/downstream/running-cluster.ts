@@ -1,11 +1,13 @@
 /** Turns the Machines and Secrets of a downstream cluster into the `RunningCluster` that all operations take. */
+
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, kubectlFor, readObject, withKubectl } from "../clients/kubectl.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { DataObject } from "../clients/objects.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
-import type { GateNode } from "../health/health.ts";
-import { machinesOf, resourceTypes } from "./machines.ts";
+import { machinesOf } from "./machines.ts";
 
 type CredentialFile = "kubeconfig" | "talosconfig";
 

@@ -1,8 +1,8 @@
 /** Snapshots of etcd around a change of downstream machines: of their cluster before it, and of its parent after it. */
 import { identityOf } from "../backup/identity.ts";
+import { type SnapshotOptions, saveSnapshot } from "../backup/snapshot.ts";
+import { controlPlanesOf, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
-import { type SnapshotOptions, saveSnapshot } from "../upgrade/snapshot.ts";
 
 export type SnapshotPlace = Omit<SnapshotOptions, "password">;
 

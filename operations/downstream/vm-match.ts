@@ -10,10 +10,10 @@ import { messageOf } from "../../facts/message.ts";
 import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
-import { downstreamRoleOf, roleHint } from "../hosts/downstream-machines.ts";
-import { resourceTypes } from "./machines.ts";
+import { downstreamRoleOf, roleHint } from "./vm-roles.ts";
 
 export const proxmoxTypes = {
   cluster: "proxmoxclusters.infrastructure.cluster.x-k8s.io",

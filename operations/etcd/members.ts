@@ -1,10 +1,11 @@
 /** Reads the size, the quota and the alarms of each member of etcd. */
+
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { EtcdStatus } from "../clients/etcd-status.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
 
 export const quotaSetting = "cluster.etcd.extraArgs.quota-backend-bytes";
 

@@ -1,8 +1,8 @@
 import { orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { sizeText } from "../clients/etcd-status.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
-import type { GateNode } from "../health/health.ts";
 import { fits, quotaIn, quotaSetting, statusOf } from "./members.ts";
 
 /** Returns why a control plane must not get a smaller quota: one full member stops the writes of all. */

@@ -11,8 +11,8 @@ import { waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
-import { Lock } from "../health/lock.ts";
-import { summarize, unmetBy } from "../health/progress.ts";
+import { summarize, unmetBy } from "../clients/progress.ts";
+import { Lock } from "./lock.ts";
 
 const name = "orrery-maintenance";
 const durationSeconds = 60;

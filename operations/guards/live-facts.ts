@@ -1,16 +1,16 @@
 /** Reads what only the running cluster knows, before the program registers resources. */
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import type { StartCheck } from "../addons/start-check.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import type { NodeObject } from "../clients/objects.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
-import { resourceTypes } from "../downstream/machines.ts";
-import { controlPlanesOf } from "../health/health.ts";
-import { clusterInState } from "../nodes/deployed-nodes.ts";
+import { clusterInState } from "../picture/deployed-nodes.ts";
 import { claimsBoundTo, readVolumeCopies } from "../picture/volume-copies.ts";
 
 /** Each function returns an error if the cluster does not answer. */

@@ -4,14 +4,15 @@ import { cli } from "../../config/command-name.ts";
 import { type EffectKind, type Meaning, meaningOf } from "../../facts/effects.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { refused } from "../../facts/verdict.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
-import { documentsOf } from "../configuration/configuration-diff.ts";
-import { findMachine } from "../nodes/find-machine.ts";
-import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
+import { findMachine } from "../picture/find-machine.ts";
+import { waitsForNetwork } from "./health.ts";
 
 /** Timeouts of an `up`, in seconds. */
 export interface Timeouts {

@@ -2,9 +2,9 @@ import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { LastingError } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
-import type { GateNode } from "./health.ts";
 import type { GateOptions, Passage } from "./passages.ts";
 import { isStorageReason } from "./recovery-storage.ts";
 

@@ -3,53 +3,10 @@
  * means yes.
  */
 import { shortName } from "../../facts/node-names.ts";
-import { alarmReason, type EtcdAlarm, isHealthyMember } from "../clients/etcd-status.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
+import { alarmReason, isHealthyMember } from "../clients/etcd-status.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
-import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import type { InstallDisk } from "../nodes/install-disk.ts";
-
-export interface GateNode extends NodeAddress {
-  role: "controlplane" | "worker";
-  /** Planned address, until the node has moved to it. @default `address` */
-  nextAddress?: string;
-  /** Address for its installation, if it differs from the current one. */
-  maintenanceAddress?: string;
-  /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
-  macAddresses?: string[];
-  /** System disk of a bare-metal machine. @default it is a VM */
-  installDisk?: InstallDisk;
-  /** Names or MAC addresses of the ports of its bond. @default it has none */
-  bondLinks?: string[];
-  /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */
-  isKept?: true;
-  /** Keys of its `sysctls` in the stack file. @default none */
-  sysctlNames?: string[];
-}
-
-export interface EtcdHealth {
-  node: GateNode;
-  /** False if it is not available. */
-  healthy: boolean;
-  /** @default none are known */
-  alarms?: EtcdAlarm[];
-}
-
-export function controlPlanesOf<N extends { role: GateNode["role"] }>(nodes: N[]): N[] {
-  return nodes.filter(({ role }) => role === "controlplane");
-}
-
-/** Returns the answer of the first control plane that is available, because some may be rebooting. */
-export async function queryControlPlanes<N, T>(controlPlanes: N[], ask: (node: N) => Promise<T>): Promise<T> {
-  let reason: unknown = new Error("the cluster has no control plane");
-  for (const node of controlPlanes) {
-    try {
-      return await ask(node);
-    } catch (error) {
-      reason = error;
-    }
-  }
-  throw reason;
-}
+import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
 
 export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdHealth[]> {
   return Promise.all(

@@ -5,12 +5,12 @@
  * candidates take a lease that has not changed for its duration. Each process has its own identity, `<host>_<UUID>`.
  */
 import { cli } from "../../config/command-name.ts";
+import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
 import { pause, requireWithin, type Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { MirrorPod } from "../clients/kubernetes-nodes.ts";
 import { type LeaseSpec, Leases } from "../clients/leases.ts";
-import { changedPathsOf } from "../configuration/configuration-diff.ts";
-import { reporting } from "./progress.ts";
+import { reporting } from "../clients/progress.ts";
 
 const elected = { "kube-controller-manager": "controller manager", "kube-scheduler": "scheduler" };
 

@@ -5,11 +5,12 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { pause, type Unmet } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
 import type { KubernetesNodes, MirrorPod } from "../clients/kubernetes-nodes.ts";
+import { unmetBy } from "../clients/progress.ts";
 import type { NodeAddress, ServiceStatus, Talosctl } from "../clients/talosctl.ts";
-import { type GateNode, waitsForNetwork } from "./health.ts";
-import { unmetBy } from "./progress.ts";
+import { waitsForNetwork } from "./health.ts";
 
 /** Seconds between the checks that a healthy node must pass. Talos restarts a crashed kubelet after 5 seconds. */
 const stablePauses = [5, 5];

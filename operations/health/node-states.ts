@@ -1,7 +1,7 @@
 import { type Unmet, waitUntil } from "../../machines/wait.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { type Progress, reporting } from "../clients/progress.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
-import { type Progress, reporting } from "./progress.ts";
 
 /** The states of a node. Their names are values in the JSON output. */
 const nodeStates = {

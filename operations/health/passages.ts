@@ -1,10 +1,10 @@
 import { requireWithin, type Unmet, waitUntil } from "../../machines/wait.ts";
+import type { EtcdHealth, GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { reporting, unmetBy } from "../clients/progress.ts";
 import { observe } from "../picture/observation.ts";
-import type { EtcdHealth, GateNode } from "./health.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
-import { reporting, unmetBy } from "./progress.ts";
 import { Tolerance, type Verdict } from "./tolerance.ts";
 
 /** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */

@@ -6,19 +6,13 @@ import type { HealthCheck } from "../../config/health-check.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { offlineNames } from "../../facts/offline.ts";
 import type { Unmet } from "../../machines/wait.ts";
+import type { RecoveryOptions } from "../clients/cluster-tools.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
 import type { LonghornVolume } from "../picture/volume-longhorn.ts";
 import { StorageRecovery } from "./recovery-storage.ts";
-
-export interface RecoveryOptions {
-  /** Checks of the user. @default none */
-  healthChecks?: readonly HealthCheck[];
-  /** Whether Ceph clusters of Rook and volumes of Longhorn are checked. @default false */
-  storageChecks?: boolean;
-}
 
 interface Checked {
   metadata: { name: string; namespace?: string };

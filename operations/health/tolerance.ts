@@ -1,20 +1,14 @@
 import type { Unmet } from "../../machines/wait.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import { offlineMembers } from "../clients/cluster-tools.ts";
+import { offlineMembers, type RecoveryOptions } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
-import {
-  controlPlanesOf,
-  type EtcdHealth,
-  type GateNode,
-  quorumReasons,
-  readEtcdHealth,
-  readinessReasons,
-} from "./health.ts";
+import { quorumReasons, readEtcdHealth, readinessReasons } from "./health.ts";
 import { kubeletReason, staticPodReasons } from "./node-health.ts";
-import { Recovery, type RecoveryOptions } from "./recovery.ts";
+import { Recovery } from "./recovery.ts";
 
 /** Result of a check, with what it has read. */
 export interface Verdict {

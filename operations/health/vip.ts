@@ -6,9 +6,9 @@
 import { isIP } from "node:net";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { canonicalAddress } from "../../facts/ranges.ts";
+import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { documentsOf, mainDocumentOf } from "../configuration/configuration-diff.ts";
 
 /**
  * Returns the name of the control plane that has the address of the endpoint, or the VIP behind it; undefined if none is known to have it.

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { encodeDone } from "../../facts/reports.ts";
-import type { Progress } from "../health/progress.ts";
+import type { Progress } from "../clients/progress.ts";
 
 /** Creates a log function for a status, which the engine does not repeat at the end. A hook must not create it. */
 export function statusLog(component: pulumi.Resource): Progress {

@@ -8,7 +8,8 @@ import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
-import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { downstreamRoleOf, roleHint } from "../downstream/vm-roles.ts";
 import type { Control, Step } from "./evacuation.ts";
 import { type HostedCluster, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 import type { MigrationTargets } from "./migration-target.ts";
@@ -16,15 +17,6 @@ import type { MigrationTargets } from "./migration-target.ts";
 export interface DownstreamMachine extends PlacedNode {
   /** Name of its downstream cluster. */
   cluster: string;
-}
-
-/** Returns the role of a VM that has the ID and the tags of a downstream machine. */
-export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlplane" | "worker" | undefined {
-  // A clone keeps the tags of its template.
-  const isClone = isVm && tags.some((tag) => tag.startsWith("orrery-template"));
-  if (!isClone || managementIdOf(vmId) === undefined) return undefined;
-  if (tags.includes("control-plane")) return "controlplane";
-  return tags.includes("workers") ? "worker" : undefined;
 }
 
 export function downstreamMachines(hosted: HostedCluster, inventory: Inventory): DownstreamMachine[] {
@@ -40,9 +32,6 @@ export function downstreamMachines(hosted: HostedCluster, inventory: Inventory):
     return { cluster, vm, node: { name, role, address, vmId, host: vm.host, hosts: management.hosts } };
   });
 }
-
-export const roleHint =
-  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/privileges.md";
 
 /** Returns the error of a request for a downstream machine, with a hint if the token may not change it. */
 export function explainRefusal(error: unknown): string {

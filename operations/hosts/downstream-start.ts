@@ -3,9 +3,10 @@ import { gapIn, type Inventory, isSameVm } from "../../machines/proxmox/vm-inven
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { reporting } from "../clients/progress.ts";
 import { managementOf, readCredentials } from "../downstream/running-cluster.ts";
-import { reporting } from "../health/progress.ts";
-import { type DownstreamMachine, downstreamMachines, explainRefusal, roleHint } from "./downstream-machines.ts";
+import { roleHint } from "../downstream/vm-roles.ts";
+import { type DownstreamMachine, downstreamMachines, explainRefusal } from "./downstream-machines.ts";
 import type { HostedCluster, HostedNode } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
 

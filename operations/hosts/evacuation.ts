@@ -3,15 +3,16 @@ import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { offlineMembers } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import { readAlarm } from "../etcd/alarms.ts";
-import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
-import { blockingBudgets, isOverridden } from "../nodes/blocking-budgets.ts";
-import { WaveDrain } from "../nodes/wave-drain.ts";
+import { blockingBudgets, isOverridden } from "../gate/blocking-budgets.ts";
+import { describePowerLoss, stopVm } from "../gate/stop-node.ts";
+import { WaveDrain } from "../gate/wave-drain.ts";
+import { readEtcdHealth, waitsForNetwork } from "../health/health.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
-import { describePowerLoss, stopVm } from "./stop-node.ts";
 
 /** Step for one node. Without a target, it is drained and shut down. */
 export type Step = Destination & {

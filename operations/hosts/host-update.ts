@@ -5,7 +5,7 @@ import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isSameVm } from "../../machines/proxmox/vm-inventory.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { tryUntil } from "../../machines/wait.ts";
-import { reporting } from "../health/progress.ts";
+import { reporting } from "../clients/progress.ts";
 import type { Step } from "./evacuation.ts";
 import { type Baseline, HostHealth } from "./host-health.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";

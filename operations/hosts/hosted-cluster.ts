@@ -2,11 +2,11 @@
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { describeUnmet, requireWithin } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { reporting } from "../clients/progress.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
-import type { GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { reporting } from "../health/progress.ts";
 import { Tolerance } from "../health/tolerance.ts";
 
 export interface HostedNode extends AnyNode {

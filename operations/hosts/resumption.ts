@@ -3,7 +3,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin } from "../../machines/wait.ts";
-import { reporting } from "../health/progress.ts";
+import { reporting } from "../clients/progress.ts";
 import { DownstreamMoves } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, HostOperation, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 import { accountedVms } from "./stray-vms.ts";

@@ -7,10 +7,11 @@ import type { Stop } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { downstreamCluster, managementOf } from "../downstream/running-cluster.ts";
+import { roleHint } from "../downstream/vm-roles.ts";
+import { stopVm, stopWithTalos } from "../gate/stop-node.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
-import { downstreamMachines, explainRefusal, roleHint } from "./downstream-machines.ts";
+import { downstreamMachines, explainRefusal } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
-import { stopVm, stopWithTalos } from "./stop-node.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */

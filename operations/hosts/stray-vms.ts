@@ -2,7 +2,8 @@
 import { isNodeDescription } from "../../machines/proxmox/vm-arguments.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, isHostOffline, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
-import { downstreamMachines, downstreamRoleOf } from "./downstream-machines.ts";
+import { downstreamRoleOf } from "../downstream/vm-roles.ts";
+import { downstreamMachines } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, nodesOf, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 
 export interface StrayVm {

@@ -6,6 +6,7 @@ import { folded } from "../../machines/config/forms/fold.ts";
 import { clusterSecrets } from "../../machines/config/reserved-settings.ts";
 import { documentId, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
+import { isReadAtBoot } from "../configuration/boot-settings.ts";
 
 /** A value of the main document, or with an empty path another document as a whole. Undefined means that it is not set. */
 export interface Difference {
@@ -20,20 +21,6 @@ const ofControlPlanes =
   allowSchedulingOnControlPlanes allowSchedulingOnMasters`
     .split(/\s+/)
     .map((key) => `cluster.${key}`);
-
-/** Source: github.com/siderolabs/talos, v1.13.9: `CanApplyImmediate` in internal/app/machined/pkg/runtime/v1alpha1. */
-const immediate = new RegExp(
-  `^(debug|cluster|machine\\.(${[
-    "ca|acceptedCAs|time|certSANs|install|network|sysfs|sysctls|logging|controlPlane|kubelet|kernel|registries|pods",
-    "seccompProfiles|nodeAnnotations|nodeLabels|nodeTaints",
-    "features\\.(kubernetesTalosAPIAccess|kubePrism|hostDNS|imageCache|nodeAddressSortAlgorithm)",
-  ].join("|")}))(\\.|$)`,
-);
-
-/** Returns whether Talos up to 1.13 reboots if a setting changes, even from an empty list to none. */
-export function isReadAtBoot(path: readonly string[]): boolean {
-  return path.length > 0 && !immediate.test(path.join("."));
-}
 
 /**
  * Returns the documents of a configuration, with older keys wherever a setting has one. It can be written by hand: for Talos,

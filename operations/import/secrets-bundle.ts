@@ -1,7 +1,7 @@
 /** Reads the secrets of a cluster from the machine configuration of a control plane. */
 import { stringify } from "yaml";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { writtenDocuments } from "./differences.ts";
 import type { RunningNode } from "./running-node.ts";
 

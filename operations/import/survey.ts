@@ -3,11 +3,11 @@ import type { KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { onlineNodes } from "../../facts/offline.ts";
 import { canonicalAddress } from "../../facts/ranges.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects } from "../clients/kubectl.ts";
 import type { ApiObject, NodeObject } from "../clients/objects.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import type { GateNode } from "../health/health.ts";
 import { type NodeDetails, type RunningNode, readDetails, readNode } from "./running-node.ts";
 
 export type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;

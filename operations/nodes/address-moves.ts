@@ -7,21 +7,16 @@ import { cli } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireWithin } from "../../machines/wait.ts";
-import {
-  ClusterTools,
-  Operation,
-  type OperationOptions,
-  type RunningCluster,
-  type Tools,
-} from "../clients/cluster-tools.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import { Operation, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
+import type { Gate } from "../gate/gate.ts";
+import type { NodeChanges } from "../gate/node-changes.ts";
 import { stageOf } from "../health/absence.ts";
-import type { Gate } from "../health/gate.ts";
-import type { GateNode } from "../health/health.ts";
+import { runsAt } from "../picture/addresses.ts";
+import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
+import { secondMachineProblem } from "../picture/find-machine.ts";
 import { answerOf, isFaulty } from "../picture/life-answer.ts";
-import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
-import { secondMachineProblem } from "./find-machine.ts";
-import type { NodeChanges } from "./node-changes.ts";
 
 /**
  * Sets the address of each node that has not moved yet to its old one. All operations of a run share these objects, so they
@@ -36,16 +31,6 @@ export async function locateNodes(cluster: RunningCluster, { nodes, talosconfig 
   };
   await Promise.all(cluster.nodes.map(locate));
   return cluster;
-}
-
-/** Returns whether a machine at an address accepts the credentials of the cluster. */
-export function runsAt(address: string, talos: string, talosconfig: string): Promise<boolean> {
-  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig })
-    .use(({ talosctl }) => talosctl.machineStatus({ name: address, address }))
-    .then(
-      () => true,
-      () => false,
-    );
 }
 
 interface MoveOptions extends OperationOptions {

@@ -1,10 +1,11 @@
 /** Waits until the nodes of a cluster are installed: control planes before the bootstrap, and all others after it. */
 import { RunError } from "@pulumi/pulumi";
+import { etcdState } from "../clients/bootstrap-state.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
-import { etcdState, notAvailable } from "./bootstrap.ts";
-import { findMachine } from "./find-machine.ts";
+import { findMachine } from "../picture/find-machine.ts";
+import { notAvailable } from "./bootstrap.ts";
 import { type Awaited, type InstallationOptions, Installations } from "./installations.ts";
 
 interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {

@@ -1,7 +1,7 @@
 import type { Deployed } from "../../facts/facts.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { clusterInState, withTalosctl } from "./deployed-nodes.ts";
+import { clusterInState, withTalosctl } from "../picture/deployed-nodes.ts";
 
 /** Asks nodes at their addresses in the state, and returns the answers by name. Nodes that give none are left out. */
 export async function askDeployed<T>(

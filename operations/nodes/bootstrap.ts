@@ -5,16 +5,15 @@ import { AdvisedError } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
-import { describeUnmet, tryUntil, type Unmet, waitUntil } from "../../machines/wait.ts";
+import { describeUnmet, tryUntil, waitUntil } from "../../machines/wait.ts";
+import { etcdState } from "../clients/bootstrap-state.ts";
+import { queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { kubectlFor } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { type Progress, reporting } from "../clients/progress.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { queryControlPlanes } from "../health/health.ts";
-import { type Progress, reporting, unmetBy } from "../health/progress.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 import { obstaclesOf } from "./obstacles.ts";
-
-type EtcdState = "has-cluster" | "empty" | "not-ready";
 
 /**
  * Bootstraps the first control plane, but only if all control planes report that they have no etcd cluster.
@@ -84,31 +83,6 @@ async function lookForCluster(request: BootstrapRequest, talosctl: Talosctl, joi
       .map(({ node, reason }) => `${node.name}: ${describeUnmet(reason) || "it has not joined yet"}`);
   }, request.timeoutSeconds);
   return { exists, missing };
-}
-
-export async function etcdState<Node extends NodeAddress>(
-  talosctl: Talosctl,
-  node: Node,
-): Promise<{ node: Node; state: EtcdState; reason: Unmet }> {
-  try {
-    const service = await talosctl.etcdService(node);
-    if (service === "Running") return { node, state: "has-cluster", reason: "" };
-    // Before etcd starts, a node with data is in the same state as an empty one.
-    if (service === "Preparing" && !(await talosctl.hasEtcdData(node))) return { node, state: "empty", reason: "" };
-    return { node, state: "not-ready", reason: `its etcd service is in state ${service}` };
-  } catch (error) {
-    return { node, state: "not-ready", reason: unmetBy(error) };
-  }
-}
-
-/**
- * Combines the states of all control planes: one with a cluster is enough, and an unavailable one leaves the result
- * open.
- */
-export async function bootstrapState(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<EtcdState> {
-  const states = await Promise.all(controlPlanes.map((node) => etcdState(talosctl, node)));
-  if (states.some(({ state }) => state === "has-cluster")) return "has-cluster";
-  return states.every(({ state }) => state === "empty") ? "empty" : "not-ready";
 }
 
 /** Talos rejects the bootstrap for a short time after boot, until its clock is synchronized. Other errors are final. */

@@ -1,7 +1,7 @@
 import { meaningOf } from "../../facts/effects.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
-import { type Budget, blockingBudgets, isOverridden, overrideHint } from "./blocking-budgets.ts";
+import { type Budget, blockingBudgets, isOverridden, overrideHint } from "../gate/blocking-budgets.ts";
 
 /** Names in a preview the disruption budgets that drains would wait for, each one once. */
 export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {

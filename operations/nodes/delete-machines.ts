@@ -5,9 +5,9 @@ import { pathOf, VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { requireDeletable } from "../../machines/proxmox/vm-lock.ts";
 import { requireWithin } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
-import type { GateNode } from "../health/health.ts";
-import { describeMissing, findMachine } from "./find-machine.ts";
+import { describeMissing, findMachine } from "../picture/find-machine.ts";
 
 export interface Machines {
   /** Its bare metal has the addresses at which it waits after a reset. */

@@ -5,10 +5,10 @@
  * Source: github.com/siderolabs/talos, v1.14.1: `Install` in internal/app/machined/pkg/runtime/v1alpha1.
  */
 import { describeUnmet, type Unmet, waitUntil } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import type { GateNode } from "../health/health.ts";
-import { isVerbose, reporting, summarize } from "../health/progress.ts";
-import { findMachine, type Machine } from "./find-machine.ts";
+import { isVerbose, reporting, summarize } from "../clients/progress.ts";
+import { findMachine, type Machine } from "../picture/find-machine.ts";
 import { obstaclesOf, withoutError } from "./obstacles.ts";
 
 export interface InstallationOptions

@@ -1,8 +1,9 @@
 /** Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned. */
 import { shortName } from "../../facts/node-names.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { controlPlanesOf, memberStates } from "../health/health.ts";
+import { memberStates } from "../health/health.ts";
 import { waitForVoters } from "./bootstrap.ts";
 
 /**

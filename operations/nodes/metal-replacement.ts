@@ -8,10 +8,10 @@ import { cli } from "../../config/command-name.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import {
   describeMissing,
   findMachine,
@@ -19,10 +19,10 @@ import {
   hasMacOf,
   oldMachineProblem,
   unknownMachineProblem,
-} from "./find-machine.ts";
-import { otherSystemDisk } from "./install-disk.ts";
+} from "../picture/find-machine.ts";
+import { otherSystemDisk } from "../picture/install-disk.ts";
+import { keptProblem, unfitProblem } from "../picture/unfit-machine.ts";
 import { Removal, type RemovalOptions } from "./removal.ts";
-import { keptProblem, unfitProblem } from "./unfit-machine.ts";
 
 interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
   plan: NodePlan;

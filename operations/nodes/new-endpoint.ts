@@ -1,7 +1,7 @@
 import type { AddressPlan } from "../../facts/facts.ts";
 import { tryUntil } from "../../machines/wait.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
-import { controlPlanesOf } from "../health/health.ts";
 
 /** Time for a VIP to be elected, or for a load balancer to notice an API server. */
 const answerSeconds = 90;

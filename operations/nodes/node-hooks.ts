@@ -19,7 +19,6 @@ import { deletionLockProblem, requireDeletable } from "../../machines/proxmox/vm
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
-import { unknownChange } from "../configuration/configuration-preview.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
@@ -41,6 +40,7 @@ import { statusLog } from "../hooks/status-log.ts";
 import type { PlannedSystems } from "../upgrade/catch-up.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
+import { unknownChange } from "./configuration-preview.ts";
 import { NodeOperations, once, runningCluster } from "./node-operations.ts";
 import { addNodeGuards } from "./node-preflight.ts";
 import { Repairs } from "./repairs.ts";

@@ -1,9 +1,9 @@
 /** Reads the status and the system logs of nodes, for a bug report. It reads no logs of workloads. */
 import { messageOf } from "../../facts/message.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { Talosctl } from "../clients/talosctl.ts";
-import type { GateNode } from "../health/health.ts";
 
 const lines = 500;
 const timeoutSeconds = 20;

@@ -13,6 +13,8 @@ import { shortName } from "../../facts/node-names.ts";
 import { failureMessage } from "../../facts/reports.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machines/wait.ts";
+import { etcdState } from "../clients/bootstrap-state.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import {
   ClusterTools,
   Operation,
@@ -20,6 +22,7 @@ import {
   offlineMembers,
   type Tools,
 } from "../clients/cluster-tools.ts";
+import { summarize, unmetBy } from "../clients/progress.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
 import {
   type Absence,
@@ -35,16 +38,20 @@ import {
   stageOf,
   type Timeouts,
 } from "../health/absence.ts";
-import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from "../health/health.ts";
+import { quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { summarize, unmetBy } from "../health/progress.ts";
+import { versionsIn, withRunningKubernetes } from "../picture/configured-versions.ts";
+import {
+  describeMissing,
+  findMachine,
+  findWaiting,
+  oldMachineProblem,
+  unknownMachineProblem,
+} from "../picture/find-machine.ts";
+import { otherSystemDisk } from "../picture/install-disk.ts";
 import { answerOf } from "../picture/life-answer.ts";
-import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 import { Arrival } from "./arrival.ts";
 import type { BootImages } from "./boot-images.ts";
-import { etcdState } from "./bootstrap.ts";
-import { describeMissing, findMachine, findWaiting, oldMachineProblem, unknownMachineProblem } from "./find-machine.ts";
-import { otherSystemDisk } from "./install-disk.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 import { renewLonghornDisks } from "./longhorn-disks.ts";

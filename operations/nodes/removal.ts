@@ -11,6 +11,8 @@ import { shortName } from "../../facts/node-names.ts";
 import { offlineNames } from "../../facts/offline.ts";
 import { allowed, refused, unknown, type Verdict } from "../../facts/verdict.ts";
 import { requireWithin, tryUntil, type Unmet } from "../../machines/wait.ts";
+import { bootstrapState } from "../clients/bootstrap-state.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import {
   ClusterTools,
   Operation,
@@ -21,14 +23,16 @@ import {
 } from "../clients/cluster-tools.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { reporting } from "../clients/progress.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { removeCorruptMember } from "../etcd/corrupt-member.ts";
+import { uncordonAfter, waitUntilDetached } from "../gate/drain.ts";
+import { evictPods } from "../gate/evict-pods.ts";
+import { Lock } from "../guards/lock.ts";
 import { type DiskPlan, type Erasure, volumeLoss } from "../guards/volume-loss.ts";
-import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
+import { memberStates, readEtcdHealth } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
-import { Lock } from "../health/lock.ts";
-import { reporting } from "../health/progress.ts";
 import { Recovery } from "../health/recovery.ts";
 import { unchangedReports } from "../picture/ceph-report.ts";
 import { withStoredAccess } from "../picture/life-access.ts";
@@ -36,9 +40,6 @@ import { type Observation, observe } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
 import { lockedFolders, readMounts } from "../picture/volume-mounts.ts";
 import type { VolumeCopies } from "../picture/volume-types.ts";
-import { bootstrapState } from "./bootstrap.ts";
-import { uncordonAfter, waitUntilDetached } from "./drain.ts";
-import { evictPods } from "./evict-pods.ts";
 import { EtcdDepartures } from "./leave-etcd.ts";
 
 /** The cluster contains only planned nodes. */

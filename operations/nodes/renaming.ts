@@ -5,13 +5,13 @@
 
 import type { PlannedChange } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { nodeNameIn } from "../configuration/host-name.ts";
-import type { Gate } from "../health/gate.ts";
-import type { GateNode } from "../health/health.ts";
-import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
-import { oldMachineProblem } from "./find-machine.ts";
+import type { Gate } from "../gate/gate.ts";
+import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
+import { oldMachineProblem } from "../picture/find-machine.ts";
 import type { Removal } from "./removal.ts";
 
 interface RenamingOptions extends OperationOptions {

@@ -8,10 +8,10 @@ import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-ru
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
+import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
 import { dueNodes } from "../offline/set-aside.ts";
 import type { NodeOperations } from "./node-operations.ts";
-import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
 

@@ -70,15 +70,6 @@ function isConfigured({ name }: NodePlan, deployed?: Deployed): boolean {
   return deployed?.nodes.get(name)?.address !== undefined;
 }
 
-export function describeReboots(waves: readonly (readonly string[])[]): string {
-  const count = waves.flat().length;
-  const most = Math.max(...waves.map((wave) => wave.length));
-  return (
-    `${count} ${count === 1 ? "node reboots" : "nodes reboot"}, one control plane at a time, ` +
-    `then ${most > 1 ? `up to ${most} workers` : "1 worker"} at a time: ${waves.map((wave) => wave.join(" + ")).join(", ")}`
-  );
-}
-
 /** Returns the failure domain of a node: its zone label, else the host of its VM, else its name. */
 function zoneOf({ name, settings, vm }: NodePlan): string {
   return settings.labels?.[zoneLabel] ?? vm?.host ?? name;

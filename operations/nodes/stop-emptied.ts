@@ -9,7 +9,7 @@ import { shutdownSeconds, VmControl } from "../../machines/proxmox/vm-control.ts
 import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { describePowerLoss, stopVm } from "../hosts/stop-node.ts";
+import { describePowerLoss, stopVm } from "../gate/stop-node.ts";
 
 export async function stopEmptied(
   node: NodeAddress,

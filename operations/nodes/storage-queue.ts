@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { storagesOf, type VmValues } from "../../machines/proxmox/vm-volumes.ts";
 import { throwIfStopped } from "../../machines/tools/run-tool.ts";
-import { Lock } from "../health/lock.ts";
+import { Lock } from "../guards/lock.ts";
 
 const pollMs = 1000;
 /** Limits a turn whose end no hook reports, for example because the engine has refused the step. */

@@ -28,7 +28,7 @@ import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import { restartingInputs } from "../../machines/proxmox/vm-restarts.ts";
 import { changedVmValues } from "../../machines/proxmox/vm-values.ts";
 import { addressOf, movedVolumes } from "../../machines/proxmox/vm-volumes.ts";
-import { Lock } from "../health/lock.ts";
+import { Lock } from "../guards/lock.ts";
 import { type Step, verdictLog, withPreflight } from "../hooks/guard-hooks.ts";
 import { hookLog, previewHook, resourceHook, valuesLog } from "../hooks/hooks.ts";
 import { observeConfig } from "../picture/vm-devices.ts";

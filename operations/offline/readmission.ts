@@ -4,13 +4,13 @@
  */
 import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
+import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
 import { requireWithin } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
-import { changedPathsOf } from "../configuration/configuration-diff.ts";
-import type { GateNode } from "../health/health.ts";
+import { reporting } from "../clients/progress.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { reporting } from "../health/progress.ts";
 import { readRunning } from "../picture/running.ts";
 import { systemDifference } from "../picture/running-differences.ts";
 import { applyThroughGate } from "../upgrade/apply-through-gate.ts";

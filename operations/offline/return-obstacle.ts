@@ -1,10 +1,10 @@
 /** Asks a node that was offline whether `up` can bring it to the state of its cluster. */
 import type { Versions } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { ownershipOfNode } from "../guards/state-owner.ts";
-import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
-import { findMachine } from "../nodes/find-machine.ts";
+import { findMachine } from "../picture/find-machine.ts";
 import { observe } from "../picture/observation.ts";
 import { readRunning } from "../picture/running.ts";
 import { issuerIn } from "../rotation/configuration.ts";

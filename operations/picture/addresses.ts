@@ -1,6 +1,6 @@
 import { splitOffline } from "../../facts/offline.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
-import { runsAt } from "../nodes/address-moves.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
 import type { StoredCluster } from "./stored.ts";
 
 /**
@@ -22,4 +22,14 @@ export async function locatedCluster(
     },
   );
   return { name, talos, ...splitOffline(await Promise.all(nodes)), talosconfig };
+}
+
+/** Returns whether a machine at an address accepts the credentials of the cluster. */
+export function runsAt(address: string, talos: string, talosconfig: string): Promise<boolean> {
+  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig })
+    .use(({ talosctl }) => talosctl.machineStatus({ name: address, address }))
+    .then(
+      () => true,
+      () => false,
+    );
 }

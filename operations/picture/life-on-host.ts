@@ -1,5 +1,5 @@
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import type { GateNode } from "../health/health.ts";
 import { type Life, lifeOf } from "./life.ts";
 import { withStoredAccess } from "./life-access.ts";
 import { answerOf } from "./life-answer.ts";

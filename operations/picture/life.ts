@@ -1,10 +1,10 @@
 /** Answers "is this machine really gone?" before another one takes its name and address. */
 import { waitUntil } from "../../machines/wait.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import { listObjects } from "../clients/kubectl.ts";
 import type { NodeObject } from "../clients/objects.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { controlPlanesOf } from "../health/health.ts";
 import { type Answer, answerOf, isFaulty } from "./life-answer.ts";
 import { type Observation, observe } from "./observation.ts";
 

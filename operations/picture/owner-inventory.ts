@@ -6,11 +6,11 @@
 import { gunzipSync } from "node:zlib";
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
-import { engineTypes } from "../addons/engines.ts";
-import { idOfObject, type ObjectIdentity } from "../addons/git-readers.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, withKubectl } from "../clients/kubectl.ts";
+import { idOfObject, type ObjectIdentity } from "./git-readers.ts";
 
 export interface LiveObject extends KubernetesObject {
   metadata: KubernetesObject["metadata"] & {

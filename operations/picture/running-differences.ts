@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../config/index.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
 import type { NodeImage } from "../../facts/node-image.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
-import { isSameInstaller, schematicIn } from "../upgrade/node-versions.ts";
+import { isSameInstaller, schematicIn } from "./configured-versions.ts";
 import type { RunningImage, RunningSystem } from "./running.ts";
 
 type Content = Pick<NodeImage, "extensions" | "kernelArguments" | "overlay">;

@@ -6,7 +6,7 @@ import type { RunningRelease } from "../../facts/observed.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
-import { clusterInState, withTalosctl } from "../nodes/deployed-nodes.ts";
+import { clusterInState, withTalosctl } from "./deployed-nodes.ts";
 import { observe } from "./observation.ts";
 import { observeEach, type RunningSystem, readRunning, readRunningImage } from "./running.ts";
 import { imageDifference, storedSystem } from "./running-differences.ts";

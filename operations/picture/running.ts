@@ -1,8 +1,8 @@
 /** Reads the system that a node runs, which differs from the state after a rollback or an upgrade by hand. */
 import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
-import { imageOf } from "../import/running-node.ts";
-import { type RunningVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { type RunningVersions, versionsIn } from "./configured-versions.ts";
 import { type Observation, observe } from "./observation.ts";
+import { imageOf } from "./running-image.ts";
 
 export type RunningImage = ReturnType<typeof imageOf>;
 

@@ -1,7 +1,7 @@
 /** Searches for a cluster that a stack file wants and that exists, although the state does not have it. */
 import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
 import { gapIn, type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
-import { controlPlanesOf } from "../health/health.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { type Observation, observe } from "./observation.ts";
 
 /** The Kubernetes API and Talos' trustd. A machine in maintenance mode runs neither. */

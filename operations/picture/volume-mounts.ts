@@ -4,9 +4,9 @@
  * internal/app/machined/pkg/controllers/block (internal/volumes/locate.go, user_disk_config.go).
  */
 import { posix } from "node:path";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
-import { documentsOf } from "../configuration/configuration-diff.ts";
 
 /** Disks by the folder in which they are mounted. */
 export type Mounts = Record<string, "system" | "data">;

@@ -1,6 +1,6 @@
 /** Credentials in talosconfigs and kubeconfigs. */
 
-import { issueCertificate, validFor } from "../access/client-certificate.ts";
+import { issueCertificate, validFor } from "./client-certificate.ts";
 import type { Authority } from "./record.ts";
 
 /** Credentials for an API; PEM, base64 encoded. `ca` can contain several certificates. */

@@ -3,8 +3,8 @@
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/rotate/pki.
  */
 import { type Document, isMap } from "yaml";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { editedConfiguration, type FindDocument } from "../configuration/edited-configuration.ts";
 import type { Api, Authority, Step } from "./record.ts";
 

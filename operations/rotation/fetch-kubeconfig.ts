@@ -1,5 +1,5 @@
+import { controlPlanesOf, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
 
 /** Returns a new kubeconfig from the first control plane that answers. It trusts all accepted authorities. */
 export function fetchKubeconfig(cluster: RunningCluster, signal?: AbortSignal): Promise<string> {

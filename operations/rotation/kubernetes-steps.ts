@@ -5,11 +5,11 @@
  * internal/app/machined/pkg/controllers/k8s/kubelet_service.go.
  */
 import { requireWithin } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { NodeChanges } from "../gate/node-changes.ts";
+import { Reboot } from "../gate/reboot.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
-import { NodeChanges } from "../nodes/node-changes.ts";
-import { Reboot } from "../nodes/reboot.ts";
 import { type Credentials, credentialsIn, pemOf } from "./certificates.ts";
 import { configurationAfter } from "./configuration.ts";
 import { fetchKubeconfig } from "./fetch-kubeconfig.ts";

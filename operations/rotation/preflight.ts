@@ -3,9 +3,9 @@
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { lifeOf, signsOfLife } from "../picture/life.ts";
 import { issuerIn, roleIn } from "./configuration.ts";

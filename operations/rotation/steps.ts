@@ -1,8 +1,9 @@
 /** Common parts of the rotations of both APIs. */
+
+import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { changedPathsOf } from "../configuration/configuration-diff.ts";
 import type { Credentials } from "./certificates.ts";
 import { type Change, configurationAfter } from "./configuration.ts";
 import type { Step } from "./record.ts";

@@ -5,10 +5,10 @@
  */
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin } from "../../machines/wait.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { type Credentials, issueTalosClient, joined, withCredentials } from "./certificates.ts";
 import type { Step } from "./record.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";

@@ -1,6 +1,6 @@
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import type { GateNode } from "../health/health.ts";
-import { NodeChanges } from "../nodes/node-changes.ts";
+import { NodeChanges } from "../gate/node-changes.ts";
 
 export interface PendingConfiguration {
   node: GateNode;

@@ -7,16 +7,16 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
+import { documentsOf, parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { put, take } from "../../machines/config/forms/paths.ts";
 import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { tryUntil } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { reporting } from "../clients/progress.ts";
 import { objectsIn, type Talosctl } from "../clients/talosctl.ts";
-import { documentsOf, parseDocuments } from "../configuration/configuration-diff.ts";
 import { isPublic, type Place } from "../configuration/public-values.ts";
-import type { GateNode } from "../health/health.ts";
-import { reporting } from "../health/progress.ts";
 import { applyThroughGate, type PendingConfiguration } from "./apply-through-gate.ts";
 import { configurationText } from "./extension-settings.ts";
 

@@ -4,11 +4,11 @@
  * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
  */
 import { minorNumber } from "../../config/compatibility.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { multipath } from "../../machines/nodes/extension-services.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { documentsOf } from "../configuration/configuration-diff.ts";
 import { bootSeconds } from "../health/passages.ts";
 import { configurationText } from "./extension-settings.ts";
 

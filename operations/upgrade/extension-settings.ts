@@ -3,7 +3,7 @@
  * finish that boot while a service waits for its configuration or kernel module.
  */
 import { stringify } from "yaml";
-import { parseDocuments } from "../configuration/configuration-diff.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 
 interface Document {
   kind?: string;

@@ -8,8 +8,8 @@ import { type RunOptions, reasonOf, ToolError, ToolTimeout } from "../../machine
 import { isConnectionError } from "../../machines/tools/tool-errors.ts";
 import { pause } from "../../machines/wait.ts";
 import { lacksFlag } from "../clients/installer.ts";
+import type { Progress } from "../clients/progress.ts";
 import { failure, type NodeAddress, type Talosctl } from "../clients/talosctl.ts";
-import type { Progress } from "../health/progress.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
 
 /** Each component of each control plane may take 5 minutes, in which talosctl can be silent. */

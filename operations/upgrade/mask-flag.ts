@@ -3,12 +3,12 @@
  * controller manager would exit. Their planned configurations are only applied after the upgrade.
  */
 import { minorNumber } from "../../config/compatibility.ts";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { familyMasksSince, legacyMaskFlag, managerFlags, maskFlagOf } from "../../machines/config/node-masks.ts";
 import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { editedConfiguration } from "../configuration/edited-configuration.ts";
-import type { GateNode } from "../health/health.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
 import type { Survey } from "./survey.ts";
 

@@ -11,13 +11,13 @@ import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
+import { during } from "../clients/progress.ts";
+import type { Gate } from "../gate/gate.ts";
 import { stageOf } from "../health/absence.ts";
-import type { Gate } from "../health/gate.ts";
-import { during } from "../health/progress.ts";
+import { runsSystem } from "../picture/configured-versions.ts";
 import { readRunning } from "../picture/running.ts";
 import { hasExtensionFile, rebootWithExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
-import { runsSystem } from "./node-versions.ts";
 import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 
 /** Number of nodes that pull the installer together, which spares the registry and the uplink. */

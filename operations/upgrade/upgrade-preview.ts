@@ -3,10 +3,9 @@
 import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
-import { controlPlanesOf } from "../health/health.ts";
-import { describeReboots } from "../nodes/rollout.ts";
 import { printableManifests } from "./bootstrap-manifests.ts";
 import { pendingMaskFlags } from "./mask-flag.ts";
 import { removedApis } from "./removed-apis.ts";
@@ -90,4 +89,13 @@ function describeCilium({ cluster, release, before }: UpgradePreviewOptions): { 
   if (!isCiliumFirst(before, { ...release, talos: cluster.talos })) return { first: [], last: [line] };
   const reason = `Cilium ${before.cilium} is not tested with Kubernetes ${release.kubernetes}`;
   return { first: [`${line}   before the nodes: ${reason}`], last: [] };
+}
+
+export function describeReboots(waves: readonly (readonly string[])[]): string {
+  const count = waves.flat().length;
+  const most = Math.max(...waves.map((wave) => wave.length));
+  return (
+    `${count} ${count === 1 ? "node reboots" : "nodes reboot"}, one control plane at a time, ` +
+    `then ${most > 1 ? `up to ${most} workers` : "1 worker"} at a time: ${waves.map((wave) => wave.join(" + ")).join(", ")}`
+  );
 }

@@ -5,7 +5,7 @@ import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
 import {
   chartsOf,

@@ -4,7 +4,7 @@ import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { clusterInState, healthProblem } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState, healthProblem } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { describeWait, isSameRelease, soakWait, type Wait, waitingFor } from "../checks/staging.ts";

@@ -18,7 +18,7 @@ import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../facts/verdict.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryOf, inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import type { ClusterPlan } from "../plan/plan.ts";

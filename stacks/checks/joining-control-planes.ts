@@ -9,11 +9,11 @@ import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { ConfigError, clusterKey, locate, type Problem, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { put } from "../../machines/config/forms/paths.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { isWritten, type Plain, settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
-import { mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import { askDeployed } from "../../operations/nodes/ask-deployed.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 

@@ -5,9 +5,9 @@ import { cli, cliWithoutStack, settingsPlace } from "../../config/command-name.t
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
-import { controlPlanesOf } from "../../operations/health/health.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 

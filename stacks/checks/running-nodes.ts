@@ -6,7 +6,7 @@ import { onlineNodes } from "../../facts/offline.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
 import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
-import { classifyNodes } from "../../operations/nodes/deployed-nodes.ts";
+import { classifyNodes } from "../../operations/picture/deployed-nodes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { type Guest, unknownVms, wrongBackendHint } from "./vm-id-conflicts.ts";
 

@@ -10,8 +10,8 @@ import {
 } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Confirmed } from "../../facts/observed.ts";
-import { bootsSecurely } from "../../operations/import/running-node.ts";
 import { askDeployed } from "../../operations/nodes/ask-deployed.ts";
+import { bootsSecurely } from "../../operations/picture/running-image.ts";
 import { variantOf } from "../plan/images/variants.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { fixedImageProblems } from "./fixed-images.ts";

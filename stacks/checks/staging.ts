@@ -10,7 +10,7 @@ import { soakMs } from "../../config/soak.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { healthProblem } from "../../operations/nodes/deployed-nodes.ts";
+import { healthProblem } from "../../operations/picture/deployed-nodes.ts";
 
 /** Units of durations such as `90m`, `24h` and `7d`. */
 

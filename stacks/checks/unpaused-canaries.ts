@@ -4,9 +4,9 @@ import { ConfigError, clusterKey, locate, stackFileName } from "../../config/ind
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
+import { runsInstaller } from "../../operations/picture/configured-versions.ts";
 import { contentOf, systemDifference } from "../../operations/picture/running-differences.ts";
 import { runningSystems } from "../../operations/picture/running-release.ts";
-import { runsInstaller } from "../../operations/upgrade/node-versions.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 /**

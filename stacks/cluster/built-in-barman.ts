@@ -1,7 +1,7 @@
 /** Keeps a cluster from getting the Barman Cloud plugin if its stack file does not name it, and it could do harm. */
 import { findForeign } from "../../catalogue/ownership/findings.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type InventoryReader, inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { ownershipQuestion } from "../checks/foreign-objects.ts";

@@ -3,7 +3,7 @@ import { keptNamespaceResource } from "../../catalogue/delivery/object-names.ts"
 import { existingNamespaces } from "../../catalogue/ownership/findings.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { nameOf } from "../../facts/urn.ts";
-import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { ownershipQuestion } from "../checks/foreign-objects.ts";

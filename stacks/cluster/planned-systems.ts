@@ -1,9 +1,9 @@
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
+import { isSameInstaller } from "../../operations/picture/configured-versions.ts";
 import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/picture/running-differences.ts";
 import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
-import { isSameInstaller } from "../../operations/upgrade/node-versions.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /** Returns the system that each node must run after this `up`. */

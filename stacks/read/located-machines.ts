@@ -1,7 +1,7 @@
 import type { StackFiles } from "../../config/index.ts";
 import type { Located, Observed } from "../../facts/observed.ts";
-import { runsAt } from "../../operations/nodes/address-moves.ts";
-import { withTalosctl } from "../../operations/nodes/deployed-nodes.ts";
+import { runsAt } from "../../operations/picture/addresses.ts";
+import { withTalosctl } from "../../operations/picture/deployed-nodes.ts";
 import { answerOf } from "../../operations/picture/life-answer.ts";
 import { subnetWith } from "../checks/address-changes.ts";
 import { planAddresses } from "../plan/network/addresses.ts";

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
 import { backUp, openSnapshot, restore } from "../../fleet/backup/commands.ts";
-import { withStoredCluster } from "../../fleet/picture/with-cluster.ts";
+import { withStoredCluster } from "../../fleet/context/with-cluster.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";

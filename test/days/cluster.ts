@@ -3,12 +3,12 @@ import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } fr
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { withCluster } from "../../fleet/context/with-cluster.ts";
 import { rebootNodes } from "../../fleet/hosts/reboot.ts";
-import { withCluster } from "../../fleet/picture/with-cluster.ts";
-import type { StackOutcome } from "../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../fleet/summary/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
-import { Defragment } from "../../operations/etcd/defragment.ts";
+import { Defragment } from "../../operations/nodes/defragment.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";

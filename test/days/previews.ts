@@ -1,6 +1,6 @@
 import type { EffectKind } from "../../facts/effects.ts";
 import { stopsRun } from "../../facts/verdict.ts";
-import type { StackOutcome } from "../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../fleet/summary/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { boundClaims } from "./invariants.ts";
 

@@ -14,7 +14,7 @@ import { readStackFiles } from "../../config/load.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
 import type { Yaml } from "../../lab/talos/interface.ts";
-import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
+import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
 import { fieldManagers, releaseFields } from "../../operations/downstream/field-managers.ts";
 import {

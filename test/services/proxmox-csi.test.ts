@@ -16,7 +16,7 @@ import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import type { Tools } from "../../operations/clients/cluster-tools.ts";
 import { kubectlFor } from "../../operations/clients/kubectl.ts";
 import { KubernetesNodes } from "../../operations/clients/kubernetes-nodes.ts";
-import { DiskGate } from "../../operations/health/disk-gate.ts";
+import { DiskGate } from "../../operations/gate/disk-gate.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { Client, type Open } from "../proxmox/support/client.ts";
 import { target as findTarget, type Target } from "../proxmox/support/target.ts";

@@ -8,7 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import type { ProfileSpec } from "../../catalogue/delivery/sveltos.ts";
 import { readStackFiles } from "../../config/load.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
-import { addonsBySveltos, addonWarnings, type DownstreamAddon } from "../../fleet/summary/downstream-addons.ts";
+import { addonsBySveltos, addonWarnings, type DownstreamAddon } from "../../fleet/run/downstream-addons.ts";
 import { summaryType } from "../../operations/addons/sveltos-wait.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";

@@ -14,9 +14,10 @@ import { plannedConfiguration } from "../../fleet/import/planned-configuration.t
 import { describeCluster } from "../../fleet/import/stack-file.ts";
 import { hasDocuments } from "../../machines/config/forms/versions.ts";
 import { talosctlPath } from "../../machines/tools/required-tools.ts";
-import { imageOf, type NodeDetails } from "../../operations/import/running-node.ts";
+import type { NodeDetails } from "../../operations/import/running-node.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
-import { versionsIn } from "../../operations/upgrade/node-versions.ts";
+import { versionsIn } from "../../operations/picture/configured-versions.ts";
+import { imageOf } from "../../operations/picture/running-image.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: patches and resources of Talos

@@ -15,7 +15,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
-import { lastCopyHook, resourceTypes } from "../../operations/downstream/machines.ts";
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
+import { lastCopyHook } from "../../operations/downstream/machines.ts";
 import type { Open } from "../proxmox/support/client.ts";
 import { Servers } from "../services/servers.ts";
 import { Application } from "./support/application.ts";

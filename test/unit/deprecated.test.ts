@@ -10,7 +10,7 @@ import { nodeFolder } from "../../catalogue/node-folder.ts";
 import { budgetOf, copiesOf, movesOneByOne } from "../../catalogue/placement.ts";
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { PlatformAddons } from "../../components/platform-addons.ts";
-import { emptyOutcome } from "../../fleet/run/outcome.ts";
+import { emptyOutcome } from "../../fleet/summary/outcome.ts";
 import { runMocked } from "../support/mocks.ts";
 import { configOf, factsOf } from "./catalogue/facts.ts";
 

@@ -13,12 +13,29 @@ describe("imports", () => {
     it(`of ${folder} only point in one direction`, () => {
       const allowed = folders.slice(position);
       const wrong = globSync(`${folder}/**/*.ts`, { cwd: root }).flatMap((file) => {
-        const imports = readFileSync(resolve(root, file), "utf8").matchAll(/from "(\.\.\/[^"]+)"/g);
-        const others = [...imports]
-          .map(([, path = ""]) => join(dirname(file), path).split(sep)[0] ?? "")
+        const others = importsOf(file)
+          .map((path) => path.split(sep)[0] ?? "")
           .filter(isTopLevel);
         return others.filter((name) => !allowed.includes(name)).map((name) => `${file} imports from ${name}`);
       });
+      assert.deepEqual(wrong, []);
+    });
+  }
+
+  for (const folder of ["operations", "fleet"]) {
+    it(`inside ${folder} follow the order in contributing.md`, () => {
+      const page = readFileSync(resolve(root, "docs/contributing.md"), "utf8");
+      const rows = page.matchAll(new RegExp(`^\\| \`${folder}\` \\| (\`[^|]+) \\|`, "gm"));
+      const order = [...rows].flatMap(([, names]) => names.replaceAll("`", "").split(", "));
+      const files = globSync(`${folder}/*/**/*.ts`, { cwd: root });
+      const subfolderOf = (file) => file.split(sep)[1];
+      assert.deepEqual(order.toSorted(), [...new Set(files.map(subfolderOf))].sort());
+      const wrong = files.flatMap((file) =>
+        importsOf(file)
+          .filter((other) => other.startsWith(folder + sep))
+          .filter((other) => order.indexOf(subfolderOf(other)) < order.indexOf(subfolderOf(file)))
+          .map((other) => `${file} imports ${other}`),
+      );
       assert.deepEqual(wrong, []);
     });
   }
@@ -45,6 +62,12 @@ describe("imports", () => {
     assert.equal(stdout.trim(), "0", stderr);
   });
 });
+
+/** Includes imports of types, and those that load a module later. */
+function importsOf(file: string): string[] {
+  const imports = readFileSync(resolve(root, file), "utf8").matchAll(/(?:from |import[ (]\s*)"(\.\.\/[^"]+)"/g);
+  return [...imports].map(([, path = ""]) => join(dirname(file), path));
+}
 
 function isTopLevel(name: string): boolean {
   return [...folders, "fleet", "lab", "tools", "test"].includes(name);

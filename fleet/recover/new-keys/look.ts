@@ -13,7 +13,7 @@ import type { StoreAccess } from "../../../operations/backup/store.ts";
 import { readClusters } from "../../../operations/downstream/pause.ts";
 import { returnProblem } from "../../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../../operations/nodes/node-operations.ts";
-import { keptProblem } from "../../../operations/nodes/unfit-machine.ts";
+import { keptProblem } from "../../../operations/picture/unfit-machine.ts";
 import { bucketOf } from "../../../stacks/plan/backups/settings.ts";
 import { type ClusterPlan, checkCluster } from "../../../stacks/plan/plan.ts";
 import { noSnapshot } from "../../backup/commands.ts";

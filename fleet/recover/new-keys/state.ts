@@ -5,7 +5,6 @@ import { chainOf, stackOf, urnOf } from "../../../facts/urn.ts";
 import { type EarlierKeys, earlierKeysIn, earlierKeysName } from "../../../operations/backup/earlier-keys.ts";
 import { identityIn } from "../../../operations/backup/identity.ts";
 import { dated } from "../../recovery-file/versions.ts";
-import { machineSecretsIn } from "../../rotation/state-edits.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import {
   type DeploymentResource,
@@ -14,6 +13,7 @@ import {
   without,
   withResources,
 } from "../../state/format.ts";
+import { machineSecretsIn } from "../../state/key-edits.ts";
 import { asSecret, revealed } from "../../state/secrets.ts";
 
 const credentials = ["talosconfig", "kubeconfig", "snapshotPassword", "backupPassword"];

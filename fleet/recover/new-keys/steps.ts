@@ -16,10 +16,10 @@ import {
 } from "../../../operations/nodes/delete-machines.ts";
 import { gateNodesOf, once } from "../../../operations/nodes/node-operations.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
-import { proxmoxOf } from "../../access/proxmox.ts";
 import { backUp } from "../../backup/commands.ts";
+import { type ClusterCommand, withStoredCluster } from "../../context/with-cluster.ts";
 import type { EngineStack } from "../../engine/engine.ts";
-import { type ClusterCommand, withStoredCluster } from "../../picture/with-cluster.ts";
+import { proxmoxOf } from "../../engine/proxmox.ts";
 import { writeRecord } from "../../recovery-file/records.ts";
 import { runFleet } from "../../run/run.ts";
 import { type ExportedState, resourcesOf } from "../../state/format.ts";

@@ -6,7 +6,7 @@ import { itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext } from "../../../operations/backup/data/types.ts";
 import { withDataContext } from "../../backup/data-context.ts";
 import { drillData, drilledText } from "../../backup/drill-data.ts";
-import type { ClusterCommand } from "../../picture/with-cluster.ts";
+import type { ClusterCommand } from "../../context/with-cluster.ts";
 import type { DataList } from "../../recovery-file/records.ts";
 import { isPlaceOf } from "../losses.ts";
 

@@ -5,7 +5,7 @@
  * v0.12.2: fn.go; crossplane-contrib/function-auto-ready, v0.7.0: fn.go.
  */
 import { isDeepStrictEqual } from "node:util";
-import { parseDocuments } from "../../../operations/configuration/configuration-diff.ts";
+import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { isReady } from "../fields.ts";

@@ -5,7 +5,7 @@
  * longer contains are deleted); github.com/projectsveltos/register-mgmt-cluster, main.go.
  */
 import { parse } from "yaml";
-import { parseDocuments } from "../../../operations/configuration/configuration-diff.ts";
+import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
 import { releasedManifests } from "../../charts/manifests.ts";
 import { manifestsIn } from "../../git/manifests.ts";
 import { recordsIn } from "../../protocol/properties.ts";

@@ -1,4 +1,4 @@
-import { documentsOf } from "../../../operations/configuration/configuration-diff.ts";
+import { documentsOf } from "../../../machines/config/configuration-diff.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { TalosError } from "../../talos/errors.ts";
 import type { Machine } from "../../talos/state.ts";

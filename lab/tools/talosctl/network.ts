@@ -3,7 +3,7 @@
  * first address is the gateway.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources/network.
  */
-import { foldedDocumentsOf } from "../../../operations/configuration/configuration-diff.ts";
+import { foldedDocumentsOf } from "../../../machines/config/configuration-diff.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { Yaml } from "../../talos/interface.ts";
 import { addressesOf } from "../../talos/machines.ts";

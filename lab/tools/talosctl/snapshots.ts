@@ -1,7 +1,7 @@
 /** Snapshots of etcd in the lab: text with the cluster's objects, which ends with its SHA-256 like a real snapshot. */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { mainDocumentOf } from "../../../operations/configuration/configuration-diff.ts";
+import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { Machine } from "../../talos/state.ts";

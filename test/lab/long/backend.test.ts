@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { backendFolder } from "../../../fleet/engine/cli.ts";
+import { backendFolder } from "../../../fleet/backend/cli.ts";
 import { isStale } from "../../../fleet/state-repair/locks.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { silent, TestSite } from "../support/site.ts";

@@ -7,7 +7,7 @@ import { type handleServerStreamingCall, type handleUnaryCall, Server, ServerCre
 import { after, before, describe, it } from "mocha";
 import { talosconfigOf } from "../../../lab/talos/generate.ts";
 import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
-import { privateKeyOf } from "../../../operations/access/client-certificate.ts";
+import { privateKeyOf } from "../../../operations/rotation/client-certificate.ts";
 import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../tools/setup/places.js";
 import { planTalosctl, requiredVersions } from "../../../tools/setup/talosctl.js";
 import { openTestLab, testSecrets } from "../parts/talos/helpers.ts";

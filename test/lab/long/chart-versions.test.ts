@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { renderStaged } from "../../../fleet/render/render-stack.ts";
-import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";

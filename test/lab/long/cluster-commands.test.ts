@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setInvocation } from "../../../config/hint-context.ts";
-import { useInHints } from "../../../fleet/command-line/invocation.ts";
+import { useInHints } from "../../../fleet/context/invocation.ts";
 import { maintainHost } from "../../../fleet/hosts/maintenance.ts";
 import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
 import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";

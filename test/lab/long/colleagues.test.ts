@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFiles } from "../../../config/load.ts";
-import { withEngine } from "../../../fleet/engine/with-engine.ts";
+import { withEngine } from "../../../fleet/context/with-engine.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { credentialsIn, pemOf } from "../../../operations/rotation/certificates.ts";
 import { runCommand } from "../support/command-line.ts";

@@ -1,6 +1,6 @@
 /** Runs each row of the table of conditions in each of its columns. */
 import assert from "node:assert/strict";
-import { abandonMaintenance } from "../../../fleet/conditions/abandon-maintenance.ts";
+import { abandonMaintenance } from "../../../fleet/hosts/abandon-maintenance.ts";
 import { viewOf } from "../../../fleet/report/fleet-view.ts";
 import { findingsOf } from "../../../fleet/report/overview.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { issueCertificate } from "../../../operations/access/client-certificate.ts";
 import { credentialsIn, withCredentials } from "../../../operations/rotation/certificates.ts";
+import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 

@@ -7,7 +7,7 @@ import { parse, stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { issueCertificate } from "../../../operations/access/client-certificate.ts";
+import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
 import { startForeignMetal } from "../support/foreign-metal.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { previewedUp } from "../support/previewed-up.ts";

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
 import { types } from "../../../facts/resource-types.ts";
 import { resourcesOf } from "../../../fleet/state/format.ts";
-import { emptySchematic } from "../../../operations/upgrade/node-versions.ts";
+import { emptySchematic } from "../../../operations/picture/configured-versions.ts";
 import type { Open } from "../../support/foreign.ts";
 import { startForeignCluster } from "../support/foreign-cluster.ts";
 import { type ForeignMachine, startForeignMetal } from "../support/foreign-metal.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { confirm, openTerminal } from "../../../fleet/command-line/terminal.ts";
 import { maintainHost } from "../../../fleet/hosts/maintenance.ts";
 import { shutDown } from "../../../fleet/hosts/power.ts";
 import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
+import type { RunOptions } from "../../../fleet/progress/run-options.ts";
+import { confirm, openTerminal } from "../../../fleet/progress/terminal.ts";
 import { rotate } from "../../../fleet/rotation/rotate.ts";
 import { runReplace } from "../../../fleet/run/replace.ts";
 import { runFleet } from "../../../fleet/run/run.ts";
-import type { RunOptions } from "../../../fleet/run/run-options.ts";
 import { runUpgrade } from "../../../fleet/run/upgrade.ts";
 import { waitForHealth } from "../../../fleet/run/wait-for-health.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";

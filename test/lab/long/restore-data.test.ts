@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { DrilledItem } from "../../../fleet/backup/drill-data.ts";
 import { restoreData, restoredText } from "../../../fleet/backup/restore-data.ts";
-import { openTerminal } from "../../../fleet/command-line/terminal.ts";
+import { openTerminal } from "../../../fleet/progress/terminal.ts";
 import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { dataOf } from "../../../lab/kubernetes/databases.ts";
 import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";

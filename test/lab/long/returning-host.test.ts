@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { abandonMaintenance } from "../../../fleet/conditions/abandon-maintenance.ts";
+import { abandonMaintenance } from "../../../fleet/hosts/abandon-maintenance.ts";
 import { forgetHosts } from "../../../fleet/hosts/forget-hosts.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readYaml } from "../../../config/yaml-text.ts";
-import { runCli } from "../../../fleet/engine/cli.ts";
+import { runCli } from "../../../fleet/backend/cli.ts";
 import { copyStackFiles, withChangedStackFiles } from "../../../fleet/engine/work-copy.ts";
 import { stackText } from "../../../fleet/import/stack-text.ts";
 import { foldersOf } from "../../../fleet/project/folders.ts";

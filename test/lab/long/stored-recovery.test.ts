@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { backUp, restore } from "../../../fleet/backup/commands.ts";
-import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { importOf } from "../support/import.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { neverStopped, silent } from "../support/site.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { storedSite } from "../support/stored-site.ts";
 
 /** A second profile for the namespace of Capsule, which Sveltos refused. The namespace stays. */

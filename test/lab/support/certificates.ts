@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
-import { runCli } from "../../../fleet/engine/cli.ts";
-import { authorityIn, withClient } from "../../../fleet/rotation/state-edits.ts";
+import { runCli } from "../../../fleet/backend/cli.ts";
 import type { DeploymentResource } from "../../../fleet/state/format.ts";
-import { issueCertificate } from "../../../operations/access/client-certificate.ts";
+import { authorityIn, withClient } from "../../../fleet/state/key-edits.ts";
+import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
 import type { TestSite } from "./site.ts";
 
 /** Gives a state the client certificates that it would have after 13 months. Certificates use real time. */

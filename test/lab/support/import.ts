@@ -1,7 +1,7 @@
 import { resourceOf } from "../../../facts/urn.ts";
 import type { ImportRequest } from "../../../fleet/import/new-stack.ts";
 import { runImport } from "../../../fleet/import/run-import.ts";
-import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { TestSite } from "./site.ts";
 

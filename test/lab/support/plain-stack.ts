@@ -1,6 +1,6 @@
 import { readStackFiles } from "../../../config/load.ts";
+import { withEngine } from "../../../fleet/context/with-engine.ts";
 import type { EngineStack } from "../../../fleet/engine/engine.ts";
-import { withEngine } from "../../../fleet/engine/with-engine.ts";
 import type { LabSettings } from "../../../fleet/lab/enter-lab.ts";
 
 /**

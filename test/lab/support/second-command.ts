@@ -1,6 +1,6 @@
 import { readStackFiles } from "../../../config/load.ts";
 import { messageOf } from "../../../facts/message.ts";
-import { Reboot } from "../../../operations/nodes/reboot.ts";
+import { Reboot } from "../../../operations/gate/reboot.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import type { TestSite } from "./site.ts";
 

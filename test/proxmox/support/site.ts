@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import type { FleetOutcome, StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { FleetOutcome, StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { requireWithin } from "../../../machines/wait.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { TestSite } from "../../lab/support/site.ts";

@@ -4,7 +4,7 @@ import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import type { Bag } from "../../../catalogue/charts/chart-files.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
-import type { FleetOutcome } from "../../../fleet/run/outcome.ts";
+import type { FleetOutcome } from "../../../fleet/summary/outcome.ts";
 import { staticPods } from "../../../lab/talos/components.ts";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../../config/load.ts";
 import { foldersOf } from "../../../fleet/project/folders.ts";
-import type { FleetOutcome, StackOutcome } from "../../../fleet/run/outcome.ts";
+import type { FleetOutcome, StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { serveProvider } from "../../../lab/protocol/serve.ts";

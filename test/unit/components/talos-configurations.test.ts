@@ -7,8 +7,8 @@ import { TalosCluster } from "../../../components/talos-cluster.ts";
 import type { Deployed } from "../../../facts/facts.ts";
 import { openContents } from "../../../lab/talos/contents.ts";
 import { generateSecrets, type MachineSecrets } from "../../../lab/talos/generate.ts";
+import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
-import { mainDocumentOf } from "../../../operations/configuration/configuration-diff.ts";
 import { runMocked } from "../../support/mocks.ts";
 import { planned } from "../machines/config/planned.ts";
 

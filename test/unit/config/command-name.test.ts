@@ -13,8 +13,8 @@ import {
 } from "../../../config/command-name.ts";
 import { aboutStack, aboutThisStack, type Invocation, setInvocation } from "../../../config/hint-context.ts";
 import { describe as describeProblem } from "../../../config/problems.ts";
-import { commandTable } from "../../../fleet/command-line/command-table.ts";
-import { useInHints } from "../../../fleet/command-line/invocation.ts";
+import { useInHints } from "../../../fleet/context/invocation.ts";
+import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { calledWith } from "../../support/hints.ts";
 
 const fleet = "npm run fleet --";

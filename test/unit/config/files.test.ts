@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { stringify } from "yaml";
 import { checkStackFiles, readStackFiles } from "../../../config/index.ts";
-import { select } from "../../../fleet/run/stack-selection.ts";
+import { select } from "../../../fleet/picture/stack-selection.ts";
 import { readSite } from "../../../stacks/plan/plan.ts";
 import { fleet } from "../../support/fleet.ts";
 import { problemLines } from "../../support/problem-lines.ts";

@@ -11,8 +11,8 @@ import {
 } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../facts/message.ts";
-import { commandTable, loadCommands } from "../../../fleet/command-line/command-table.ts";
-import { parseCall, splitCommand, unknownCommand } from "../../../fleet/command-line/parser.ts";
+import { commandTable, loadCommands } from "../../../fleet/dispatch/command-table.ts";
+import { parseCall, splitCommand, unknownCommand } from "../../../fleet/dispatch/parser.ts";
 import { readSources, type Samples, type SourceCall } from "../../support/hinted-commands.ts";
 import { calledWith } from "../../support/hints.ts";
 

@@ -6,8 +6,8 @@ import { stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
 import { ConfigError, describe as text } from "../../../config/problems.ts";
 import { copyStackFiles, withChangedStackFiles } from "../../../fleet/engine/work-copy.ts";
+import { select } from "../../../fleet/picture/stack-selection.ts";
 import { foldersOf } from "../../../fleet/project/folders.ts";
-import { select } from "../../../fleet/run/stack-selection.ts";
 import { sharedValue } from "../../support/site.ts";
 
 describe("patches in files and as text", () => {

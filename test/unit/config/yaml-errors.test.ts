@@ -10,7 +10,7 @@ import { describe as sentence } from "../../../config/problems.ts";
 import { parseStackYaml } from "../../../config/stack-yaml.ts";
 import { readYaml } from "../../../config/yaml-text.ts";
 import { readConfig } from "../../../fleet/access/config-file.ts";
-import { parseDocuments } from "../../../operations/configuration/configuration-diff.ts";
+import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
 
 describe("an unquoted password that is not valid YAML", () => {
   const starts = [..."*&!|>%@`\"'{}[],?", "!!", "!<", "| ", '"\\U', "a: "];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { overridePaths } from "../../../config/overrides.ts";
-import { loadCommands } from "../../../fleet/command-line/command-table.ts";
+import { loadCommands } from "../../../fleet/dispatch/command-table.ts";
 
 const read = (page: string): string => readFileSync(resolve(import.meta.dirname, "../../../docs", page), "utf8");
 const namesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = ""]) => name);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { commandTable } from "../../../fleet/command-line/command-table.ts";
+import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { commandsPage } from "../../../fleet/commands-page.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { meaningOf } from "../../../facts/effects.ts";
 import { refused, unknown } from "../../../facts/verdict.ts";
 import { Tracker } from "../../../fleet/progress/tracker.ts";
-import { emptyOutcome } from "../../../fleet/run/outcome.ts";
 import { addVerdicts, stopIfRefused } from "../../../fleet/run/verdicts.ts";
+import { emptyOutcome } from "../../../fleet/summary/outcome.ts";
 
 function runWith(...verdicts) {
   const tracker = new Tracker();

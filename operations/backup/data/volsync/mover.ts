@@ -9,7 +9,7 @@ import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
 import { type Kubectl, listObjects } from "../../../clients/kubectl.ts";
 import type { ClaimObject, ObjectCondition, PodObject } from "../../../clients/objects.ts";
-import { reporting } from "../../../health/progress.ts";
+import { reporting } from "../../../clients/progress.ts";
 import { findObject } from "../objects.ts";
 import type { BackupItem, DataContext } from "../types.ts";
 import { classBeside, discardClaim } from "./claims.ts";

@@ -8,7 +8,7 @@ import { annotated } from "../../../../facts/annotated.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
 import { readObject } from "../../../clients/kubectl.ts";
 import type { ApiObject, ClaimObject } from "../../../clients/objects.ts";
-import { reporting } from "../../../health/progress.ts";
+import { reporting } from "../../../clients/progress.ts";
 import { releasesOf, returnSecrets } from "../chart-secrets.ts";
 import { canUninstall, type HelmRelease, isAttempting, isFromFlux, releasesIn, reportOf, suspend } from "../flux.ts";
 import { restoredAnnotation } from "../folders.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Gate } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
 import { BudgetPreview } from "../../../../operations/nodes/budget-preview.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import { address } from "./helpers.ts";

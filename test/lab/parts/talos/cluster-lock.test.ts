@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
+import { Gate } from "../../../../operations/gate/gate.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Backup } from "../../../../operations/backup/backup.ts";
-import { Restore } from "../../../../operations/backup/restore.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { Defragment } from "../../../../operations/etcd/defragment.ts";
-import { LargerQuota } from "../../../../operations/etcd/larger-quota.ts";
 import { smallerQuotaProblem } from "../../../../operations/etcd/smaller-quota.ts";
 import { readEtcdSummary } from "../../../../operations/etcd/summary.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
+import { Defragment } from "../../../../operations/nodes/defragment.ts";
+import { LargerQuota } from "../../../../operations/nodes/larger-quota.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
+import { Restore } from "../../../../operations/restore/restore.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the space and the alarms of etcd", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { outage } from "../../../../lab/talos/outages.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
-import { NodeChanges } from "../../../../operations/nodes/node-changes.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
+import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import { fewestApiServers } from "../../support/judge.ts";
 import { address } from "./helpers.ts";

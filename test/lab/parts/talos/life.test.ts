@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { VmControl } from "../../../../machines/proxmox/vm-control.ts";
 import { ClusterTools, nodeOf, type Tools } from "../../../../operations/clients/cluster-tools.ts";
-import { stopWithTalos } from "../../../../operations/hosts/stop-node.ts";
+import { stopWithTalos } from "../../../../operations/gate/stop-node.ts";
 import { Renaming } from "../../../../operations/nodes/renaming.ts";
 import { lifeOf } from "../../../../operations/picture/life.ts";
 import { requireLost } from "../../../../operations/rotation/preflight.ts";

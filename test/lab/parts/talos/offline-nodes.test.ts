@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { outage } from "../../../../lab/talos/outages.ts";
 import { ClusterTools, nodeOf } from "../../../../operations/clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../../../../operations/clients/kubernetes-nodes.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import { Readmission } from "../../../../operations/offline/readmission.ts";
 import { returnObstacle } from "../../../../operations/offline/return-obstacle.ts";

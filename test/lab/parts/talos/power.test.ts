@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { haOf, purgeResource } from "../../../../lab/proxmox/ha.ts";
 import type { VmState } from "../../../../lab/proxmox/state.ts";
 import { HaMembership } from "../../../../machines/proxmox/ha-membership.ts";
+import { describePending, findPendingVms } from "../../../../operations/gate/pending-vms.ts";
+import { Reboot } from "../../../../operations/gate/reboot.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../../../operations/hosts/power-on.ts";
 import { Resumption } from "../../../../operations/hosts/resumption.ts";
 import { shutDownClusters } from "../../../../operations/hosts/shutdown.ts";
-import { describePending, findPendingVms } from "../../../../operations/nodes/pending-vms.ts";
-import { Reboot } from "../../../../operations/nodes/reboot.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the power of VMs", () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { healthCheck } from "../../../../config/health-check.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
+import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
+import { Reboot } from "../../../../operations/gate/reboot.ts";
 import type { GateOptions } from "../../../../operations/health/passages.ts";
-import { NodeChanges } from "../../../../operations/nodes/node-changes.ts";
-import { Reboot } from "../../../../operations/nodes/reboot.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("reboots of nodes with replicas", () => {

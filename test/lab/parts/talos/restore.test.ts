@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { mock } from "node:test";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
-import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
 import { type NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
+import { Restore, type RestoreOptions } from "../../../../operations/restore/restore.ts";
 import { decryptLikeOpenssl, encryptLikeOpenssl } from "../../../support/openssl-format.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

@@ -11,8 +11,8 @@ import { listen } from "../../../../lab/tools/listen.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
+import { bootstrapState } from "../../../../operations/clients/bootstrap-state.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { bootstrapState } from "../../../../operations/nodes/bootstrap.ts";
 import {
   addNode,
   address,

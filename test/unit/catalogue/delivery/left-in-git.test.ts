@@ -5,8 +5,8 @@ import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/deliver
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
 import { deletionProblem, installProblem } from "../../../../catalogue/delivery/left-in-git.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { enginesWithGit, readersIn, readerWith } from "../../../../operations/addons/git-readers.ts";
 import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
+import { enginesWithGit, readersIn, readerWith } from "../../../../operations/picture/git-readers.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { FakeTools } from "../../operations/fake-tools.ts";

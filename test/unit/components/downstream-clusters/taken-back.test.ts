@@ -4,7 +4,7 @@ import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import { clusterObjects, planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { takeBackProblem, takenBackHook } from "../../../../components/downstream-clusters/taken-back.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
-import { readersIn } from "../../../../operations/addons/git-readers.ts";
+import { readersIn } from "../../../../operations/picture/git-readers.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { FakeTools } from "../../operations/fake-tools.ts";
 import { exampleCluster } from "./example.ts";

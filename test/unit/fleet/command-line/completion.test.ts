@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadCommands } from "../../../../fleet/command-line/command-table.ts";
 import { completionScript } from "../../../../fleet/command-line/completion.ts";
+import { loadCommands } from "../../../../fleet/dispatch/command-table.ts";
 
 describe("fleet/command-line/completion", function () {
   this.timeout(60_000);

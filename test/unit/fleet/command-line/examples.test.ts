@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { commandTable } from "../../../../fleet/command-line/command-table.ts";
-import { commandHelp, parseCall, splitCommand } from "../../../../fleet/command-line/parser.ts";
+import { commandTable } from "../../../../fleet/dispatch/command-table.ts";
+import { commandHelp, parseCall, splitCommand } from "../../../../fleet/dispatch/parser.ts";
 
 /** Splits a line like a shell. Refuses all syntax other than single quotes. */
 function wordsOf(line: string): string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { parseCall } from "../../../../fleet/command-line/parser.ts";
 import exec from "../../../../fleet/commands/exec.ts";
+import { parseCall } from "../../../../fleet/dispatch/parser.ts";
 
 describe("the options of exec", () => {
   const parse = (line: string) => parseCall("exec", exec, line.split(" "));

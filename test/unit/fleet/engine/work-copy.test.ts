@@ -16,6 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { stackFilesIn } from "../../../../config/load.ts";
+import { removeTornSidecars } from "../../../../fleet/backend/sidecars.ts";
 import {
   configKeys,
   copyStackFiles,
@@ -23,9 +24,8 @@ import {
   withChangedStackFiles,
   withoutSecrets,
 } from "../../../../fleet/engine/work-copy.ts";
+import { clusterFiles, writeClusterFiles } from "../../../../fleet/picture/cluster-files.ts";
 import { foldersOf } from "../../../../fleet/project/folders.ts";
-import { removeTornSidecars } from "../../../../fleet/state-repair/sidecars.ts";
-import { clusterFiles, writeClusterFiles } from "../../../../fleet/summary/cluster-files.ts";
 
 describe("fleet/work-copy", () => {
   const source = "config:\n  orrery:cluster:\n    id: 102 # luna\n";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { firstChanges } from "../../../../fleet/import/first-changes.ts";
 import { plannedConfiguration } from "../../../../fleet/import/planned-configuration.ts";
+import { mainDocumentOf } from "../../../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../../../machines/config/stack-patches.ts";
-import { mainDocumentOf } from "../../../../operations/configuration/configuration-diff.ts";
-import { emptySchematic, versionsIn } from "../../../../operations/upgrade/node-versions.ts";
+import { emptySchematic, versionsIn } from "../../../../operations/picture/configured-versions.ts";
 import { importForeign, sharedWith } from "../../../support/foreign.ts";
 
 const at = (configuration: string, path: string) => settingAt(mainDocumentOf(configuration), path);

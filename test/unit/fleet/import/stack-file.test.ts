@@ -5,7 +5,8 @@ import { locateNodes } from "../../../../fleet/import/describe-network.ts";
 import { vmOf } from "../../../../fleet/import/existing-vms.ts";
 import { describeCluster } from "../../../../fleet/import/stack-file.ts";
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
-import { imageOf, type NodeDetails } from "../../../../operations/import/running-node.ts";
+import type { NodeDetails } from "../../../../operations/import/running-node.ts";
+import { imageOf } from "../../../../operations/picture/running-image.ts";
 import { projectFolder } from "../../../../tools/setup/places.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: patches and resources of Talos

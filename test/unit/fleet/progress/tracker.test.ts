@@ -6,7 +6,7 @@ import type { EngineEvent } from "../../../../fleet/engine/engine.ts";
 import { type Display, terminalDisplay } from "../../../../fleet/progress/display.ts";
 import { progressLine } from "../../../../fleet/progress/format.ts";
 import { Tracker } from "../../../../fleet/progress/tracker.ts";
-import { type FailureContext, failureOf, renderFailure } from "../../../../fleet/run/failure.ts";
+import { type FailureContext, failureOf, renderFailure } from "../../../../fleet/summary/failure.ts";
 
 const root = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";
 const vm = (name: string) =>

@@ -4,7 +4,7 @@ import { types } from "../../../../facts/resource-types.ts";
 import type { Change } from "../../../../fleet/progress/tracker.ts";
 import { pendingLines } from "../../../../fleet/questions/before-replace.ts";
 import { consequenceLines, consequencesOf } from "../../../../fleet/questions/consequences.ts";
-import { emptyOutcome } from "../../../../fleet/run/outcome.ts";
+import { emptyOutcome } from "../../../../fleet/summary/outcome.ts";
 
 const change = (operation: Change["operation"], type: string): Change => ({
   urn: `urn:pulumi:x::orrery::${type}::a`,

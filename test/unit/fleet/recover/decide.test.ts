@@ -6,7 +6,7 @@ import { inOrder } from "../../../../fleet/recover/recover.ts";
 import type { Client } from "../../../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../../../machines/proxmox/vm-inventory.ts";
 import { observe } from "../../../../operations/picture/observation.ts";
-import { findVm, type NodeRemains } from "../../../../operations/picture/remains.ts";
+import { findVm, type NodeRemains } from "../../../../operations/restore/remains.ts";
 
 const journal = { etcd: "none", hasEtcd: false, lostNodes: ["wk"], backups: {} };
 

@@ -6,7 +6,7 @@ import { parse, parseAllDocuments, stringify } from "yaml";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
-import { isPruneDisabled } from "../../../../operations/addons/git-readers.ts";
+import { isPruneDisabled } from "../../../../operations/picture/git-readers.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { fleet } from "../../../support/fleet.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { requireCluster } from "../../../../fleet/picture/with-cluster.ts";
+import { requireCluster } from "../../../../fleet/context/with-cluster.ts";
+import { planFromFiles } from "../../../../fleet/picture/planned-cluster.ts";
+import { select } from "../../../../fleet/picture/stack-selection.ts";
 import { findDownstream } from "../../../../fleet/project/downstream-names.ts";
-import { planFromFiles } from "../../../../fleet/project/planned-cluster.ts";
-import { select } from "../../../../fleet/run/stack-selection.ts";
 import { projectFolder } from "../../../../tools/setup/places.js";
 
 describe("the name of a downstream cluster", () => {

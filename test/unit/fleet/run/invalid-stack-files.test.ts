@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { ConfigError } from "../../../../config/problems.ts";
+import type { RunOptions } from "../../../../fleet/progress/run-options.ts";
 import { runImages } from "../../../../fleet/run/images.ts";
-import type { RunOptions } from "../../../../fleet/run/run-options.ts";
 import { runUpgrade } from "../../../../fleet/run/upgrade.ts";
 import { sharedValue } from "../../../support/site.ts";
 

@@ -104,7 +104,7 @@ describe("fleet/last-up", () => {
     for (const file of [
       "catalogue/charts/archive.ts",
       "config/default-time-servers.ts",
-      "fleet/project/stack-secrets.ts",
+      "fleet/engine/stack-secrets.ts",
       "machines/proxmox/credentials.ts",
       "machines/tools/checksums.ts",
       "operations/backup/data/step-record.ts",

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requireCluster } from "../../../../fleet/picture/with-cluster.ts";
-import { select } from "../../../../fleet/run/stack-selection.ts";
+import { requireCluster } from "../../../../fleet/context/with-cluster.ts";
+import { select } from "../../../../fleet/picture/stack-selection.ts";
 import { exampleFolder } from "../../../../tools/setup/places.js";
 
 describe("a stack file that ends in .yml", () => {

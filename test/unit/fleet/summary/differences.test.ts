@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { differences, expiryNotice } from "../../../../fleet/summary/differences.ts";
-import { issueCertificate } from "../../../../operations/access/client-certificate.ts";
+import { issueCertificate } from "../../../../operations/rotation/client-certificate.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 import { certificate, key } from "../../machines/proxmox/test-certificate.ts";

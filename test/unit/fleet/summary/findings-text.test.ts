@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { orrery } from "../../../../config/command-name.ts";
 import { describeChange, describeUpgrade } from "../../../../facts/effects.ts";
 import { types } from "../../../../facts/resource-types.ts";
-import { untouched } from "../../../../fleet/run/failure.ts";
-import { emptyOutcome, reported, type StackOutcome } from "../../../../fleet/run/outcome.ts";
+import { untouched } from "../../../../fleet/summary/failure.ts";
+import { emptyOutcome, reported, type StackOutcome } from "../../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
 
 function textOf(...parts: Partial<StackOutcome>[]): string {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type StackOutcome } from "../../../../fleet/run/outcome.ts";
 import { healthProblems } from "../../../../fleet/run/wait-for-health.ts";
 import { healthOf } from "../../../../fleet/summary/health.ts";
 import { nodeTable } from "../../../../fleet/summary/node-table.ts";
+import { emptyOutcome, type StackOutcome } from "../../../../fleet/summary/outcome.ts";
 import type { ClusterSummary } from "../../../../fleet/summary/stack-summary.ts";
 import { requestOf } from "../../../support/fleet-request.ts";
 import { clusterIn, statusOf } from "../../../support/fleet-status.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/run/outcome.ts";
 import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
+import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
 import { clusterSummary, sharedSummary } from "../../../../fleet/summary/stack-summary.ts";
 import { parseMachines } from "../../../../operations/downstream/machines.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { generationOf } from "../../../../machines/config/checks/index.ts";
+import { changedPaths } from "../../../../machines/config/configuration-diff.ts";
 import { folded } from "../../../../machines/config/forms/fold.ts";
 import { formOf, formOfNew } from "../../../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
-import { changedPaths } from "../../../../operations/configuration/configuration-diff.ts";
 import { secretsBundleOf } from "../../../../operations/import/secrets-bundle.ts";
-import { versionsIn } from "../../../../operations/upgrade/node-versions.ts";
+import { versionsIn } from "../../../../operations/picture/configured-versions.ts";
 import { document, findings, generatedDocuments, planned } from "./planned.ts";
 
 const next = { release: "next" };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { keptIssuer, keptIssuerIn } from "../../../../machines/config/token-issuer.ts";
-import { parseDocuments } from "../../../../operations/configuration/configuration-diff.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { document, planned } from "./planned.ts";
 

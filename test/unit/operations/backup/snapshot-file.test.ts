@@ -8,8 +8,8 @@ import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.compat.ts";
 import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
+import { keepSnapshot } from "../../../../operations/backup/snapshot.ts";
 import { decrypt, encrypt } from "../../../../operations/backup/snapshot-file.ts";
-import { keepSnapshot } from "../../../../operations/upgrade/snapshot.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { encryptLikeOpenssl } from "../../../support/openssl-format.ts";
 

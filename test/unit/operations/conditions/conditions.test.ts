@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
-import { commandTable } from "../../../../fleet/command-line/command-table.ts";
+import { commandTable } from "../../../../fleet/dispatch/command-table.ts";
 import { type Condition, conditionsOf, describeCondition } from "../../../../operations/conditions/conditions.ts";
 import { type Action, obstaclesTo, refusalOf, rowsOf, table, wayOut } from "../../../../operations/conditions/table.ts";
 

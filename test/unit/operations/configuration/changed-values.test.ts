@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { referenceTo } from "../../../../config/secret-text.ts";
+import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
 import { changedValues } from "../../../../operations/configuration/changed-values.ts";
-import { parseDocuments } from "../../../../operations/configuration/configuration-diff.ts";
 import { publicRecord } from "../../../../operations/configuration/public-values.ts";
 
 describe("old and new values of a machine configuration", () => {

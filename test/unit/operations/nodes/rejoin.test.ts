@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { RunError } from "@pulumi/pulumi";
 import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
+import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import type { Created } from "../../../../operations/health/absence.ts";
-import type { GateNode } from "../../../../operations/health/health.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { etcdService, FakeTools, fails, noResponse, prepareEtcd } from "../fake-tools.ts";
 

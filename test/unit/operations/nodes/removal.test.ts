@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { GateNode } from "../../../../operations/health/health.ts";
+import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 

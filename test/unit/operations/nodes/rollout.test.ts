@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
 import type { Deployed, NodePlan } from "../../../../facts/facts.ts";
-import {
-  controlPlanePredecessors,
-  describeReboots,
-  rolloutPredecessors,
-  rolloutWaves,
-} from "../../../../operations/nodes/rollout.ts";
+import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../../../../operations/nodes/rollout.ts";
+import { describeReboots } from "../../../../operations/upgrade/upgrade-preview.ts";
 
 describe("the order of a rollout", () => {
   const controlPlanes = ["cp01", "cp02", "cp03"];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { parseDocuments } from "../../../../operations/configuration/configuration-diff.ts";
 import { publicRecord } from "../../../../operations/configuration/public-values.ts";
 import {
   printableManifests,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { parseDocuments } from "../../../../operations/configuration/configuration-diff.ts";
+import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
 import { withExtensionSettings } from "../../../../operations/upgrade/extension-settings.ts";
 
 const service = (name: string, value: string) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describeUpgrade } from "../../../../facts/effects.ts";
+import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import type { GateNode } from "../../../../operations/health/health.ts";
 import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { FakeTools, fails } from "../fake-tools.ts";

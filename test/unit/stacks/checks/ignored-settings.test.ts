@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
+import { environmentProblems, usesEsc } from "../../../../fleet/engine/stack-secrets.ts";
 import { withoutSecrets } from "../../../../fleet/engine/work-copy.ts";
-import { environmentProblems, usesEsc } from "../../../../fleet/project/stack-secrets.ts";
 import { ignoredSettings } from "../../../../stacks/checks/ignored-settings.ts";
 import { testShared } from "../../../support/site.ts";
 

@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, write
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { checkCluster } from "../../../../config/check-value.ts";
+import { clusterFiles } from "../../../../fleet/picture/cluster-files.ts";
+import { select } from "../../../../fleet/picture/stack-selection.ts";
 import { foldersOf } from "../../../../fleet/project/folders.ts";
-import { select } from "../../../../fleet/run/stack-selection.ts";
-import { clusterFiles } from "../../../../fleet/summary/cluster-files.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { externalNetwork, sharedValue, testCluster, testShared } from "../../../support/site.ts";

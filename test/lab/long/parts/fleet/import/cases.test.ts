@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { firstChanges } from "../../../../../../fleet/import/first-changes.ts";
+import { documentsOf, mainDocumentOf } from "../../../../../../machines/config/configuration-diff.ts";
 import { listAt, settingAt } from "../../../../../../machines/config/stack-patches.ts";
-import { documentsOf, mainDocumentOf } from "../../../../../../operations/configuration/configuration-diff.ts";
 import { importForeign, type Open, sharedWith } from "../../../../../support/foreign.ts";
 
 const specOf = (name: string): Open =>

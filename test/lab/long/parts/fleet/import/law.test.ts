@@ -7,7 +7,7 @@ import { secretReference } from "../../../../../../config/secret-text.ts";
 import { folded } from "../../../../../../machines/config/forms/fold.ts";
 import { clusterSecrets } from "../../../../../../machines/config/reserved-settings.ts";
 import { documentId } from "../../../../../../machines/config/stack-patches.ts";
-import { runsSystem, versionsIn } from "../../../../../../operations/upgrade/node-versions.ts";
+import { runsSystem, versionsIn } from "../../../../../../operations/picture/configured-versions.ts";
 import { importForeign, sharedWith } from "../../../../../support/foreign.ts";
 import { foreignClusters, forms, password } from "../../../../../support/foreign-configurations.ts";
 

@@ -1,0 +1,80 @@
+import { existsSync } from "node:fs";
+import { environmentWithTools, isMissingTools, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
+import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
+import { fileBackend } from "../backend/cli.ts";
+import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import type { Command } from "../command-line/command.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+
+/** Time for the check of the login before optional tools. In a power failure, a backend can stay silent for many minutes. */
+const loginSeconds = 10;
+
+/** The others, such as `restore` and `power-on`, must not wait for a download in an outage. */
+const commandsWithPlugins = [
+  "destroy",
+  "doctor",
+  "drift",
+  "images",
+  "import",
+  "recover",
+  "replace",
+  "setup",
+  "up",
+  "upgrade",
+];
+const pulumiWithPlugins = ["destroy", "import", "preview", "refresh", "up"];
+
+/** Returns whether a command runs the providers, or prepares for them. `preview` installs its tools itself. */
+export function usesPlugins(command: string, [program, ...args]: readonly string[]): boolean {
+  if (command !== "exec") return commandsWithPlugins.includes(command);
+  return program === "pulumi" && args.some((word) => pulumiWithPlugins.includes(word));
+}
+
+/**
+ * Installs the missing tools for a project, and puts them on the PATH of this process. Installs nothing for a command
+ * that is not logged in: the command checks its input as usual, and then reports the login.
+ * @throws SetupError if a tool is not available, or the user has interrupted the set-up
+ */
+export async function installTools(
+  { folder, lab }: Partial<ProjectRequest>,
+  tools?: Command["tools"],
+  withPlugins = true,
+): Promise<void> {
+  if (tools === "none") return;
+  const needsLogin = !lab && tools !== "lab" && tools !== "all";
+  const project = projectFolder({ folder });
+  const forLab = lab || tools === "lab" || "ORRERY_LAB" in process.env;
+  const stopped = new AbortController();
+  const stop = () => stopped.abort();
+  const install = async (folders: string[]) =>
+    Object.assign(process.env, await setUpTools(process.env, stopped.signal, folders, forLab));
+
+  async function isLoggedIn(): Promise<boolean> {
+    if (!hasLogin(project) && (await isMissingTools(process.env, []))) return false;
+    // Only the CLI can check a token or a bucket, so it is installed first.
+    await install([]);
+    if (await isLoginAccepted(project, stopped.signal, tools === "optional" ? loginSeconds : undefined)) return true;
+    // A state of an earlier version can be in a folder that only the engine's working directory has.
+    return existsSync(fileBackend(backendUrl(project), foldersOf(project, false).work)?.folder ?? "");
+  }
+
+  process.on("SIGINT", stop).on("SIGTERM", stop);
+  try {
+    const mustCheck = needsLogin && (await isMissingTools(process.env, [project], forLab));
+    if (!mustCheck || (await isLoggedIn())) {
+      await install([project]);
+      const needsPlugins = withPlugins && !forLab && (!needsLogin || hasLogin(project));
+      if (needsPlugins) await setUpPlugins(process.env, stopped.signal, project);
+    } else Object.assign(process.env, await environmentWithTools(process.env, [project]));
+  } catch (error) {
+    if (!stopped.signal.aborted) {
+      if (tools !== "optional" || !(error instanceof SetupError)) throw error;
+      process.stderr.write(`warning: continuing without a tool: ${error.message}\n`);
+      Object.assign(process.env, await environmentWithTools(process.env, [project]));
+    }
+  } finally {
+    process.off("SIGINT", stop).off("SIGTERM", stop);
+  }
+  if (stopped.signal.aborted) throw new SetupInterrupted("interrupted");
+}

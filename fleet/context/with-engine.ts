@@ -1,0 +1,39 @@
+import type { StackFiles } from "../../config/load.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import { Engine } from "../engine/engine.ts";
+import { copyStackFiles } from "../engine/work-copy.ts";
+import { enterLab, type LabSettings } from "../lab/enter-lab.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+
+interface EngineOptions extends LabSettings {
+  /** The lab builds its data center from them. Real hosts only need them with `pinsFiles`. */
+  files?: StackFiles;
+  /** Whether the program deploys `files`, even if they are edited meanwhile. @default false */
+  pinsFiles?: boolean;
+  /** Folder from which the stack files are copied. @default the project's folder */
+  source?: string;
+  /** Invalid stack files, whose earlier copies are used. @default none */
+  skipped?: string[];
+}
+
+/**
+ * Runs `work` with the stacks of a project, in its backend or in the lab. The backend is first contacted when `work`
+ * reads a stack, so `work` can continue without it. Saves the recovery file if a state has changed, also after a failure.
+ */
+export async function withEngine<T>(
+  request: ProjectRequest,
+  { files, pinsFiles, source, skipped, ...settings }: EngineOptions,
+  work: (engine: Engine) => Promise<T>,
+): Promise<T> {
+  const folders = foldersOf(projectFolder(request), request.lab);
+  if (request.lab && !files) throw new TypeError("the lab needs the stack files");
+  copyStackFiles(folders, request.lab, source, skipped);
+  const lab = request.lab && files ? await enterLab(folders, files, settings) : undefined;
+  const engine = new Engine(folders, { lab, files: pinsFiles ? files : undefined });
+  try {
+    return await work(engine);
+  } finally {
+    if (engine.changed.size > 0) await (await import("../recovery-file/save.ts")).saveAfterChanges(engine);
+    await lab?.close();
+  }
+}

@@ -1,0 +1,84 @@
+import type { Command } from "../command-line/command.ts";
+import type { Described } from "../command-line/completion.ts";
+
+export interface Entry {
+  /** Heading in the help text. */
+  group: string;
+  /** Line in the help text. */
+  summary: string;
+  /** Imports the file on demand, so that a command does not wait for the code of the others. */
+  load: () => Promise<Command>;
+}
+
+type Line = [summary: string, load: () => Promise<{ default: Command }>];
+
+const groups: Record<string, Record<string, Line>> = {
+  "Get started": {
+    init: ["create a site with stack files", () => import("../commands/init.ts")],
+    start: ["try a cluster in the lab, a simulated data center", () => import("../commands/start.ts")],
+    tokens: ["print a script that creates the API tokens in Proxmox VE", () => import("../commands/tokens.ts")],
+    secrets: ["create the random secrets, and ask for the others", () => import("../commands/secrets.ts")],
+    doctor: ["check tools, privileges, hosts and addresses", () => import("../commands/doctor.ts")],
+    import: ["give a running Talos cluster a state and a stack file", () => import("../commands/import.ts")],
+    setup: ["install the tools that the stack files need", () => import("../commands/setup.ts")],
+    completion: [
+      "print the completion script for a shell",
+      async () => ({ default: (await import("../commands/completion.ts")).completion(loadCommands) }),
+    ],
+  },
+  Deploy: {
+    preview: ["show the changes that up would make", () => import("../commands/preview.ts")],
+    up: ["deploy the stacks", () => import("../commands/up.ts")],
+    outdated: ["show newer versions, or write them to the stack files", () => import("../commands/outdated.ts")],
+    upgrade: ["upgrade a cluster through several minor versions", () => import("../commands/upgrade.ts")],
+    destroy: ["delete clusters", () => import("../commands/destroy.ts")],
+  },
+  "Inspect and connect": {
+    status: ["show the deployed stacks", () => import("../commands/status.ts")],
+    kubeconfig: ["merge all clusters into your kubeconfig and talosconfig", () => import("../commands/kubeconfig.ts")],
+    credentials: ["issue a kubeconfig and a talosconfig for a colleague", () => import("../commands/credentials.ts")],
+    exec: ["run pulumi, kubectl or talosctl with the settings of the site", () => import("../commands/exec.ts")],
+    support: ["write one file for a bug report, without secrets", () => import("../commands/support.ts")],
+    report: ["write a page with the clusters, hosts and addresses", () => import("../commands/report.ts")],
+    "machine-config": ["print the machine configuration of a node", () => import("../commands/machine-config.ts")],
+    network: ["print routes, a host script or a router configuration", () => import("../commands/network.ts")],
+  },
+  "Maintain nodes and hosts": {
+    reboot: ["drain, reboot and uncordon nodes, one at a time", () => import("../commands/reboot.ts")],
+    defragment: ["free unused space in etcd, and disarm its alarm NOSPACE", () => import("../commands/defragment.ts")],
+    maintain: ["take the nodes of all clusters off a host", () => import("../commands/maintain.ts")],
+    resume: ["end a host's maintenance, or a downstream cluster's pause", () => import("../commands/resume.ts")],
+    "update-hosts": ["update and reboot all hosts, one at a time", () => import("../commands/update-hosts.ts")],
+    shutdown: ["stop clusters in order", () => import("../commands/shutdown.ts")],
+    "power-on": ["start clusters in order", () => import("../commands/power-on.ts")],
+    images: ["show the boot images, or delete unused ones", () => import("../commands/images.ts")],
+  },
+  "Back up and recover": {
+    backup: ["back up etcd and the data, and save the recovery file", () => import("../commands/backup.ts")],
+    drill: ["test the newest backups beside their originals", () => import("../commands/drill.ts")],
+    recover: ["bring back lost states, clusters and data", () => import("../commands/recover.ts")],
+    restore: ["restore etcd, a volume, a database or OpenBAO", () => import("../commands/restore.ts")],
+    "forget-host": ["remove a lost standalone host from the states", () => import("../commands/forget-host.ts")],
+    replace: ["recreate a broken node", () => import("../commands/replace.ts")],
+    rotate: ["replace the certificate authority of Talos or Kubernetes", () => import("../commands/rotate.ts")],
+  },
+  "Automate with Git and CI": {
+    render: ["write the add-ons of a cluster to a Git repository", () => import("../commands/render.ts")],
+    drift: ["find differences between stack files and what runs", () => import("../commands/drift.ts")],
+    stages: ["list the clusters that CI deploys before and after approval", () => import("../commands/stages.ts")],
+  },
+};
+
+/** All commands by name, in the order of the help text. */
+export const commandTable: ReadonlyMap<string, Entry> = new Map(
+  Object.entries(groups).flatMap(([group, lines]) =>
+    Object.entries(lines).map(([name, [summary, load]]): [string, Entry] => [
+      name,
+      { group, summary, load: async () => (await load()).default },
+    ]),
+  ),
+);
+
+export function loadCommands(): Promise<Described[]> {
+  return Promise.all([...commandTable].map(async ([name, { load }]) => ({ name, command: await load() })));
+}

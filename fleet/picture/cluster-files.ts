@@ -1,0 +1,69 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { openStore, type Store } from "../../operations/backup/store.ts";
+import type { StackOutputs } from "../engine/engine.ts";
+import type { Folders } from "../project/folders.ts";
+import type { ExportedState } from "../state/format.ts";
+
+export function clusterFiles(folders: Folders, stack: string): { kubeconfig: string; talosconfig: string } {
+  const folder = join(folders.root, stack);
+  return { kubeconfig: join(folder, "kubeconfig"), talosconfig: join(folder, "talosconfig") };
+}
+
+/** Returns whether the kubeconfig exists and no other run has saved the stack's state since it was written. */
+export function hasClusterFiles(folders: Folders, stack: string, { deployment }: ExportedState): boolean {
+  const file = statSync(clusterFiles(folders, stack).kubeconfig, { throwIfNoEntry: false });
+  const { time } = (deployment?.manifest ?? {}) as { time?: string };
+  return file !== undefined && (time === undefined || Date.parse(time) <= file.mtimeMs);
+}
+
+export function writeClusterFiles(folders: Folders, stack: string, outputs: StackOutputs): void {
+  const files = clusterFiles(folders, stack);
+  for (const name of ["kubeconfig", "talosconfig"] as const) {
+    const text = outputs[name];
+    if (typeof text !== "string") continue;
+    mkdirSync(dirname(files[name]), { recursive: true, mode: 0o700 });
+    writeAtomically(files[name], text, 0o600);
+  }
+  if (typeof outputs.tokenIssuer === "string") writeAtomically(issuerFile(folders, stack), outputs.tokenIssuer, 0o600);
+  else rmSync(issuerFile(folders, stack), { force: true });
+  writeStoreFile(folders, stack, outputs.backupStore);
+}
+
+export function removeClusterFiles(folders: Folders, stack: string): void {
+  for (const file of [...Object.values(clusterFiles(folders, stack)), issuerFile(folders, stack)])
+    rmSync(file, { force: true });
+  writeStoreFile(folders, stack, undefined);
+}
+
+/** Returns the output `tokenIssuer` as this machine has last read it, without access to the state. */
+export function readTokenIssuer(folders: Folders, stack: string): string | undefined {
+  const file = issuerFile(folders, stack);
+  return existsSync(file) ? readFileSync(file, "utf8") : undefined;
+}
+
+function issuerFile(folders: Folders, stack: string): string {
+  return join(folders.root, stack, "token-issuer");
+}
+
+function storeFile({ root }: Folders, stack: string): string {
+  return join(root, stack, "backup-store.json");
+}
+
+/** Saves the output `backupStore` next to the cluster's other credentials, or deletes the file. */
+export function writeStoreFile(folders: Folders, stack: string, access: unknown): void {
+  const file = storeFile(folders, stack);
+  if (!access) {
+    rmSync(file, { force: true });
+    return;
+  }
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  writeAtomically(file, JSON.stringify(access), 0o600);
+}
+
+export function storeOf(folders: Folders, stack: string): Store | undefined {
+  const file = storeFile(folders, stack);
+  const isLab = folders.root === join(folders.project, ".orrery", "lab");
+  return existsSync(file) ? openStore(JSON.parse(readFileSync(file, "utf8")), isLab) : undefined;
+}

@@ -1,0 +1,111 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { checkStackFiles, clusterKey, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
+import { ConfigError, type Problem } from "../../config/problems.ts";
+import { suggestion } from "../../config/suggest.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
+import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
+import { sidesOf } from "../../stacks/plan/site.ts";
+import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
+import { environmentProblems, secretProblems } from "../engine/stack-secrets.ts";
+import { refuseDownstream } from "../project/downstream-names.ts";
+import { foldersOf } from "../project/folders.ts";
+import { clusterFiles } from "./cluster-files.ts";
+import { emptyFileHint, withoutPlan } from "./program-clusters.ts";
+
+export interface Selection {
+  files: StackFiles;
+  /** Stacks to process, including `shared` if the command needs it. */
+  stacks: string[];
+  plans: Record<string, ClusterPlan>;
+  /** Text of the stack files, which can change during a run. */
+  texts: Record<string, string>;
+  /** Reasons why a request for all stacks skips some stack files. */
+  skipped: string[];
+  /** Requested stacks whose files have no cluster, with that problem. A program can define it. */
+  withoutCluster: Map<string, Problem>;
+}
+
+type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only"> & {
+  /** Whether the caller reads the clusters that programs define from their states. @default false */
+  readsStates?: boolean;
+};
+
+/**
+ * Finds the stacks of a request and validates all stack files before anything is started.
+ * @throws UsageError if a stack has no file
+ * @throws ConfigError with all problems of all files
+ */
+export function select(project: string, request: SelectionRequest): Selection {
+  const checked = checkStackFiles(project);
+  const clusters = Object.keys(checked.clusters);
+  const isNamed = request.stacks.length > 0;
+  const withoutCluster = new Map(
+    [...checked.missingClusters].filter(([name]) => !isNamed || request.stacks.includes(name)),
+  );
+  const problems = [...checked.problems];
+  if (isNamed && !request.readsStates) problems.push(...[...withoutCluster.values()].map(withoutPlan));
+  const stacks = stacksOf(
+    project,
+    request,
+    [...clusters, ...(request.readsStates ? checked.missingClusters.keys() : [])],
+    problems,
+  );
+  const plans: Record<string, ClusterPlan> = {};
+  // The lab has its own secrets, and `status` does not run the program.
+  const needsSecrets = !request.lab && request.verb !== "status";
+  if (checked.shared) {
+    const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
+    // An invalid stack file can be the one that defines an add-on.
+    if (problems.length === 0) problems.push(...namedChartProblems(files));
+    const folders = foldersOf(project, request.lab);
+    // After a change of its ID, the file of a stack no longer describes the deployed cluster.
+    const deployedStacks = sidesOf(files).flatMap(({ stack, plan }) => {
+      const { kubeconfig } = clusterFiles(folders, stack);
+      return existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes(plan.endpoint) ? stack : [];
+    });
+    for (const stack of stacks.filter((name) => name in checked.clusters)) {
+      const { plan, problems: own } = checkCluster(stack, { ...files, deployedStacks });
+      problems.push(...own);
+      if (!plan) continue;
+      plans[stack] = plan;
+      if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan, project));
+    }
+    const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
+    const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
+    if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
+    const skipped = request.readsStates ? [] : [...withoutCluster.keys()].map(skippedFile);
+    if (problems.length === 0) return { files, stacks, plans, texts, skipped, withoutCluster };
+    problems.push(...problemsOfOthers(stacks, files));
+  }
+  throw new ConfigError(problems);
+}
+
+function stacksOf(project: string, request: SelectionRequest, clusters: string[], problems: Problem[]): string[] {
+  const known = [sharedStack, ...clusters];
+  // The stack may exist if a file cannot be read; the file's problems are reported instead.
+  const invalidFiles = problems.map(({ file }) => file);
+  for (const stack of request.stacks) {
+    if (known.includes(stack) || invalidFiles.includes(stackFileName(stack))) continue;
+    refuseDownstream(project, stack);
+    const file = stackFileName(stack);
+    const way =
+      request.verb === "destroy" ? `destroying a cluster requires its stack file; restore ${file}` : undefined;
+    const hint = renameHint(project, stack) ?? suggestion(stack, known) ?? (request.readsStates ? emptyFileHint : way);
+    throw new UsageError(
+      `unknown stack "${stack}": ${file} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
+    );
+  }
+  if (request.stacks.length === 0) return known;
+  const withShared = (request.verb === "up" || request.verb === "preview") && !request.only;
+  return [...new Set(withShared ? [sharedStack, ...request.stacks] : request.stacks)];
+}
+
+export function skippedFile(stack: string): string {
+  return `skipped stack ${stack}, because ${stackFileName(stack)} has no ${clusterKey}; restore it, or use pulumi for this stack if your program defines its cluster`;
+}
+
+function textOf(project: string, stack: string): string {
+  return readFileSync(join(project, stackFileName(stack)), "utf8");
+}

@@ -1,0 +1,36 @@
+import type { RecoveryRun } from "../../stacks/options.ts";
+import type { LabSettings } from "../lab/enter-lab.ts";
+import type { Display } from "./display.ts";
+import type { Stop } from "./stop.ts";
+
+/** Everything that the caller of a run provides in addition to the command line. */
+export interface RunOptions extends LabSettings {
+  display: (stacks: string[]) => Display;
+  /** Stops the run after the current operations have finished. */
+  stop: Stop;
+  /** Asks for confirmation before stacks are destroyed; false stops the run. @default always yes */
+  confirm?: (stacks: string[]) => Promise<boolean>;
+  /** Asks for confirmation before a node loses its system disk; false stops the run. @default always yes */
+  confirmReplace?: (node: string, pending: string[]) => Promise<boolean>;
+  /** Asks for the name of data that a backup replaces; false stops the command. @default always yes */
+  confirmRestore?: (consequence: string, name: string) => Promise<boolean>;
+  /** Shows reboots and deletions in a site with the setting `confirm`; false stops them. @default always yes */
+  ask?: (lines: string[]) => Promise<boolean>;
+  /** Folder with the stack files to use instead of those of the project. @default the project's folder */
+  stackFiles?: string;
+  /** Command that continues after a failure. @default that of the request */
+  command?: string;
+  /** Node to replace before the `up` of its cluster. @default none */
+  replacedNode?: string;
+  /** Whether stacks without changes since their last `up` are skipped. @default true */
+  skipUpToDate?: boolean;
+  /** Whether `up` previews a stack before it deploys the stack. @default true */
+  previewFirst?: boolean;
+  /** @default the `up` is not a step of `recover` */
+  recovery?: RecoveryStep;
+}
+
+export interface RecoveryStep extends RecoveryRun {
+  /** Whether further steps follow. Otherwise, a successful `up` ends the recovery. @default false */
+  continues?: boolean;
+}

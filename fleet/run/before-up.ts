@@ -1,0 +1,86 @@
+/** The question of `up`, between the plan of a stack and its deployment. */
+import { aboutStack } from "../../config/hint-context.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { setLabSecrets } from "../lab/random-secrets.ts";
+import { runSteps } from "../picture/schedule.ts";
+import { type Consequence, consequenceLines, consequencesOf } from "../questions/consequences.ts";
+import { NotConfirmed } from "../questions/not-confirmed.ts";
+import { plannedEffects } from "../review/planned-effects.ts";
+import { plainOutputs } from "../state/secrets.ts";
+import { managedByGitIn } from "../state-repair/git-managed.ts";
+import { viewOf } from "../summary/comparison.ts";
+import { countChanges } from "../summary/outcome.ts";
+import { previewStack } from "./preview.ts";
+import { type FleetRun, StackRun } from "./stack-run.ts";
+import { stopIfRefused } from "./verdicts.ts";
+
+interface StackPlan {
+  stack: string;
+  /** `3 to update`. */
+  counts: string;
+  consequences: Consequence[];
+}
+
+/**
+ * Asks about the plan that a stack has just made, unless it is harmless or the user has already agreed to it.
+ * @throws NotConfirmed
+ */
+export async function confirmDeployment(run: StackRun, stack: EngineStack): Promise<void> {
+  const { fleet, phase, tracker } = run;
+  const { ask, previewFirst } = fleet.options;
+  if (!ask || !previewFirst || fleet.request.yes || !fleet.selection.files.shared.confirm) return;
+  const own = planOf(run, stack);
+  if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
+  const all = run.stack === sharedStack ? [own, ...(await planClusters(fleet))] : [own];
+  const plans = all.filter((plan) => keysOf(plan).some((key) => !fleet.confirmed?.includes(key)));
+  if (plans.length > 0) {
+    run.begin("waiting for an answer");
+    const lines = plans.flatMap((plan) => [`${plan.stack}: ${plan.counts}`, ...consequenceLines(plan.consequences)]);
+    const question = (): Promise<boolean> => ask(lines);
+    if (!(await (fleet.display.pause?.(question) ?? question()))) throw new NotConfirmed();
+    fleet.confirmed = [...(fleet.confirmed ?? []), ...plans.flatMap(keysOf)];
+  }
+  if (run.tracker !== tracker) run.returnTo(phase, tracker);
+}
+
+function planOf({ stack, outcome, changes, tracker }: StackRun, { opened }: EngineStack): StackPlan {
+  const comparison = { before: viewOf(plainOutputs(opened)), after: viewOf(tracker.outputs) };
+  const effects = plannedEffects({ ...outcome, changes, comparison }, tracker.reported);
+  return { stack, counts: countChanges(changes, true), consequences: consequencesOf(effects, changes) };
+}
+
+/** The words for a reboot can change once `shared` is deployed. */
+function keysOf({ stack, consequences }: StackPlan): string[] {
+  return consequences.map(
+    ({ kind, node, text }) => `${stack} ${kind} ${kind.endsWith("-loss") ? text : (node ?? text)}`,
+  );
+}
+
+/**
+ * Plans the deployed clusters before `shared` changes, so that a "no" does not leave a new release behind.
+ * If a plan fails or is refused, its cluster reports that or asks when it is its turn.
+ */
+async function planClusters(fleet: FleetRun): Promise<StackPlan[]> {
+  const { engine, request, selection } = fleet;
+  const names = Object.keys(selection.plans).sort();
+  const plans = new Map<string, StackPlan>();
+  const preview = async (run: StackRun): Promise<boolean> => {
+    const stack = await engine.open(run.stack);
+    if (!run.plan || !stack?.deployed.hasSecrets) return true;
+    if (request.lab) await setLabSecrets(run.stack, engine.folders, run.plan);
+    run.outcome.leftToGit = managedByGitIn(stack.opened, run.plan);
+    try {
+      await previewStack(run, stack, true, false);
+      stopIfRefused(run);
+      plans.set(run.stack, planOf(run, stack));
+    } finally {
+      run.begin("waiting");
+    }
+    return true;
+  };
+  const work = (name: string): Promise<boolean> =>
+    aboutStack({ name }, () => preview(new StackRun(name, fleet))).catch(() => false);
+  await runSteps([names], request.parallel, work, () => {});
+  return names.flatMap((name) => plans.get(name) ?? []);
+}

@@ -1,0 +1,20 @@
+import type { FleetRequest } from "../command-line/arguments.ts";
+import { exitCodes } from "../command-line/command.ts";
+import { prepare } from "../context/prepare.ts";
+import { openTerminal, print } from "../progress/terminal.ts";
+import { previewMarkdown, problemMarkdown } from "../review/markdown.ts";
+import { runFleet } from "./run.ts";
+
+/** Previews stacks. Standard output gets only Markdown, also after an error, so that a pull request always has a comment. */
+export async function printReview(request: FleetRequest): Promise<number> {
+  try {
+    await prepare(request);
+    const outcome = await runFleet(request, openTerminal({ ...request, json: true }).options);
+    const { text, ok } = outcome ? previewMarkdown(outcome) : { text: "", ok: false };
+    await print(text);
+    return ok ? exitCodes.ok : exitCodes.failed;
+  } catch (error) {
+    await print(problemMarkdown(error));
+    throw error;
+  }
+}

@@ -1,0 +1,68 @@
+/** Options and output of the commands that run the engine. */
+
+import { type EngineRequest, type FleetRequest, UsageError, type Verb } from "../command-line/arguments.ts";
+import { commonOptions, exitCodes, verbose, yesOption } from "../command-line/command.ts";
+import type { Terminal } from "../progress/terminal.ts";
+import type { FleetOutcome } from "../summary/outcome.ts";
+
+export const engineOptions = {
+  parallel: { type: "string", value: "number", description: "number of clusters to process in parallel (default: 2)" },
+  ...commonOptions,
+} as const;
+
+/** Scripts pass this option to commands that never ask. */
+export const unusedYes = { type: "boolean", short: "y", hidden: true, description: "has no effect" } as const;
+
+export const planOptions = {
+  only: { type: "boolean", description: "use only the named stacks, and leave shared unchanged" },
+  refresh: { type: "boolean", description: "compare the state with the running resources first, and skip no stack" },
+  yes: yesOption,
+  verbose,
+} as const;
+
+interface Given {
+  names: string[];
+  options: { lab: boolean; json: boolean; folder?: string; parallel?: string } & Partial<
+    Record<"only" | "refresh" | "yes" | "exclusive", boolean>
+  >;
+}
+
+/** @throws UsageError if `--parallel` is not a positive number, or `--only` has no stacks */
+export function checkEngineOptions({ names, options: { parallel = "1", only } }: Given): void {
+  if (!Number.isInteger(Number(parallel)) || Number(parallel) < 1) {
+    throw new UsageError(`--parallel must be 1 or more, got "${parallel}"`);
+  }
+  if (only && names.length === 0) throw new UsageError("--only requires the names of stacks");
+}
+
+export function engineRequest({ lab, json, folder, parallel = "2" }: Given["options"]): EngineRequest {
+  return { lab, json, folder, parallel: Number(parallel) };
+}
+
+export function fleetRequest(verb: Verb, { names, options }: Given): FleetRequest {
+  const { only = false, refresh = false, yes = false, exclusive } = options;
+  const stacks = [...new Set(names)];
+  return { ...engineRequest(options), verb, stacks, only, refresh, yes, ...(exclusive ? { exclusive } : {}) };
+}
+
+/**
+ * Shows the progress and the outcome of a run, and returns its exit code.
+ * @param refused message if the user does not confirm the run
+ */
+export async function perform(
+  request: EngineRequest,
+  run: (terminal: Terminal) => Promise<FleetOutcome | undefined>,
+  refused = "nothing was destroyed",
+): Promise<number> {
+  // Imported on demand, so that help and errors are shown immediately.
+  const { printOutcome } = await import("../summary/print-outcome.ts");
+  const { openTerminal } = await import("../progress/terminal.ts");
+  const outcome = await run(openTerminal(request));
+  if (outcome) return printOutcome(outcome, request.json);
+  process.stderr.write(`${refused}\n`);
+  return exitCodes.failed;
+}
+
+export function performOnStacks(request: FleetRequest): Promise<number> {
+  return perform(request, async ({ options }) => (await import("./run.ts")).runFleet(request, options));
+}

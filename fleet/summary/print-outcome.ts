@@ -1,0 +1,13 @@
+import { exitCodes } from "../command-line/command.ts";
+import { forScreen } from "../command-line/screen-text.ts";
+import { print } from "../progress/terminal.ts";
+import type { FleetOutcome } from "./outcome.ts";
+import { renderOutcome } from "./outcome-text.ts";
+
+/** Prints the result of a run and returns its exit code. */
+export async function printOutcome(outcome: FleetOutcome, json: boolean): Promise<number> {
+  await print(
+    json ? `${JSON.stringify(outcome, undefined, 2)}\n` : `\n${forScreen(renderOutcome(outcome, process.cwd()))}`,
+  );
+  return outcome.ok ? exitCodes.ok : exitCodes.failed;
+}

@@ -1,0 +1,49 @@
+/** The nodes of a running cluster, as all operations see them. */
+import type { NodePlan } from "../../facts/facts.ts";
+import type { EtcdAlarm } from "./etcd-status.ts";
+import type { NodeAddress } from "./talosctl.ts";
+
+export type InstallDisk = NonNullable<NodePlan["metal"]>["installDisk"];
+
+export interface GateNode extends NodeAddress {
+  role: "controlplane" | "worker";
+  /** Planned address, until the node has moved to it. @default `address` */
+  nextAddress?: string;
+  /** Address for its installation, if it differs from the current one. */
+  maintenanceAddress?: string;
+  /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
+  macAddresses?: string[];
+  /** System disk of a bare-metal machine. @default it is a VM */
+  installDisk?: InstallDisk;
+  /** Names or MAC addresses of the ports of its bond. @default it has none */
+  bondLinks?: string[];
+  /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */
+  isKept?: true;
+  /** Keys of its `sysctls` in the stack file. @default none */
+  sysctlNames?: string[];
+}
+
+export interface EtcdHealth {
+  node: GateNode;
+  /** False if it is not available. */
+  healthy: boolean;
+  /** @default none are known */
+  alarms?: EtcdAlarm[];
+}
+
+export function controlPlanesOf<N extends { role: GateNode["role"] }>(nodes: N[]): N[] {
+  return nodes.filter(({ role }) => role === "controlplane");
+}
+
+/** Returns the answer of the first control plane that is available, because some may be rebooting. */
+export async function queryControlPlanes<N, T>(controlPlanes: N[], ask: (node: N) => Promise<T>): Promise<T> {
+  let reason: unknown = new Error("the cluster has no control plane");
+  for (const node of controlPlanes) {
+    try {
+      return await ask(node);
+    } catch (error) {
+      reason = error;
+    }
+  }
+  throw reason;
+}

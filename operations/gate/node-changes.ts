@@ -1,0 +1,204 @@
+/**
+ * The steps before and after a provider changes a running node. This file decides what a change needs, and the gate
+ * decides when the cluster can afford it. docs/design.md draws the path.
+ */
+import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
+import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
+import { waitUntil } from "../../machines/wait.ts";
+import type { EtcdHealth, GateNode } from "../clients/cluster-nodes.ts";
+import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { alarmTypes } from "../clients/etcd-status.ts";
+import { reporting } from "../clients/progress.ts";
+import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
+import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
+import { Lock } from "../guards/lock.ts";
+import { refusal } from "../health/gate-errors.ts";
+import { readEtcdHealth } from "../health/health.ts";
+import { changesLeaders } from "../health/leaders.ts";
+import type { GateOptions, Passage } from "../health/passages.ts";
+import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
+import {
+  describeMissing,
+  findMachine,
+  movedProblem,
+  secondMachineProblem,
+  unknownMachineProblem,
+} from "../picture/find-machine.ts";
+import { repairEtcd } from "./etcd-repair.ts";
+import { Gate } from "./gate.ts";
+
+export interface NodeChangesOptions extends OperationOptions, GateOptions {
+  /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
+  rejoin?: (change: "machines" | "configurations") => Promise<void>;
+  /** Ends an alarm of etcd, or rejects the change. @default the gate rejects it */
+  endAlarm?: () => Promise<void>;
+  /** Upgrades the cluster to the versions of its new configurations, once in a run. @default no upgrade */
+  upgrade?: () => Promise<void>;
+  /** True if the last successful `up` had another Kubernetes version. @default false */
+  isUpgrade?: boolean;
+  /** Returns the Talos version of a node after the upgrade. @default that of the cluster */
+  talosOf?: (node: GateNode) => string;
+}
+
+export class NodeChanges extends Operation<NodeChangesOptions> {
+  /** Shares the tools, so that it checks a node with the same kubeconfig before and after a change. */
+  readonly gate: Gate = new Gate(this.options, this.tools);
+  /** Machines always change one at a time. */
+  private readonly machines = new Lock();
+  /** Starts the next change of a machine, by the node whose machine is changing. */
+  private readonly nextMachine = new Map<string, () => void>();
+
+  /**
+   * Runs before a node gets a changed configuration.
+   * @param endpoint to which the provider sends it. @default its `maintenanceAddress`, or else its address
+   * @throws Error if the cluster does not tolerate its absence
+   */
+  async before(name: string, endpoint?: string): Promise<void> {
+    const { cluster, lock, rejoin, upgrade, machineConfiguration } = this.options;
+    const node = nodeOf(cluster, name);
+    const { maintenanceAddress } = node;
+    if (maintenanceAddress && (endpoint ?? maintenanceAddress) === maintenanceAddress)
+      return this.beforeSecondInstall(node);
+
+    await this.tools.use(async (tools) => {
+      refuseIf(name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
+      const etcd = await readEtcdHealth(cluster.nodes, tools.talosctl);
+      const isDown = !etcd.some(({ healthy }) => healthy);
+      if (isDown && (await repairEtcd(node, this.options, tools))) return;
+      const hadAlarm = alarmTypes(etcd).length > 0;
+      if (hadAlarm)
+        await this.options.endAlarm?.().catch((error) => Promise.reject(refusal(this.options, name, error)));
+      if (await this.isEmpty(etcd, tools)) {
+        // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
+        const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
+        if (stage === "maintenance" || stage === "installing") await rejoin?.("configurations");
+        return;
+      }
+
+      await lock?.hold();
+      await rejoin?.("configurations");
+
+      const next = await machineConfiguration(name);
+      const running = await this.runningConfiguration(node, tools);
+      refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
+
+      // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
+      // nodes can have the new one, but not the manifests.
+      const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
+      if (isUpgrade) await upgrade?.();
+      if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
+
+      const passage = await this.passageOf(node, running, next, tools);
+      await this.gate.enter(node, tools, passage, isUpgrade || isDown ? undefined : etcd);
+    });
+  }
+
+  /** Runs after a node's configuration or VM has changed, or has failed to: see {@link Gate.leave}. */
+  async after(name: string, rebooted = true): Promise<void> {
+    try {
+      await this.gate.leave(name, rebooted);
+    } finally {
+      this.nextMachine.get(name)?.();
+      this.nextMachine.delete(name);
+    }
+  }
+
+  /**
+   * Runs before a change of a node's VM that restarts it or interrupts its network.
+   * @param isDrained whether the pods of the node move elsewhere first
+   */
+  async beforeMachine(name: string, isDrained: boolean): Promise<void> {
+    const node = nodeOf(this.options.cluster, name);
+    const done = await this.machines.acquire();
+    try {
+      await this.tools.use(async (tools) => {
+        if (!(await this.hasCluster(tools))) return done();
+        await this.options.lock?.hold();
+        await this.options.rejoin?.("machines");
+        await this.gate.enterWithVm(node, tools, isDrained);
+        this.nextMachine.set(name, done);
+      });
+    } catch (error) {
+      done();
+      throw refusal(this.options, name, error);
+    }
+  }
+
+  /** Runs before a bare-metal machine gets a configuration. @throws Error if it could not be reached afterwards */
+  async beforeInstall(name: string): Promise<void> {
+    const configuration = await this.options.machineConfiguration(name);
+    const problem = await this.tools
+      .use(({ talosctl }) => linkProblem(nodeOf(this.options.cluster, name), "", configuration, talosctl))
+      // The provider waits for the machine.
+      .catch(() => undefined);
+    if (problem) throw new Error(`${name} was not installed: ${problem}`);
+  }
+
+  /** Runs before a node joins with a new Kubernetes version: its kubelet must not be newer than the API server. */
+  async beforeJoin(): Promise<void> {
+    if (!(await this.tools.use((tools) => this.hasCluster(tools)))) return;
+    await this.options.lock?.hold();
+    await this.options.rejoin?.("configurations");
+    await this.options.upgrade?.();
+  }
+
+  /** The installation of the machine has failed, and the change can be the remedy. */
+  private async beforeSecondInstall(node: GateNode): Promise<void> {
+    const problem = await this.tools.use((tools) => movedProblem(node, tools));
+    refuseIf(node.name, problem && `${problem}, then run \`up\` again`);
+    await this.beforeInstall(node.name);
+    if (this.options.isUpgrade) await this.beforeJoin();
+  }
+
+  private runningConfiguration(node: GateNode, tools: Tools): Promise<string> {
+    return tools.talosctl.machineConfiguration(node).catch(async (error: unknown) => {
+      if (node.macAddresses && !(await findMachine(node, tools)))
+        throw new Error(
+          `${await describeMissing(node, tools)}, then run \`up\` again (${messageOf(error)}); ${offlineHint}`,
+        );
+      throw refusal(this.options, node.name, error);
+    });
+  }
+
+  /** Asks the node whether a configuration needs a reboot. */
+  private async passageOf(node: GateNode, running: string, next: string, { talosctl, write }: Tools): Promise<Passage> {
+    const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next)).catch((error: unknown) => {
+      throw refusal(this.options, node.name, error);
+    });
+    const talos = this.options.talosOf?.(node) ?? this.options.cluster.talos;
+    const owesReboot = !reboot && changesBootSettings(running, next, talos);
+    return { reboot: reboot || owesReboot, owesReboot, cordoned: false, changesLeaders: changesLeaders(running, next) };
+  }
+
+  /** The control planes of a new cluster can be in the middle of their installation, and not answer. */
+  private async isEmpty(etcd: EtcdHealth[], { talosctl }: Tools): Promise<boolean> {
+    if (etcd.some(({ healthy }) => healthy)) return false;
+    return this.options.cluster.isNew || this.tools.notBootstrapped(talosctl);
+  }
+
+  /**
+   * Returns false if all control planes are still empty, after waiting for those that boot. Control planes of a new
+   * cluster can be unavailable because of the network that is about to be corrected.
+   */
+  private async hasCluster({ talosctl }: Tools): Promise<boolean> {
+    const { isNew = false } = this.options.cluster;
+    let [empty, hasAlarm] = [false, false];
+    const reasons = await waitUntil(
+      reporting("waiting for the cluster", this.options.progress, async () => {
+        const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
+        hasAlarm = alarmTypes(etcd).length > 0;
+        if (hasAlarm || etcd.some(({ healthy }) => healthy)) return [];
+        empty = await this.tools.notBootstrapped(talosctl);
+        return empty ? [] : ["no control plane has a healthy etcd member"];
+      }),
+      isNew ? 0 : this.options.healthTimeoutSeconds,
+    );
+    if (hasAlarm) await this.options.endAlarm?.();
+    return !empty && !(isNew && reasons.length > 0);
+  }
+}
+
+function refuseIf(node: string, problem: string | undefined): void {
+  if (problem) throw new Error(`${node} was not changed: ${problem}`);
+}

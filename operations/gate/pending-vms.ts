@@ -1,0 +1,70 @@
+/**
+ * Finds changes that Proxmox VE has accepted for running VMs, but only applies at their next start. The provider reads
+ * them as applied, so they would take effect at some later power cycle, without the gate.
+ */
+import { orrery } from "../../config/command-name.ts";
+import type { NodePlan } from "../../facts/facts.ts";
+import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
+import { isHostOffline, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import type { Gate } from "./gate.ts";
+import { preferPowerButton } from "./stop-node.ts";
+
+export interface PendingVm extends VmAddress {
+  node: string;
+  keys: string[];
+  /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */
+  isRestarted: boolean;
+}
+
+/** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
+const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
+
+/** Skips VMs that cannot be read, and those of hosts in maintenance. */
+export async function findPendingVms(
+  vms: VmControl,
+  cluster: string,
+  nodes: readonly Pick<NodePlan, "name" | "vm">[],
+): Promise<PendingVm[]> {
+  const inventory = nodes.some(({ vm }) => vm) ? await vms.inventory().catch(() => undefined) : undefined;
+  if (!inventory) return [];
+  const found = nodes.map(async ({ name, vm }): Promise<PendingVm[]> => {
+    const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId, host: vm?.host });
+    if (!guest || guest.maintainedHost || isHostOffline(inventory, guest.host)) return [];
+    const settings = await vms.settings(guest);
+    const keys = pendingKeys(settings);
+    if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
+    const agent = String(settings.find(({ key }) => key === "agent")?.value);
+    const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
+    const isRestarted = hasAgent && !vm?.isImported && keys.some((key) => ownKeys.test(key));
+    return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted }];
+  });
+  return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
+}
+
+export function describePending({ node, keys, isRestarted }: PendingVm, stack: string): string {
+  const subject = `the VM of ${node} has pending changes (${keys.join(", ")})`;
+  if (isRestarted) return `${subject}: \`up\` drains and restarts it`;
+  return `${subject}, and \`up\` leaves the VM running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
+}
+
+/** Drains a node, and restarts its VM with the pending changes. */
+export async function restartVm(
+  gate: Gate,
+  vms: VmControl,
+  node: string,
+  vm: VmAddress,
+  log?: (message: string) => void,
+): Promise<void> {
+  const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
+  await unlocked();
+  const restart = async ({ talosctl }: Tools, address: NodeAddress) => {
+    await unlocked();
+    // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
+    await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
+    await vms.restart(await vms.locate(vm));
+  };
+  return gate.restart(node, "was restarted", restart, true);
+}

@@ -1,0 +1,59 @@
+import type { InstallDisk } from "../clients/cluster-nodes.ts";
+import type { Disk, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+/** Returns the path of the disk on which Talos would stay, although `installDisk` selects another one. */
+export async function otherSystemDisk(
+  at: NodeAddress,
+  wanted: InstallDisk | undefined,
+  talosctl: Talosctl,
+): Promise<string | undefined> {
+  const disk = wanted && (await talosctl.systemDisk(at));
+  return wanted && disk && !selects(wanted, disk) ? disk.dev_path : undefined;
+}
+
+/** Returns the path of the disk that Talos would install itself on: of several, the first by name. */
+export async function targetDisk(
+  at: NodeAddress,
+  wanted: InstallDisk,
+  talosctl: Pick<Talosctl, "disks">,
+): Promise<string | undefined> {
+  if (typeof wanted === "string" && !wanted.startsWith("/dev/disk/")) return wanted;
+  const isWritable = ({ transport, readonly, cdrom }: Disk): boolean => Boolean(transport) && !readonly && !cdrom;
+  const disks = (await talosctl.disks(at)).filter((disk) => typeof wanted === "string" || isWritable(disk));
+  return disks.flatMap((disk) => (selects(wanted, disk) ? disk.dev_path : [])).sort()[0];
+}
+
+export function selects(wanted: InstallDisk, disk: Disk): boolean {
+  if (typeof wanted === "string") return [disk.dev_path, ...(disk.symlinks ?? [])].includes(wanted);
+  const { transport, rotational = false } = disk;
+  const isType: Record<string, boolean> = {
+    nvme: transport === "nvme",
+    sd: transport === "mmc",
+    hdd: rotational,
+    ssd: !rotational,
+  };
+  return (
+    matches(wanted.model, disk.model) &&
+    matches(wanted.serial, disk.serial) &&
+    matches(wanted.wwid, disk.wwid) &&
+    matches(wanted.busPath, disk.bus_path) &&
+    (wanted.type === undefined || isType[wanted.type] === true) &&
+    (wanted.size === undefined || hasSize(wanted.size, disk.size))
+  );
+}
+
+/** The only wildcard is `*`, which also matches a slash. */
+function matches(pattern = "*", value = ""): boolean {
+  return new RegExp(`^${pattern.replace(/\W/g, (sign) => (sign === "*" ? ".*" : `\\${sign}`))}$`).test(value);
+}
+
+function hasSize(condition: string, bytes: number): boolean {
+  const [[operator], limit] = [/^[<>=]+/.exec(condition) ?? ["="], bytesIn(condition)];
+  return operator.includes(bytes === limit ? "=" : bytes < limit ? "<" : ">");
+}
+
+/** @param condition such as `>= 100GB` */
+export function bytesIn(condition: string): number {
+  const [, amount, prefix = " ", binary] = /([\d.]+)\s*([KMGTP])?(I)?/.exec(condition.toUpperCase()) ?? [];
+  return Math.floor(Number(amount) * (binary ? 1024 : 1000) ** " KMGTP".indexOf(prefix));
+}

@@ -1,7 +1,0 @@
-import type { Versions } from "../../facts/facts.ts";
-import type { NodeInfo } from "../clients/objects.ts";
-
-/** Returns the versions in the status of a Kubernetes node. One request lists them for all nodes. */
-export function reportedVersions({ osImage = "", kubeletVersion = "" }: NodeInfo): Versions {
-  return { talos: osImage.match(/\((v[^)]+)\)/)?.[1] ?? osImage, kubernetes: kubeletVersion.replace(/^v/, "") };
-}

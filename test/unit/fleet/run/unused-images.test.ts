@@ -1,0 +1,10 @@
+import assert from "node:assert/strict";
+import { unusedImages } from "../../../../fleet/run/unused-images.ts";
+
+describe("boot images of former releases", () => {
+  it("are unused if no VM has them in its drive", () => {
+    const retired = ["stable v1.11.5-a1b2c3d4e5f6", "old v1.11.4-0123456789ab", "arm v1.11.5-a1b2c3d4e5f6-arm64"];
+    const files = ["resources:iso/talos-v1.11.5-a1b2c3d4e5f60000-nocloud-amd64.iso", "none"];
+    assert.deepEqual(unusedImages(retired, files), ["v1.11.4-0123456789ab"]);
+  });
+});

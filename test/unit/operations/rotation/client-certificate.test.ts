@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { createAuthority, issueCertificate, privateKeyOf } from "../../../../operations/rotation/client-certificate.ts";
+
+describe("the issuer of certificates", () => {
+  for (const [api, label] of Object.entries({ talos: "ED25519", kubernetes: "EC" })) {
+    it(`creates an authority for ${api}, and a client that OpenSSL accepts`, () => {
+      const authority = createAuthority(api);
+      const ca = new X509Certificate(atob(authority.crt));
+      assert.deepEqual([ca.ca, ca.subject, ca.verify(ca.publicKey)], [true, `O=${api}`, true]);
+      assert.ok(atob(authority.key).startsWith(`-----BEGIN ${label} PRIVATE KEY-----`));
+
+      // From 2050 on, times have another encoding.
+      const times = { fromMs: Date.UTC(2030, 0), untilMs: Date.UTC(2051, 0) };
+      const { crt, key } = issueCertificate(authority, { user: "zoë, O=os:admin", group: "os:reader", ...times });
+      const client = new X509Certificate(atob(crt));
+      assert.ok(client.checkIssued(ca) && client.verify(ca.publicKey) && !client.ca);
+      assert.ok(client.checkPrivateKey(privateKeyOf(atob(key))));
+      assert.deepEqual({ ...client.toLegacyObject().subject }, { O: "os:reader", CN: "zoë, O=os:admin" });
+      assert.deepEqual({ fromMs: client.validFromDate.getTime(), untilMs: client.validToDate.getTime() }, times);
+    });
+  }
+});
