@@ -15,21 +15,20 @@ import { configurationProblem } from "../configuration/configuration-problem.ts"
 import { etcdSettingsOf } from "../configuration/start-settings.ts";
 import { notHealthy } from "../health/gate-errors.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { bootSeconds } from "../health/passages.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
+import { rebootNode } from "./reboot-node.ts";
 
 /** Talos starts etcd again five seconds after it has exited, and shows it as running for a moment. */
 const exitSeconds = 2;
 
 /**
  * Reboots a control plane with its next configuration, if that changes etcd and the node reports that etcd is down.
- * The configuration only becomes active with the boot, so the next run repeats an interrupted repair.
  * @returns whether it was rebooted, and the cluster still waits for other members or for its bootstrap
  * @throws Error if it was the last member to repair, and does not become healthy
  */
 export async function repairEtcd(node: GateNode, options: OperationOptions, tools: Tools): Promise<boolean> {
   const { cluster, healthTimeoutSeconds, log, progress } = options;
-  const { talosctl, write } = tools;
+  const { talosctl } = tools;
   const others = controlPlanesOf(cluster.nodes).filter(({ name }) => name !== node.name);
   if (node.role === "worker" || !(await isEtcdDown(node, talosctl, others.length === 0))) return false;
   const [running, next] = [await talosctl.machineConfiguration(node), await options.machineConfiguration(node.name)];
@@ -42,25 +41,20 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
   if (problem) throw new Error(`${node.name} was not changed: ${problem}`);
 
   log(`etcd does not run on ${node.name}: \`up\` reboots it with its new settings, without a drain`);
-  const waitFor = async (seconds: number, reasons: () => Promise<Unmet[]>) => {
-    const missing = await tryUntil(reporting(`waiting for ${node.name}`, progress, reasons), seconds);
-    const waited = { ...options, healthTimeoutSeconds: seconds };
-    if (missing.length > 0) throw notHealthy(waited, node, { reboot: true, cordoned: false }, missing);
+  const waitFor = async (reasons: () => Promise<Unmet[]>) => {
+    const missing = await tryUntil(reporting(`waiting for ${node.name}`, progress, reasons), healthTimeoutSeconds);
+    if (missing.length > 0) throw notHealthy(options, node, { reboot: true, cordoned: false }, missing);
   };
   const [before, hasData] = [await talosctl.machineStatus(node), await talosctl.hasEtcdData(node)];
-  await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, next));
-  await talosctl.reboot(node);
-  await waitFor(bootSeconds, async () =>
-    (await talosctl.machineStatus(node)).bootedAt === before.bootedAt ? ["it is rebooting"] : [],
-  );
+  await rebootNode(node, tools, { skipsGate: "etcd-is-down", configuration: next, progress });
   if (!hasData) return true;
-  await waitFor(healthTimeoutSeconds, async () =>
+  await waitFor(async () =>
     (await keepsRunning(node, talosctl))
       ? []
       : [`etcd does not start, see \`${cli("talosctl")} -n ${node.address} logs etcd\``],
   );
   if ((await Promise.all(others.map((other) => isEtcdDown(other, talosctl)))).some(Boolean)) return true;
-  await waitFor(healthTimeoutSeconds, async () => nodeReasons(node, before, true, talosctl, await tools.kubectl()));
+  await waitFor(async () => nodeReasons(node, before, true, talosctl, await tools.kubectl()));
   return false;
 }
 

@@ -14,6 +14,7 @@ import type { Before } from "../health/node-health.ts";
 import { type GateOptions, type Passage, Passages } from "../health/passages.ts";
 import type { Verdict } from "../health/tolerance.ts";
 import { uncordonAfter } from "./drain.ts";
+import { rebootNode, waitForBoot } from "./reboot-node.ts";
 import { WaveDrain } from "./wave-drain.ts";
 
 /**
@@ -85,8 +86,7 @@ export class Gate extends Operation<GateOptions> {
           await this.passages.waitForOthers(node, false, tools).catch((error: unknown) => {
             throw refusal(this.options, name, error, "has its new configuration but was not rebooted");
           });
-          await tools.talosctl.reboot(node);
-          await this.passages.waitForBoot(node, passage, tools);
+          await rebootNode(node, tools, { passage, progress: this.options.progress });
         }
         const missing = await this.passages.waitForHealth(node, passage, tools);
         if (missing.length > 0) throw notHealthy(this.options, node, passage, missing);
@@ -104,7 +104,7 @@ export class Gate extends Operation<GateOptions> {
   async restart(
     name: string,
     change: string,
-    work: (tools: Tools, node: GateNode) => Promise<void>,
+    work: (tools: Tools, node: GateNode, passage: Passage) => Promise<void>,
     isSame = false,
     formerName = name,
   ): Promise<void> {
@@ -113,13 +113,13 @@ export class Gate extends Operation<GateOptions> {
       const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame, formerName };
       await this.enter(node, tools, passage);
       try {
-        await work(tools, node);
+        await work(tools, node, passage);
       } catch (error) {
         // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
         const left = await this.leave(name, false).then(() => "", messageOf);
         throw left ? new Error(`${messageOf(error)}; ${left}`) : error;
       }
-      await this.passages.waitForBoot(node, passage, tools);
+      passage.hasBooted ??= await waitForBoot(node, passage.before?.bootedAt, tools.talosctl, this.options.progress);
     });
     await this.leave(name);
   }
@@ -129,7 +129,7 @@ export class Gate extends Operation<GateOptions> {
     return this.restart(
       name,
       "was rebooted",
-      ({ talosctl }) => talosctl.reboot(nodeOf(this.options.cluster, name)),
+      (tools, node, passage) => rebootNode(node, tools, { passage, progress: this.options.progress }),
       true,
     );
   }

@@ -2,13 +2,9 @@ import { requireWithin, type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { EtcdHealth, GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { reporting, unmetBy } from "../clients/progress.ts";
-import { observe } from "../picture/observation.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
 import { Tolerance, type Verdict } from "./tolerance.ts";
-
-/** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
-export const bootSeconds = 1800;
 
 export interface GateOptions extends Omit<OperationOptions, "machineConfiguration"> {
   /** Command that tries again after a failure, for messages. @default "up" */
@@ -21,6 +17,8 @@ export interface Passage {
   reboot: boolean;
   /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
   owesReboot?: boolean;
+  /** Whether it has answered after its reboot. @default nothing has waited for that yet */
+  hasBooted?: boolean;
   cordoned: boolean;
   /** Whether the change can stop its controller manager or scheduler. @default false */
   changesLeaders?: boolean;
@@ -72,17 +70,6 @@ export class Passages {
     await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
     if (verdict.alarm) throw verdict.alarm;
     return verdict;
-  }
-
-  /** Waits until a machine answers after its reboot. {@link waitForHealth} reports one that does not. */
-  async waitForBoot(node: GateNode, { before }: Passage, { talosctl }: Tools): Promise<void> {
-    const isBack = reporting(`waiting for ${node.name}`, this.options.progress, async () => {
-      const status = await observe(() => talosctl.machineStatus(node));
-      const summary = "it is rebooting";
-      if (!status.isKnown) return [{ text: `${summary}: ${status.reason}`, summary, phase: undefined }];
-      return status.value.bootedAt === before?.bootedAt ? [summary] : [];
-    });
-    await waitUntil(isBack, bootSeconds - this.options.healthTimeoutSeconds);
   }
 
   /** Waits until a node is healthy, and uncordons it. Returns what it still lacks after the timeout. */

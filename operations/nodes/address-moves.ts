@@ -3,6 +3,7 @@
  * new configuration. Talos then updates the peer URL of its member, for which etcd needs its quorum.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
  */
+
 import { cli } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
@@ -12,6 +13,7 @@ import { Operation, type OperationOptions, type RunningCluster, type Tools } fro
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { NodeChanges } from "../gate/node-changes.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
 import { stageOf } from "../health/absence.ts";
 import { runsAt } from "../picture/addresses.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
@@ -50,16 +52,13 @@ export class AddressMoves extends Operation<MoveOptions> {
     const before = deployed.nodes.get(name)?.address ?? address;
     if (!node || !address || address === before) return;
     const configuration = await this.options.machineConfiguration(name);
-    const restart = async ({ talosctl, write }: Tools) => {
-      await talosctl.applyAtNextBoot(node, await write(`${name}.yaml`, configuration));
-      await talosctl.reboot(node);
-      Object.assign(node, { address, nextAddress: undefined });
-    };
+    const move = { configuration, address, progress: this.options.progress };
     await this.tools.use(async (tools) => {
       const isBehind = node.nextAddress !== undefined;
       const problem = isBehind && (await this.problemOf(node, address, configuration, tools));
       if (problem) throw new Error(`${name} was not changed: ${problem}`);
-      if (cluster.isNew) return isBehind ? restart(tools) : undefined;
+      if (cluster.isNew)
+        return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
       await this.options.lock?.hold();
       // The machine at the new address can be empty, as all of them are in another subnet.
       await this.options.rejoin("configurations");
@@ -67,7 +66,9 @@ export class AddressMoves extends Operation<MoveOptions> {
         // Once the node has its configuration, nothing would show that it still needs other extensions.
         const running = await tools.talosctl.machineConfiguration(node);
         if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
-        await gate.restart(name, `was moved from ${before} to ${address}`, restart);
+        await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, passage) =>
+          rebootNode(node, own, { ...move, passage }),
+        );
       } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
         throw new Error(
           `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,

@@ -28,9 +28,9 @@ import {
   readEtcd,
   statusOf,
 } from "../etcd/members.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
 import { quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
-import { bootSeconds } from "../health/passages.ts";
 
 interface PlannedMember extends Member {
   plannedBytes: number;
@@ -123,9 +123,9 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     }
   }
 
-  /** The configuration only becomes active with the boot, so the next run repeats an interrupted step. */
-  private async reboot({ node, plannedBytes }: PlannedMember, { talosctl, write }: Tools): Promise<void> {
-    const { cluster, lock, log } = this.options;
+  private async reboot({ node, plannedBytes }: PlannedMember, tools: Tools): Promise<void> {
+    const { cluster, lock, log, progress } = this.options;
+    const { talosctl } = tools;
     // etcd runs for up to a minute after the request for a reboot.
     const stays = async (each: GateNode): Promise<boolean> =>
       (await statusOf(each, talosctl))?.votes === true &&
@@ -139,21 +139,13 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const value = Number.isFinite(plannedBytes) ? String(plannedBytes) : "-1";
     const running = await talosctl.machineConfiguration(node);
     const next = editedConfiguration(running, (main) => main.setIn(quotaSetting.split("."), value));
-    const { bootedAt } = await talosctl.machineStatus(node);
-    await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, next));
-    await talosctl.reboot(node);
-    const boots = async (): Promise<string[]> =>
-      (await talosctl.machineStatus(node)).bootedAt === bootedAt ? [`${node.name} is rebooting`] : [];
-    await this.waitFor(node, boots, bootSeconds);
+    await rebootNode(node, tools, { skipsGate: "etcd-is-full", configuration: next, progress });
     await this.waitFor(node, async () => ((await stays(node)) ? [] : [`etcd on ${node.name} does not vote yet`]));
   }
 
-  private waitFor(
-    node: GateNode,
-    reasons: () => Promise<Unmet[]>,
-    seconds = this.options.healthTimeoutSeconds,
-  ): Promise<void> {
-    return requireWithin(seconds, reporting(`waiting for ${node.name}`, this.options.progress, reasons));
+  private waitFor(node: GateNode, reasons: () => Promise<Unmet[]>): Promise<void> {
+    const { healthTimeoutSeconds, progress } = this.options;
+    return requireWithin(healthTimeoutSeconds, reporting(`waiting for ${node.name}`, progress, reasons));
   }
 }
 

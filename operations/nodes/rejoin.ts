@@ -24,6 +24,7 @@ import {
 } from "../clients/cluster-tools.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
 import {
   type Absence,
   type Created,
@@ -396,7 +397,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       );
     }
     const before = await tools.talosctl.machineStatus(node);
-    await tools.talosctl.reboot(node);
+    await rebootNode(node, tools, { skipsGate: "not-in-kubernetes", progress: this.options.progress });
     await requireWithin(healthTimeoutSeconds, async () =>
       nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
     );

@@ -10,6 +10,7 @@ import { Operation, type OperationOptions, type Tools } from "../clients/cluster
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { nodeNameIn } from "../configuration/host-name.ts";
 import type { Gate } from "../gate/gate.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
 import { oldMachineProblem } from "../picture/find-machine.ts";
 import type { Removal } from "./removal.ts";
@@ -43,15 +44,17 @@ export class Renaming extends Operation<RenamingOptions> {
   }
 
   async run(): Promise<void> {
-    const { node, former, gate } = this.options;
+    const { node, former, gate, progress } = this.options;
     const found = await this.tools.use((tools) => this.inspect(tools));
     if (!found) return;
     if (found.problem) throw new Error(this.notRenamed(found.problem));
-    const rename = async ({ talosctl, write }: Tools) => {
-      await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, found.next));
-      await talosctl.reboot(node);
-    };
-    await gate.restart(node.name, "was renamed", rename, false, former);
+    await gate.restart(
+      node.name,
+      "was renamed",
+      (tools, _, passage) => rebootNode(node, tools, { passage, configuration: found.next, progress }),
+      false,
+      former,
+    );
   }
 
   /** Returns undefined if the machine already has its name, or if an empty one takes the place of the former node. */

@@ -109,7 +109,7 @@ export class Restore extends Operation<RestoreOptions> {
             tools,
             log,
           );
-          await restartWorkers(workers, tools.talosctl, this.options);
+          await restartWorkers(workers, tools, this.options);
           if (configured.length > 1) log("waiting for the other control planes to join etcd");
           await waitForVoters(request, tools.talosctl);
         });

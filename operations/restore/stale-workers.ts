@@ -5,9 +5,12 @@
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/system/services/etcd.go
  * (`recoverFromSnapshot` sets no `RevisionBump`).
  */
+
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin } from "../../machines/wait.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
 
 export interface RunningWorker extends NodeAddress {
   /** Its boot before the restore; absent if it did not answer. */
@@ -38,7 +41,8 @@ export function readWorkers(workers: NodeAddress[], talosctl: Talosctl): Promise
  * Restarts all kubelets, so that pods can start, then reboots the workers with older pods. It does not drain them,
  * because disruption budgets cannot be met yet. Skips workers that have booted since {@link readWorkers}.
  */
-export async function restartWorkers(workers: RunningWorker[], talosctl: Talosctl, options: RestartOptions) {
+export async function restartWorkers(workers: RunningWorker[], tools: Tools, options: RestartOptions): Promise<void> {
+  const { talosctl } = tools;
   const { workersAtOnce = 1, healthTimeoutSeconds, log } = options;
   const boots = await Promise.all(workers.map((node) => bootOf(node, talosctl)));
   const stale: RunningWorker[] = [];
@@ -52,10 +56,10 @@ export async function restartWorkers(workers: RunningWorker[], talosctl: Talosct
   }
   const reboot = async (node: RunningWorker) => {
     log(`rebooting ${node.name}, because its pods have the state from before the restore`);
-    await talosctl.reboot(node);
+    await rebootNode(node, tools, { skipsGate: "etcd-was-restored" });
     await requireWithin(healthTimeoutSeconds, async () => {
-      const { bootedAt, stage } = await talosctl.machineStatus(node);
-      return bootedAt !== node.bootedAt && stage === "running" ? [] : [`${node.name} has not finished its reboot`];
+      const { stage } = await talosctl.machineStatus(node);
+      return stage === "running" ? [] : [`${node.name} has not finished its reboot`];
     });
   };
   for (let first = 0; first < stale.length; first += workersAtOnce) {

@@ -6,10 +6,8 @@
 import { minorNumber } from "../../config/compatibility.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { multipath } from "../../machines/nodes/extension-services.ts";
-import { requireWithin } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { bootSeconds } from "../health/passages.ts";
 import { configurationText } from "./extension-settings.ts";
 
 type Document = Record<string, unknown>;
@@ -32,16 +30,4 @@ export async function supplyExtensionFile(node: NodeAddress, next: string, { tal
   ];
   const file = await write(`${node.name}-files.yaml`, configurationText(documents));
   await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
-}
-
-/** Reboots a node, and supplies the file as soon as it answers again. */
-export async function rebootWithExtensionFile(node: NodeAddress, next: string, tools: Tools): Promise<void> {
-  const { talosctl } = tools;
-  const before = await talosctl.machineStatus(node);
-  await talosctl.reboot(node);
-  await requireWithin(bootSeconds, async () => {
-    if ((await talosctl.machineStatus(node)).bootedAt === before.bootedAt) return [`${node.name} has not rebooted`];
-    await supplyExtensionFile(node, next, tools);
-    return [];
-  });
 }

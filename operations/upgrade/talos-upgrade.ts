@@ -9,14 +9,16 @@
 
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { requireWithin } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
 import { during } from "../clients/progress.ts";
 import type { Gate } from "../gate/gate.ts";
+import { bootSeconds, rebootNode } from "../gate/reboot-node.ts";
 import { stageOf } from "../health/absence.ts";
 import { runsSystem } from "../picture/configured-versions.ts";
 import { readRunning } from "../picture/running.ts";
-import { hasExtensionFile, rebootWithExtensionFile } from "./extension-files.ts";
+import { supplyExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
 import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 
@@ -88,13 +90,13 @@ export class TalosUpgrade {
     const configuration = await this.options.machineConfiguration(node.name);
     let reason = "";
     let hasBegun = false;
-    const restart = gate.restart(node.name, "was upgraded", async () => {
+    const restart = gate.restart(node.name, "was upgraded", async (tools, _, passage) => {
       hasBegun = true;
       const install = (): Promise<string> => writeAndReboot(talosctl, node, next.installer);
       if (!isWritten) reason = await during(`installing Talos ${talos} on ${node.name}`, progress, install);
-      else if (hasExtensionFile(configuration)) await rebootWithExtensionFile(node, configuration, this.tools);
-      else await talosctl.reboot(node);
+      else await rebootNode(node, tools, { passage, progress });
       this.waiting.delete(node.name);
+      if (passage.hasBooted) await requireWithin(bootSeconds, () => supplyExtensionFile(node, configuration, tools));
     });
     await restart.catch(async (error: unknown) => {
       if (!hasBegun || (await stageOf(node, talosctl, 0)) !== undefined) throw error;

@@ -1,0 +1,65 @@
+/** The only place that asks Talos for a reboot. */
+import { type Unmet, waitUntil } from "../../machines/wait.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import { type Progress, reporting } from "../clients/progress.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { Passage } from "../health/passages.ts";
+import { type Observation, observe } from "../picture/observation.ts";
+
+/** Time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
+export const bootSeconds = 1800;
+
+/** The situations in which no drain is possible or needed. The caller checks the quorum, if there is one to lose. */
+export type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "not-in-kubernetes";
+
+/** A caller has either got a passage from the gate, or names why it skips the gate. */
+type Permission = { passage: Passage; skipsGate?: never } | { skipsGate: GateException; passage?: never };
+
+interface RebootChanges {
+  /** It only becomes active with the boot, so the next run repeats an interrupted step. @default unchanged */
+  configuration?: string;
+  /** Address in that configuration, which the object `node` gets too. @default unchanged */
+  address?: string;
+  /** @default not reported */
+  progress?: Progress;
+}
+
+/**
+ * Stages a configuration, reboots a node, and waits until it answers from its new boot. Its health is up to the caller.
+ * @throws Error if it does not return. With a passage, the gate reports that when the node leaves it
+ */
+export async function rebootNode(
+  node: NodeAddress,
+  { talosctl, write }: Tools,
+  { passage, configuration, address, progress }: Permission & RebootChanges,
+): Promise<void> {
+  const { bootedAt } = passage?.before ?? (await talosctl.machineStatus(node));
+  if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
+  await talosctl.reboot(node);
+  if (address) Object.assign(node, { address, nextAddress: undefined });
+  const hasBooted = await waitForBoot(node, bootedAt, talosctl, progress);
+  if (passage) passage.hasBooted = hasBooted;
+  else if (!hasBooted) {
+    throw new Error(
+      `${node.name} has not finished its reboot after ${bootSeconds} seconds; check its console, then run the command again`,
+    );
+  }
+}
+
+/** Returns whether a machine answers from another boot in time. Installers and Proxmox VE also restart machines. */
+export async function waitForBoot(
+  node: NodeAddress,
+  formerBoot: string | undefined,
+  talosctl: Talosctl,
+  progress?: Progress,
+): Promise<boolean> {
+  const poll = async (): Promise<Unmet[]> => bootReasons(formerBoot, await observe(() => talosctl.machineStatus(node)));
+  return (await waitUntil(reporting(`waiting for ${node.name}`, progress, poll), bootSeconds)).length === 0;
+}
+
+/** A node keeps answering for a while after the request, so only the time of its boot shows that it has rebooted. */
+function bootReasons(formerBoot: string | undefined, status: Observation<{ bootedAt: string }>): Unmet[] {
+  const summary = "it is rebooting";
+  if (!status.isKnown) return [{ text: `${summary}: ${status.reason}`, summary, phase: undefined }];
+  return status.value.bootedAt === formerBoot ? [summary] : [];
+}

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
+import { openRig } from "./operations-rig.ts";
+
+describe("the reboot of a node", () => {
+  it("has one function", () => {
+    const files = globSync("{operations,fleet,components,stacks}/**/*.ts");
+    const callers = files.filter((file) => readFileSync(file, "utf8").includes("talosctl.reboot("));
+    assert.deepEqual(callers, ["operations/gate/reboot-node.ts"]);
+  });
+
+  describe("without the gate", () => {
+    let rig;
+    beforeEach(async () => {
+      rig = await openRig("v1.13.9", [11, 21]);
+    });
+    afterEach(() => rig.close());
+    const withWorker = (work) =>
+      new ClusterTools(rig.options.cluster).use((tools) => work(rig.options.cluster.nodes[1], tools));
+
+    it("returns when the node runs the staged configuration, and drains nothing", () =>
+      withWorker(async (node, tools) => {
+        const configuration = await rig
+          .optionsWith({ machine: { nodeLabels: { rack: "seven" } } })
+          .machineConfiguration(node.name);
+        await rebootNode(node, tools, { skipsGate: "etcd-is-full", configuration });
+        assert.match(await tools.talosctl.machineConfiguration(node), /rack: seven/);
+        assert.deepEqual(rig.events("node.cordon", "node.drain"), []);
+      }));
+
+    it("fails if the node keeps answering from its former boot", () =>
+      withWorker(async (node, tools) => {
+        tools.talosctl.reboot = async () => {};
+        await assert.rejects(
+          rebootNode(node, tools, { skipsGate: "etcd-is-full" }),
+          /node21 has not finished its reboot after 1800 seconds; check its console/,
+        );
+      }));
+  });
+});
