@@ -8,6 +8,15 @@ import type { ClusterApi } from "./api.ts";
 /** Time after a boot in which Talos removes its own cordon. */
 const uncordonMs = 15_000;
 
+const cordonTaint = "node.kubernetes.io/unschedulable";
+
+type Taint = { key: string; value?: string; effect: string };
+
+/** Returns the taints that the scheduler only tries to avoid. They are the only ones that clients can add in the lab. */
+export function softTaintsOf(node: KubernetesObject | undefined): Taint[] {
+  return (node?.spec?.taints ?? []).filter(({ effect }: Taint) => effect === "PreferNoSchedule");
+}
+
 /** Longhorn also has a kind with this name. */
 export function isNode({ apiVersion, kind }: KubernetesObject): boolean {
   return apiVersion === "v1" && kind === "Node";
@@ -43,14 +52,15 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     const byTalos = cordonedMs !== undefined && !isBack;
     const annotations = { ...shown.metadata.annotations, "talos.dev/cordoned": "true" };
     const unschedulable = byTalos || state.unschedulable.includes(stored.metadata.name);
-    const { taints } = shown.spec;
+    const added = softTaintsOf(stored).filter(({ key }) => node && !(key in node.taints));
+    const taints = [...shown.spec.taints.filter(({ key }: Taint) => key !== cordonTaint), ...added];
     return {
       ...shown,
       ...(byTalos ? { metadata: { ...shown.metadata, annotations } } : {}),
       spec: {
         ...(stored.spec?.podCIDRs?.length ? { podCIDRs: stored.spec.podCIDRs } : {}),
         ...(unschedulable ? { unschedulable: true } : {}),
-        taints: unschedulable ? [...taints, { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" }] : taints,
+        taints: unschedulable ? [...taints, { key: cordonTaint, effect: "NoSchedule" }] : taints,
       },
       status: { ...shown.status, conditions: [readyCondition(api.world, node, networkRuns)] },
     };
@@ -111,7 +121,7 @@ function capacityOf({ cores, memoryMiB }: NonNullable<RunningNode["hardware"]>) 
 }
 
 /** Converts a taint of the machine configuration, in the format `value:effect`. */
-function taintOf(key: string, text: string): { key: string; value?: string; effect: string } {
+function taintOf(key: string, text: string): Taint {
   const [value = "", effect] = text.includes(":") ? text.split(":") : ["", text];
   return { key, ...(value ? { value } : {}), effect: effect ?? "NoSchedule" };
 }

@@ -18,6 +18,8 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
+  /** True if it has the taint of nodes that wait for their upgrade. @default false */
+  hasOutdatedTaint?: boolean;
   /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
   beforeOffline?: "cordoned" | "schedulable";
   /** Set if its kubelet has stopped reporting. */
@@ -56,6 +58,7 @@ const cordonMark = "orrery/maintenance";
 const offlineMark = "orrery/offline";
 const talosMark = "talos.dev/cordoned";
 export const catchUpMark = "orrery/catching-up";
+export const outdatedTaint = "orrery/outdated";
 const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
 export class KubernetesNodes {
@@ -81,8 +84,21 @@ export class KubernetesNodes {
     return this.run("get", "--raw", "/metrics", ...serverFlags(address), "--request-timeout=10s");
   }
 
+  objects(): Promise<NodeObject[]> {
+    return this.list<NodeObject>("nodes");
+  }
+
+  /**
+   * Replaces the taints of a node. `kubectl taint` would overwrite those that a controller has set in the meantime.
+   * @throws ToolError with a conflict if the node has changed since it was read
+   */
+  async saveTaints({ metadata: { name, resourceVersion }, spec }: NodeObject): Promise<void> {
+    const patch = JSON.stringify({ metadata: { resourceVersion }, spec: { taints: spec?.taints } });
+    await this.run("patch", "node", name, "--type", "merge", "--patch", patch);
+  }
+
   async nodes(): Promise<KubernetesNode[]> {
-    const nodes = await this.list<NodeObject>("nodes");
+    const nodes = await this.objects();
     return nodes.map(({ metadata, spec, status }) => {
       const condition = status?.conditions?.find(({ type }) => type === "Ready");
       const isMarked = metadata.annotations?.[cordonMark] !== undefined;
@@ -96,6 +112,7 @@ export class KubernetesNodes {
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
+        ...(spec?.taints?.some(({ key }) => key === outdatedTaint) ? { hasOutdatedTaint: true } : {}),
         ...(beforeOffline ? { beforeOffline } : {}),
         ...(condition?.status === "Unknown" ? { silence: { hasAddresses: Boolean(status?.addresses?.length) } } : {}),
         name: metadata.name,

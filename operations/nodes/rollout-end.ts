@@ -7,10 +7,13 @@ import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
+import { outdatedTaint } from "../clients/kubernetes-nodes.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
 import { dueNodes } from "../offline/set-aside.ts";
+import { taintOnly } from "../upgrade/outdated-taint.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
@@ -64,7 +67,8 @@ export class RolloutEnd {
         nodesOf(this.describeNodes(operations), this.finishVms(operations)),
         nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
       ]);
-      return { absent, pending: [...pending, ...this.describeOffline(operations)] };
+      const marked = [...this.describeOffline(operations), ...(await this.removeTaints(operations))];
+      return { absent, pending: [...new Set([...pending, ...marked])] };
     }
     await this.args.lock.step(async () => {
       await this.removeOldMarks(operations);
@@ -72,6 +76,7 @@ export class RolloutEnd {
       await operations.setAside.run(() => this.args.repairs.requireUpdate());
       await this.repair(operations);
       await operations.newEndpoint?.after();
+      await this.removeTaints(operations);
       await this.catchUp(operations);
       await this.finishVms(operations);
       await this.readmit(operations);
@@ -181,6 +186,20 @@ export class RolloutEnd {
       await Promise.all(vms.map((vm) => control.markShutdown(vm, false).catch((error) => warn(vm.node, error))));
     }
     return vms.map(({ node }) => node);
+  }
+
+  /** Removes the taint that an interrupted upgrade has left, and returns its nodes. A preview only reports them. */
+  private async removeTaints({ rejoin, options: { cluster, log } }: NodeOperations): Promise<string[]> {
+    const names = rejoin.seen.flatMap(({ name, hasOutdatedTaint }) => (hasOutdatedTaint ? name : []));
+    if (names.length === 0) return [];
+    if (this.args.isPreview) {
+      log(`an upgrade has left the taint ${outdatedTaint} on ${names.join(", ")}: \`up\` removes it`);
+    } else {
+      await this.args.repairs.requireUpdate();
+      await this.args.lock.hold();
+      await new ClusterTools(cluster).use((tools) => taintOnly([], tools, log));
+    }
+    return names;
   }
 
   private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {

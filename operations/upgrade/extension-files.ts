@@ -15,7 +15,7 @@ type Document = Record<string, unknown>;
 const isFile = ({ kind, name }: Document) => kind === "EtcFileConfig" && name === multipath.file;
 const isFormerFile = ({ kind, name }: Document) => kind === "ExtensionServiceConfig" && name === multipath.service;
 
-export function hasExtensionFile(configuration: string): boolean {
+function hasExtensionFile(configuration: string): boolean {
   return documentsOf(configuration).some(isFile);
 }
 

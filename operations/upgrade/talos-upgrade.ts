@@ -20,6 +20,7 @@ import { runsSystem } from "../picture/configured-versions.ts";
 import { readRunning } from "../picture/running.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
+import { taintOnly } from "./outdated-taint.ts";
 import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 
 /** Number of nodes that pull the installer together, which spares the registry and the uplink. */
@@ -57,7 +58,17 @@ export class TalosUpgrade {
   }
 
   async run(waves: UpgradeNode[][]): Promise<void> {
+    try {
+      await this.upgradeWaves(waves);
+    } finally {
+      await taintOnly([], this.tools, this.options.log);
+    }
+  }
+
+  private async upgradeWaves(waves: UpgradeNode[][]): Promise<void> {
     for (const [index, wave] of waves.entries()) {
+      const outdated = waves.slice(index).flatMap((each) => each.map(({ node }) => node.name));
+      await taintOnly(outdated, this.tools, this.options.log);
       // Once the new system has started on a node, the next workers write it while this wave reboots.
       const ahead = index > 0 ? (waves[index + 1] ?? []).filter(({ node }) => node.role === "worker") : [];
       const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);

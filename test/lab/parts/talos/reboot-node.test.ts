@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
-import { openRig } from "./operations-rig.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the reboot of a node", () => {
   it("has one function", () => {
@@ -12,7 +12,7 @@ describe("the reboot of a node", () => {
   });
 
   describe("without the gate", () => {
-    let rig;
+    let rig: Rig;
     beforeEach(async () => {
       rig = await openRig("v1.13.9", [11, 21]);
     });

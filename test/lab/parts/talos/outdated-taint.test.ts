@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { taintOnly } from "../../../../operations/upgrade/outdated-taint.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("the taint of outdated nodes", () => {
+  const labels = { app: "web" };
+  const metadata = { name: "web", namespace: "default" };
+  let rig: Rig;
+  const withTools = (work) => new ClusterTools(rig.options.cluster).use(work);
+  const taints = () =>
+    withTools(async ({ kubectl }) =>
+      (await (await kubectl()).objects()).flatMap(({ metadata, spec }) =>
+        spec.taints.filter(({ effect }) => effect === "PreferNoSchedule").map(({ key }) => `${metadata.name} ${key}`),
+      ),
+    );
+
+  beforeEach(async () => {
+    rig = await openRig("v1.13.8", [11, 21, 22, 23]);
+    const spec = { replicas: 6, selector: { matchLabels: labels }, template: { metadata: { labels } } };
+    rig.kubernetes().create({ apiVersion: "apps/v1", kind: "StatefulSet", metadata, spec });
+    for (let pod = 0; pod < 8; pod += 1) {
+      await rig.lab.world.clock.sleep(30_000);
+      await taints();
+    }
+  });
+  afterEach(() => rig.close());
+
+  it("lets only the pods of the first worker move twice, and ends with the upgrade", async () => {
+    await rig.upgrade({ to: "v1.13.9" }).run();
+    assert.deepEqual(
+      rig.lab.records("node.drain").map(({ details }) => details.evicted),
+      [0, 2, 3, 3],
+    );
+    assert.deepEqual(await taints(), []);
+  });
+
+  it("is removed if the upgrade stops", async () => {
+    const spec = { minAvailable: 6, selector: { matchLabels: labels } };
+    rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata, spec });
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node21 was not changed/);
+    assert.ok(rig.calls.some((call) => /patch node node23 .*orrery\/outdated/.test(call)));
+    assert.deepEqual(await taints(), []);
+  });
+
+  it("keeps a taint that someone else sets at the same time", async () => {
+    await withTools(async (tools) => {
+      const api = await tools.kubectl();
+      const save = api.saveTaints.bind(api);
+      api.saveTaints = async (node) => {
+        api.saveTaints = save;
+        await save({ ...node, spec: { taints: [{ key: "slow", effect: "PreferNoSchedule" }] } });
+        await save(node);
+      };
+      await taintOnly(["node22"], tools, assert.fail);
+    });
+    assert.deepEqual(await taints(), ["node22 slow", "node22 orrery/outdated"]);
+    await withTools((tools) => taintOnly([], tools, assert.fail));
+    assert.deepEqual(await taints(), ["node22 slow"]);
+  });
+
+  it("only reports that it cannot be set", async () => {
+    const logged = [];
+    await taintOnly(["node22"], { kubectl: () => Promise.reject(new Error("no API")) }, (line) => logged.push(line));
+    assert.deepEqual(logged, [
+      "cannot update the taint orrery/outdated of the nodes: no API; pods can move more than once",
+    ]);
+  });
+});
