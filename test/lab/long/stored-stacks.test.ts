@@ -9,6 +9,7 @@ const secondOwner = ["clusterprofile", "configmap"].map(
   (kind) => `delete sol-${kind}-downstream-capsule-proxy-namespace`,
 );
 
+/** `stored-update.test.ts` has stricter checks for version 1.2. */
 const releases = [
   {
     commit: "ab304d04",
@@ -21,7 +22,6 @@ const releases = [
   { commit: "009051c7", deleted: secondOwner },
   { commit: "28cedeac", deleted: [] },
   { commit: "f477332a", deleted: [] },
-  { commit: "7c8a3405", deleted: [] },
 ];
 
 function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {

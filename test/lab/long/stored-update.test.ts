@@ -1,0 +1,172 @@
+/** The update from version 1.2, with unchanged stack files. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { backUp, restore } from "../../../fleet/backup/commands.ts";
+import { restoreData } from "../../../fleet/backup/restore-data.ts";
+import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import { dataOf } from "../../../lab/kubernetes/databases.ts";
+import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
+import { byHand } from "../support/by-hand.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { withPlainStack } from "../support/plain-stack.ts";
+import { neverStopped, silent } from "../support/site.ts";
+import { databaseOf, readData, storedData, volumeOf } from "../support/stored-data.ts";
+import { storedSite } from "../support/stored-site.ts";
+
+const ofDownstream = (changes: (cluster: string) => string[]) => ["dev", "media"].flatMap(changes);
+const account = ["serviceaccount", "role", "rolebinding"];
+
+/** All changes of the first `up`, by their reason. The changelog must explain each reason. */
+const expected = Object.values({
+  "new versions of charts": [
+    "update sol-cert-manager: chart, version",
+    "update sol-openbao: chart, version",
+    "update sol-sveltos: chart, version",
+    "update sol-clusterprofile-downstream-cert-manager: spec",
+  ],
+  "databases use the Barman Cloud plugin": [
+    "create sol-cloudnative-pg-barman",
+    "update sol-backups-schedule: environment",
+  ],
+  "cluster-ca has backups": [
+    "create sol-backups-restore-secret-cert-manager.cluster-ca",
+    "update sol-backups-hold: environment",
+  ],
+  "stale locks of Restic are deleted": ["update sol-talos-backup-cronjob-talos-backup: spec"],
+  "alerts for the plugin, Ceph and downstream backups": ["update sol-kube-prometheus-stack: values"],
+  "etcd and the keys of downstream clusters have backups": ofDownstream((name) => [
+    ...[...account, "cronjob"].map((kind) => `create sol-${kind}-etcd-${name}`),
+    `create sol-${name}-keys`,
+  ]),
+  "a downstream machine with the only copy of a volume stays": ofDownstream((name) =>
+    [...account, "deployment"].map((kind) => `create sol-${kind}-${name}-machines`),
+  ),
+  "downstream drains obey disruption budgets": ofDownstream((name) => [
+    `update sol-machinedeployment-${name}-workers: spec`,
+  ]),
+  "downstream control planes pass the health gate": ["create sol-machines-start", "create sol-machines-finish"],
+})
+  .flat()
+  .sort();
+
+function changesOf(stacks: Record<string, StackOutcome>): string[] {
+  return Object.values(stacks)
+    .flatMap(({ changes }) => changes)
+    .map(({ operation, urn, properties }) => {
+      const change = `${operation} ${urn.split("::").at(-1)}`;
+      return properties.length > 0 ? `${change}: ${properties.join(", ")}` : change;
+    })
+    .sort();
+}
+
+/** Returns the paths of the values that have changed or are missing. Entries of lists are matched by their names. */
+function changedPaths(before: unknown, after: unknown, path: string[] = []): string[] {
+  if (!(before instanceof Object && after instanceof Object)) return before === after ? [] : [path.join(".")];
+  const entriesOf = (value: object) =>
+    Object.entries(value).map(([key, each]): [string, unknown] => [(Array.isArray(value) && each?.name) || key, each]);
+  const now = new Map(entriesOf(after));
+  return entriesOf(before).flatMap(([key, each]) => changedPaths(each, now.get(key), [...path, key]));
+}
+
+describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters", function () {
+  this.timeout(600_000);
+  const { site, records, interrupted } = storedSite("7c8a3405");
+  const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
+  const request = { lab: true, json: false, yes: true, folder: site.folder };
+  const items = [{ volume: "shop/files" }, { database: "powerdns/powerdns-database" }];
+
+  const outputsOf = (name: string) =>
+    withPlainStack(site.folder, name, { mustExist: true }, (stack) => stack.outputs());
+  const objectsOf = (wanted: string) =>
+    Object.values(site.world().parts.kubernetes?.clusters ?? {})
+      .flatMap(({ objects }) => Object.values(objects))
+      .filter(({ kind }) => kind === wanted);
+  const machines = () => new Set(objectsOf("Machine").map(({ metadata }) => `${metadata.name} ${metadata.uid}`));
+  const observe = async () => ({
+    files: [site.read("Pulumi.shared.yaml"), site.read("Pulumi.sol.yaml")],
+    shared: await outputsOf("shared"),
+    sol: await outputsOf("sol"),
+    data: await readData(site),
+    secrets: Object.fromEntries(
+      objectsOf("Secret")
+        // An upgrade marks the previous record of a Helm release as superseded.
+        .filter(({ metadata }) => metadata.labels?.owner !== "helm")
+        .map(({ metadata, data }) => [`${metadata.namespace}/${metadata.name} ${metadata.uid}`, data]),
+    ),
+  });
+  let first: Awaited<ReturnType<typeof observe>>;
+  let firstMachines: Set<string>;
+
+  before(async () => {
+    firstMachines = machines();
+    first = await observe();
+    assert.equal(firstMachines.size, 5);
+    assert.match(String(first.sol.kubeconfig), /client-key-data/);
+    assert.ok(Object.entries(first.secrets).some(([id, data]) => id.startsWith("media/media-ca ") && data));
+  });
+
+  it("has a preview with only the listed changes, which announces the restart of the database", async () => {
+    const stacks = await site.succeed("preview sol");
+    assert.deepEqual(changesOf(stacks), expected);
+    for (const { warnings, effects = [], verdicts = [] } of Object.values(stacks))
+      assert.deepEqual([...warnings, ...effects, ...verdicts], []);
+    assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
+  });
+
+  it("gets these changes, and keeps all nodes and machines running", async () => {
+    const stacks = await site.succeed("up sol");
+    await site.pass(1800);
+    assert.deepEqual(changesOf(stacks), expected);
+    assert.deepEqual([interrupted(), records("kubernetes.delete"), stacks.sol?.warnings], [[], [], []]);
+    assert.deepEqual(machines(), firstMachines);
+    const summary = stacks.sol?.summary;
+    assert.ok(summary?.kind === "cluster");
+    assert.deepEqual(
+      summary.nodes.map(({ state }) => state),
+      Array(6).fill("ready"),
+    );
+  });
+
+  it("keeps its stack files, outputs, keys and data", async () => {
+    assert.deepEqual(
+      changedPaths(first, await observe()),
+      ["cert-manager", "openbao", "sveltos"].map((name) => `sol.addons.${name}.version`),
+    );
+  });
+
+  it("has no changes afterwards", async () => {
+    assert.deepEqual(changesOf(await site.succeed("preview sol")), []);
+  });
+
+  it("backs up a downstream cluster", async () => {
+    assert.match((await backUp("media", request, terminal)).snapshot, /\/etcd\/sol\/downstream\/media\//);
+  });
+
+  it("restores the volume and the database from the old backups, with the plugin", async () => {
+    await byHand(site, "sol", async ({ api, settle }) => {
+      assert.equal(databaseOf(api).spec.plugins.length, 1);
+      volumeFiles(api.world)[volumeOf(api)] = { "a.jpg": "damage" };
+      dataOf(api, databaseOf(api)).rows.push("damage");
+      api.world.touch();
+      await settle();
+    });
+    // In the lab's time, the last backup in the archive is of 00:27:02.
+    for (const item of items) await restoreData("sol", { ...request, ...item, at: "2025-01-01T00:27:30Z" }, terminal);
+    assert.deepEqual(await readData(site), { ...storedData, openbao: first.data.openbao });
+  });
+
+  it("restores etcd from the old snapshot, and keeps the downstream machines", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["solcp01", "solcp02", "solcp03"], "delete"));
+    await assert.rejects(site.succeed("up sol --only --refresh"), /has lost its data.*restore sol --from/);
+    const from = "s3://backups/etcd/sol/sol-2026-12-31T03:46:34.090Z.snap.age";
+    const { paused } = await restore(
+      "sol",
+      { ...request, from, key: join(site.folder, "key.txt"), wipe: [] },
+      terminal,
+    );
+    assert.equal(paused, undefined);
+    await site.succeed("up sol --only --refresh");
+    await site.pass(1800);
+    assert.deepEqual(machines(), firstMachines);
+  });
+});
