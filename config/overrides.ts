@@ -67,6 +67,11 @@ const overrides: Rule[] = [
     allows: "a chart version that the cluster in `after` has not run",
   },
   { paths: ofAddons("chart.allowFrom"), allows: "the chart to skip a minor version or go back" },
+  { paths: ofAddons("chart.allowBreaking"), allows: "a chart version that is known to break the add-on" },
+  {
+    paths: ["backup", ...ofAddons("settings")].map((at) => `${at}.allowRetiredKeys`),
+    allows: "backups for a public key that was removed",
+  },
   { paths: ["downstream.wait"], applies: isFalse, allows: "a successful `up` before downstream clusters are ready" },
   { paths: ["releases.*.allowNewerTalos"], allows: "a version of Talos that Orrery does not support yet" },
   {

@@ -57,6 +57,17 @@ describe("config/overrides", () => {
     ]);
   });
 
+  it("finds a breaking chart version and a retired key", () => {
+    const addons = {
+      "rook-ceph": { chart: { allowBreaking: true } },
+      "talos-backup": { settings: { allowRetiredKeys: true } },
+    };
+    assert.deepEqual(lines(overridesIn(cluster({ addons }))), [
+      "addons.rook-ceph.chart.allowBreaking: true",
+      "addons.talos-backup.settings.allowRetiredKeys: true",
+    ]);
+  });
+
   it("finds those of the shared stack", () => {
     const next = {
       talos: "v1.15.0",
