@@ -76,4 +76,25 @@ describe("an interrupted upgrade to a new patch version that the user reverts, i
       assert.equal((await site.succeed("up luna --only")).luna?.result, "unchanged");
     });
   }
+
+  it("removes the taint that a run could not remove, although nothing else is left to do", async () => {
+    const tainted = () =>
+      Object.values(site.world().parts.kubernetes.clusters)
+        .flatMap(({ objects }) => Object.values(objects))
+        .filter(({ spec }) => spec?.taints?.some(({ key }) => key === "orrery/outdated"))
+        .map(({ metadata }) => metadata.name);
+    assert.deepEqual(tainted(), []);
+    site.changeWorld(({ parts }) => {
+      const [{ objects }] = Object.values(parts.kubernetes.clusters);
+      objects["Node.//lunawk01"].spec.taints = [{ key: "orrery/outdated", effect: "PreferNoSchedule" }];
+    });
+    const { luna } = await site.succeed("preview luna --only --refresh");
+    assert.match(
+      luna.warnings.join("\n"),
+      /an upgrade has left the taint orrery\/outdated on lunawk01: `up` removes it/,
+    );
+    assert.deepEqual(tainted(), ["lunawk01"]);
+    await site.succeed("up luna --only --refresh");
+    assert.deepEqual(tainted(), []);
+  });
 });

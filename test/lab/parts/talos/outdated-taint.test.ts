@@ -18,19 +18,22 @@ describe("the taint of outdated nodes", () => {
   beforeEach(async () => {
     rig = await openRig("v1.13.8", [11, 21, 22, 23]);
     const spec = { replicas: 6, selector: { matchLabels: labels }, template: { metadata: { labels } } };
+    // All pods start on node22, so the scheduler would move some of them to node23.
+    rig.kubernetes().state.unschedulable = ["node21", "node23"];
     rig.kubernetes().create({ apiVersion: "apps/v1", kind: "StatefulSet", metadata, spec });
     for (let pod = 0; pod < 8; pod += 1) {
       await rig.lab.world.clock.sleep(30_000);
       await taints();
     }
+    rig.kubernetes().state.unschedulable = [];
   });
   afterEach(() => rig.close());
 
-  it("lets only the pods of the first worker move twice, and ends with the upgrade", async () => {
+  it("sends evicted pods to upgraded nodes, and ends with the upgrade", async () => {
     await rig.upgrade({ to: "v1.13.9" }).run();
     assert.deepEqual(
       rig.lab.records("node.drain").map(({ details }) => details.evicted),
-      [0, 2, 3, 3],
+      [0, 0, 6, 0],
     );
     assert.deepEqual(await taints(), []);
   });
@@ -38,7 +41,7 @@ describe("the taint of outdated nodes", () => {
   it("is removed if the upgrade stops", async () => {
     const spec = { minAvailable: 6, selector: { matchLabels: labels } };
     rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata, spec });
-    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node21 was not changed/);
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node22 was not changed/);
     assert.ok(rig.calls.some((call) => /patch node node23 .*orrery\/outdated/.test(call)));
     assert.deepEqual(await taints(), []);
   });
