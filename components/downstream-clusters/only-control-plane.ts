@@ -34,7 +34,7 @@ export function onlyControlPlaneProblems(
         path: pathOf(["downstream", "clusters", cluster.name, "controlPlanes"]),
         value: 1,
         message: "this commit would replace the only control plane without a health check, which can lose the cluster",
-        hint: "set it to 3, or let `up` make this change: docs/downstream-clusters.md#by-git",
+        hint: "set it to 3, or let `up` make this change: docs/downstream-clusters.md#return-to-pulumi",
       },
     ),
   );

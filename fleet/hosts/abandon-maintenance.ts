@@ -30,7 +30,7 @@ export function abandonMaintenance({ host, ...place }: ProjectRequest & { host: 
       await vms.unmarkMaintenance(vm).catch((error: unknown) => errors.push(`${node}: ${messageOf(error)}`));
     }
     if (errors.length > 0) {
-      const hint = "first move or delete the VMs of a host that is offline: docs/recovery.md#a-host-is-lost";
+      const hint = "first move or delete the VMs of a host that is offline: docs/lost-nodes.md#a-host-is-lost";
       throw new Error([`some VMs are still marked; ${hint}`, ...errors].join("\n"));
     }
     const clusters = [...new Set(marked.map(({ cluster }) => cluster))];

@@ -92,7 +92,7 @@ async function lossOf(
   const others = new Set([...group.hosts, ...(current?.hosts ?? [])].filter((host) => !hosts.includes(host)));
   if (others.size > 0) {
     throw new UsageError(
-      `${hosts.join(", ")} has the same endpoint as ${[...others].join(", ")}; name all hosts if their whole Proxmox cluster is lost, or see docs/recovery.md#a-host-is-lost`,
+      `${hosts.join(", ")} has the same endpoint as ${[...others].join(", ")}; name all hosts if their whole Proxmox cluster is lost, or see docs/lost-nodes.md#a-host-is-lost`,
     );
   }
   const { urn = "" } =

@@ -80,7 +80,7 @@ export function rejectMoves(before: Files, after: Files): void {
   const moved = objects.map(({ metadata }) => metadata.name);
   if (moved.length === 0) return;
   throw new Error(
-    `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, By Git. Nothing was written`,
+    `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi. Nothing was written`,
   );
 }
 

@@ -116,7 +116,7 @@ export function refusalOf(action: Action, conditions: readonly Condition[], node
   if (obstacles.length === 0) return undefined;
   const commands = obstacles.map(({ next }) => `\`${next}\``).join(" and then ");
   const lost = obstacles.flatMap(({ host, isHostOffline }) =>
-    isHostOffline ? [`; if ${host} does not return, see docs/recovery.md#a-host-is-lost`] : [],
+    isHostOffline ? [`; if ${host} does not return, see docs/lost-nodes.md#a-host-is-lost`] : [],
   );
   return `${obstacles.map(({ text }) => text).join(", and ")}; run ${commands} first${lost.join("")}`;
 }

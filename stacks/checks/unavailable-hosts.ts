@@ -60,7 +60,7 @@ export function undeletableVmFindings(
       .map(
         ({ name, host }) =>
           `cannot delete the VM of ${name}, because host ${host} is offline; to remove the node now and its VM later, ` +
-          `set \`proxmox.hosts.${host}.offline: true\` in orrery:shared; if the host is lost, see docs/recovery.md#a-host-is-lost`,
+          `set \`proxmox.hosts.${host}.offline: true\` in orrery:shared; if the host is lost, see docs/lost-nodes.md#a-host-is-lost`,
       ),
     warnings: waiting.map(
       ({ name, vmId, host }) =>

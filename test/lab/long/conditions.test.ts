@@ -166,7 +166,7 @@ describe("conditions of a cluster in the lab", () => {
       const abandon = () => abandonMaintenance({ lab: true, folder: site.folder, host: "pve03" }, terminal);
       site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve03"] }));
       const { failure = "" } = await play({ run: "fleet rotate" });
-      assert.match(failure, /if pve03 does not return, see docs\/recovery.md#a-host-is-lost/);
+      assert.match(failure, /if pve03 does not return, see docs\/lost-nodes.md#a-host-is-lost/);
       const { failures } = await driftOf(site, "luna");
       assert.deepEqual(failures, ["luna: cannot be compared while pve03 is off for its maintenance"]);
       await assert.rejects(abandon(), /still marked; first move or delete the VMs/);

@@ -1,4 +1,4 @@
-/** "A host is lost" in docs/recovery.md. */
+/** "A host is lost" in docs/lost-nodes.md. */
 import assert from "node:assert/strict";
 import { TestSite } from "../support/site.ts";
 

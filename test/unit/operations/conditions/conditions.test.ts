@@ -119,7 +119,7 @@ describe("the table of conditions", () => {
       refusalOf("up", read({ cp1: { ...off, isOffline: true, maintainedHost: "pve1" } }, ["rotation"])),
       "host pve1 is in maintenance, and the rotation of the Talos certificate authority of luna has not finished; " +
         "run `npm run fleet -- resume pve1` and then `npm run fleet -- rotate luna --talos --kubernetes` first; " +
-        "if pve1 does not return, see docs/recovery.md#a-host-is-lost",
+        "if pve1 does not return, see docs/lost-nodes.md#a-host-is-lost",
     );
   });
 });
