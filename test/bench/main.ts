@@ -4,13 +4,16 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { type DownstreamPreview, measureDownstream } from "./downstream.ts";
+import { runFleet } from "./fleet-run.ts";
 import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 import { measureRecovery } from "./recovery.ts";
-import { aimsTable, linesOf } from "./report.ts";
+import { aimsTable, type Line, linesOf, upgradeLine } from "./report.ts";
+import { writeScenario } from "./scenario.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
+import { measureUpgrade } from "./upgrade.ts";
 
 const help = `Measures the packed package in sites in the lab. Takes more than 20 minutes on two cores.
 
@@ -21,6 +24,7 @@ Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
   --recovery            only the recovery of 6 nodes and the memory for snapshots; writes no page
   --downstream          only previews with 1 and 10 downstream clusters; writes no page
+  --upgrade             only the upgrades of up to 30 nodes; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -34,6 +38,7 @@ const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
     downstream: { type: "boolean" },
+    upgrade: { type: "boolean" },
     recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
     clusters: { type: "string", default: "3,10,100" },
@@ -67,6 +72,7 @@ async function run(): Promise<void> {
     useShellEnvironment();
     print("installing the package");
     install(folder, tarball || pack(folder));
+    if (values.upgrade) return await upgrades(folder);
     const downstream: DownstreamPreview[] = [];
     for (const count of values.downstream || !(quick || tarball || values.recovery) ? [1, 10] : []) {
       print(`downstream clusters: ${count}`);
@@ -104,6 +110,17 @@ async function run(): Promise<void> {
     if (values.keep) print(`kept ${folder}`);
     else rmSync(folder, { recursive: true, force: true });
   }
+}
+
+async function upgrades(folder: string): Promise<void> {
+  const lines: Line[] = [];
+  for (const nodesPerCluster of list(values.nodes).filter((count) => count <= 30)) {
+    print(`upgrade of ${nodesPerCluster} nodes`);
+    const scenario = writeScenario(join(folder, `1x${nodesPerCluster}`), 1, nodesPerCluster);
+    await runFleet(scenario, "up", []);
+    lines.push(...upgradeLine({ nodesPerCluster, upgrade: await measureUpgrade(scenario, scenario.stacks[0] ?? "") }));
+  }
+  console.log(aimsTable(lines));
 }
 
 function one(folder: string, size: { clusters: number; nodes: number }, runs: number): Promise<Measurement> {

@@ -49,7 +49,7 @@ export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [
   ];
 }
 
-function upgradeLine({ nodesPerCluster, upgrade }: Measurement): Line[] {
+export function upgradeLine({ nodesPerCluster, upgrade }: Pick<Measurement, "nodesPerCluster" | "upgrade">): Line[] {
   if (!upgrade) return [];
   const { totalMs, leastMs } = upgrade;
   const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
@@ -127,7 +127,7 @@ function additionalCostLines(nodes: Measurement[]): Line[] {
   return [
     ratioLine(
       "each further resource in a preview",
-      4,
+      2,
       "what the bare engine needs",
       times,
       (ms) => `${ms.toFixed(1)} ms`,
