@@ -72,6 +72,9 @@ export class ClusterApi {
         creationTimestamp: before?.metadata.creationTimestamp ?? timestamp(this.world.clock.nowMs),
       },
     };
+    // The API server's default for a volume that a user creates.
+    if (kind.kind === "PersistentVolume" && !before)
+      stored.spec = { persistentVolumeReclaimPolicy: "Retain", ...stored.spec };
     this.state.objects[key] = stored;
     if (kind.kind === "CustomResourceDefinition") this.define(definedBy(stored));
     this.world.touch();

@@ -97,7 +97,7 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
     kind: "PersistentVolume",
     metadata: { name: volumeName, annotations: { "pv.kubernetes.io/provisioned-by": String(found.provisioner) } },
     spec: {
-      persistentVolumeReclaimPolicy: found.reclaimPolicy,
+      persistentVolumeReclaimPolicy: found.reclaimPolicy ?? "Delete",
       storageClassName: found.metadata.name,
       ...(found.provisioner === "openebs.io/local" && node ? localFolder(api, found, volumeName, node) : { csi }),
       claimRef: { namespace, name, uid },
