@@ -13,7 +13,7 @@ import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
 import { dueNodes } from "../offline/set-aside.ts";
-import { taintOnly } from "../upgrade/outdated-taint.ts";
+import { requireUntainted } from "../upgrade/outdated-taint.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
@@ -101,11 +101,12 @@ export class RolloutEnd {
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
   }
 
-  private async catchUp({ catchUp, rejoin }: NodeOperations): Promise<void> {
+  private async catchUp({ catchUp, rejoin, options }: NodeOperations): Promise<void> {
     const behind = await catchUp.find(rejoin.seen);
     if (behind.length === 0) return;
     await this.args.repairs.requireUpdate();
     await catchUp.run(behind);
+    await new ClusterTools(options.cluster).use(requireUntainted);
   }
 
   private async readmit({ readmission, rejoin }: NodeOperations): Promise<void> {
@@ -197,7 +198,7 @@ export class RolloutEnd {
     } else {
       await this.args.repairs.requireUpdate();
       await this.args.lock.hold();
-      await new ClusterTools(cluster).use((tools) => taintOnly([], tools, log));
+      await new ClusterTools(cluster).use(requireUntainted);
     }
     return names;
   }

@@ -1,6 +1,8 @@
 /**
  * Taints the nodes that wait for their upgrade, so that evicted pods prefer upgraded nodes and move only once. The
- * scheduler still uses a tainted node if no other one fits.
+ * scheduler still uses a tainted node if no other one fits. Rook ignores the effect of a taint: it neither creates nor
+ * updates OSDs on such a node, so the taint must not outlast the upgrade.
+ * Source: github.com/rook/rook, v1.19.8: pkg/operator/k8sutil/node.go (`NodeIsTolerable`).
  */
 import { messageOf } from "../../facts/message.ts";
 import { stopSignal } from "../../machines/tools/run-tool.ts";
@@ -20,13 +22,25 @@ const writesAtOnce = 10;
  * safe without the taint, and every `up` removes one that is left.
  */
 export async function taintOnly(names: readonly string[], tools: Tools, log: (message: string) => void): Promise<void> {
+  await retryTaints(names, tools).catch((error: unknown) => {
+    const result = names.length > 0 ? "pods can move more than once" : "`up` removes it later";
+    log(`cannot update the taint ${outdatedTaint} of the nodes: ${messageOf(error)}; ${result}`);
+  });
+}
+
+/** @throws Error if a node keeps the taint. After a successful run, the next `up` would skip the unchanged stack */
+export async function requireUntainted(tools: Tools): Promise<void> {
+  await retryTaints([], tools).catch((error: unknown) => {
+    throw new Error(`cannot remove the taint ${outdatedTaint} from the nodes: ${messageOf(error)}; run \`up\` again`);
+  });
+}
+
+async function retryTaints(names: readonly string[], tools: Tools): Promise<void> {
   for (let attempt = 1; !stopSignal()?.aborted; attempt += 1) {
     try {
       return await writeTaints(names, tools);
     } catch (error) {
-      if (failedWith(error, "conflict") && attempt < attempts) continue;
-      const result = names.length > 0 ? "pods can move more than once" : "the next `up` removes it";
-      return log(`cannot update the taint ${outdatedTaint} of the nodes: ${messageOf(error)}; ${result}`);
+      if (!failedWith(error, "conflict") || attempt === attempts) throw error;
     }
   }
 }

@@ -68,7 +68,8 @@ export class TalosUpgrade {
   private async upgradeWaves(waves: UpgradeNode[][]): Promise<void> {
     for (const [index, wave] of waves.entries()) {
       const outdated = waves.slice(index).flatMap((each) => each.map(({ node }) => node.name));
-      await taintOnly(outdated, this.tools, this.options.log);
+      // The gate takes the cluster's lock with the first wave, whose pods rarely have an upgraded node to go to.
+      if (index > 0) await taintOnly(outdated, this.tools, this.options.log);
       // Once the new system has started on a node, the next workers write it while this wave reboots.
       const ahead = index > 0 ? (waves[index + 1] ?? []).filter(({ node }) => node.role === "worker") : [];
       const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);

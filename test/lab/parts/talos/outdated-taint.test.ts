@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { LockedError } from "../../../../operations/guards/cluster-lock.ts";
 import { taintOnly } from "../../../../operations/upgrade/outdated-taint.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -44,6 +45,12 @@ describe("the taint of outdated nodes", () => {
     await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node22 was not changed/);
     assert.ok(rig.calls.some((call) => /patch node node23 .*orrery\/outdated/.test(call)));
     assert.deepEqual(await taints(), []);
+  });
+
+  it("is not set while another run has the cluster's lock", async () => {
+    rig.options.lock = { hold: () => Promise.reject(new LockedError("another run has the lock")) };
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /another run has the lock/);
+    assert.ok(!rig.calls.some((call) => call.includes("orrery/outdated")));
   });
 
   it("keeps a taint that someone else sets at the same time", async () => {
