@@ -119,7 +119,8 @@ export class Gate extends Operation<GateOptions> {
         const left = await this.leave(name, false).then(() => "", messageOf);
         throw left ? new Error(`${messageOf(error)}; ${left}`) : error;
       }
-      passage.hasBooted ??= await waitForBoot(node, passage.before?.bootedAt, tools.talosctl, this.options.progress);
+      if (passage.hasBooted === undefined)
+        await waitForBoot(node, passage.before?.bootedAt, tools.talosctl, this.options.progress);
     });
     await this.leave(name);
   }

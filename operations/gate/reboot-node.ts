@@ -20,6 +20,8 @@ interface RebootChanges {
   configuration?: string;
   /** Address in that configuration, which the object `node` gets too. @default unchanged */
   address?: string;
+  /** Extends the wait if it is longer than {@link bootSeconds}. @default 0 */
+  healthTimeoutSeconds?: number;
   /** @default not reported */
   progress?: Progress;
 }
@@ -31,30 +33,36 @@ interface RebootChanges {
 export async function rebootNode(
   node: NodeAddress,
   { talosctl, write }: Tools,
-  { passage, configuration, address, progress }: Permission & RebootChanges,
+  { passage, configuration, address, healthTimeoutSeconds = 0, progress }: Permission & RebootChanges,
 ): Promise<void> {
   const { bootedAt } = passage?.before ?? (await talosctl.machineStatus(node));
   if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
   await talosctl.reboot(node);
   if (address) Object.assign(node, { address, nextAddress: undefined });
-  const hasBooted = await waitForBoot(node, bootedAt, talosctl, progress);
-  if (passage) passage.hasBooted = hasBooted;
-  else if (!hasBooted) {
+  const seconds = Math.max(bootSeconds, healthTimeoutSeconds);
+  const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);
+  if (passage) passage.hasBooted = missing.length === 0;
+  else if (missing.length > 0) {
     throw new Error(
-      `${node.name} has not finished its reboot after ${bootSeconds} seconds; check its console, then run the command again`,
+      `${node.name} has not finished its reboot after ${seconds} seconds; check its console, then run the command again; ` +
+        `last state at ${node.address}: ${missing.join("; ")}`,
     );
   }
 }
 
-/** Returns whether a machine answers from another boot in time. Installers and Proxmox VE also restart machines. */
-export async function waitForBoot(
+/**
+ * Waits until a machine answers from another boot. Installers and Proxmox VE also restart machines.
+ * @returns why it does not; empty if it does
+ */
+export function waitForBoot(
   node: NodeAddress,
   formerBoot: string | undefined,
   talosctl: Talosctl,
   progress?: Progress,
-): Promise<boolean> {
+  seconds = bootSeconds,
+): Promise<string[]> {
   const poll = async (): Promise<Unmet[]> => bootReasons(formerBoot, await observe(() => talosctl.machineStatus(node)));
-  return (await waitUntil(reporting(`waiting for ${node.name}`, progress, poll), bootSeconds)).length === 0;
+  return waitUntil(reporting(`waiting for ${node.name}`, progress, poll), seconds);
 }
 
 /** A node keeps answering for a while after the request, so only the time of its boot shows that it has rebooted. */

@@ -386,7 +386,7 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   /** A control plane that Kubernetes does not know can still be a member of etcd. */
   private async reboot(node: GateNode, { members }: Membership, tools: Tools): Promise<void> {
-    const { cluster, healthTimeoutSeconds } = this.options;
+    const { cluster, healthTimeoutSeconds, progress } = this.options;
     if (members.some(({ hostname }) => hostname === shortName(node.name))) {
       await requireWithin(healthTimeoutSeconds, async () =>
         quorumReasons(
@@ -397,7 +397,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       );
     }
     const before = await tools.talosctl.machineStatus(node);
-    await rebootNode(node, tools, { skipsGate: "not-in-kubernetes", progress: this.options.progress });
+    await rebootNode(node, tools, { skipsGate: "not-in-kubernetes", healthTimeoutSeconds, progress });
     await requireWithin(healthTimeoutSeconds, async () =>
       nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
     );

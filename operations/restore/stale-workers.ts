@@ -56,7 +56,7 @@ export async function restartWorkers(workers: RunningWorker[], tools: Tools, opt
   }
   const reboot = async (node: RunningWorker) => {
     log(`rebooting ${node.name}, because its pods have the state from before the restore`);
-    await rebootNode(node, tools, { skipsGate: "etcd-was-restored" });
+    await rebootNode(node, tools, { skipsGate: "etcd-was-restored", healthTimeoutSeconds });
     await requireWithin(healthTimeoutSeconds, async () => {
       const { stage } = await talosctl.machineStatus(node);
       return stage === "running" ? [] : [`${node.name} has not finished its reboot`];

@@ -30,6 +30,17 @@ describe("the reboot of a node", () => {
         assert.deepEqual(rig.events("node.cordon", "node.drain"), []);
       }));
 
+    it("waits for a longer health timeout, and reports why the node does not answer", () =>
+      withWorker(async (node, tools) => {
+        tools.talosctl.reboot = async () => {
+          tools.talosctl.machineStatus = () => Promise.reject(new Error("certificate signed by unknown authority"));
+        };
+        await assert.rejects(
+          rebootNode(node, tools, { skipsGate: "etcd-was-restored", healthTimeoutSeconds: 2400 }),
+          /after 2400 seconds; .* at fd00:102::21: .*unknown authority/,
+        );
+      }));
+
     it("fails if the node keeps answering from its former boot", () =>
       withWorker(async (node, tools) => {
         tools.talosctl.reboot = async () => {};
