@@ -5,6 +5,6 @@ import { join } from "node:path";
 export function keyFileWarnings(project: string): string[] {
   if (!existsSync(join(project, "backup-key.txt"))) return [];
   return [
-    "backup-key.txt is in the project; move it to your password manager, and create a new key if it was committed",
+    "backup-key.txt is in the site's folder; move it to your password manager, and create a new key if it was committed",
   ];
 }

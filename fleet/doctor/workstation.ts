@@ -36,7 +36,7 @@ export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = pr
     const { repository, name: file } = assetOf(plugin);
     return warning(
       `the plugin ${plugin.name} ${plugin.version} is not installed, so \`up\` fails unless Pulumi can download it`,
-      `run \`${orrery("setup")}\`, or copy its file from the releases of github.com/${repository} and run ` +
+      `run \`${orrery("setup")}\`, or copy its file from github.com/${repository}/releases and run ` +
         `\`${cliWithoutStack("pulumi")} plugin install resource ${plugin.name} ${plugin.version} --file ${file}\``,
     );
   });

@@ -111,7 +111,7 @@ export function newerThan(current: string, published: readonly string[]): string
 /** A page has up to 100 releases, and GitHub allows 60 requests an hour without a login. */
 function releasesWith(repository: string, file: string): Promise<string[]> {
   const { hostname, pathname } = new URL(repository);
-  if (hostname !== "github.com") throw new Unavailable(`cannot list the releases of ${repository}`);
+  if (hostname !== "github.com") throw new Unavailable(`cannot list the versions of ${repository}`);
   return allPages(
     `https://api.github.com/repos${pathname}/releases?per_page=100`,
     (url) => request(url, { accept: "application/vnd.github+json" }, charts),

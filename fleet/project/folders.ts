@@ -23,7 +23,7 @@ export interface Folders {
  */
 export function projectFolder({ folder = siteFolder() }: { folder?: string }): string {
   if (folder === undefined) {
-    throw new UsageError(`no Pulumi.yaml in this folder or above it; create a project with ${orrery("init")}`);
+    throw new UsageError(`no Pulumi.yaml in this folder or above it; create a site with ${orrery("init")}`);
   }
   if (!existsSync(folder)) throw new UsageError(`--folder ${folder} does not exist`);
   if (!statSync(folder).isDirectory()) throw new UsageError(`--folder ${folder} is not a folder`);

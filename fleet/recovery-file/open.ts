@@ -90,7 +90,7 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
 function differenceOf(file: RecoveryFile, engine: Engine): string | undefined {
   const { project, folders, settings } = engine;
   if (file.isLab !== (settings.lab !== undefined)) return `it was saved ${file.isLab ? "with" : "without"} --lab`;
-  if (file.project !== project) return `its project is ${file.project}, but Pulumi.yaml has ${project}`;
+  if (file.project !== project) return `its Pulumi project is ${file.project}, but Pulumi.yaml has ${project}`;
   // A site loses its ID when it moves from the local backend to another one.
   const sites = [file.site, siteName(engine)];
   if (sites[0] !== sites[1] && !sites.includes(project))

@@ -22,7 +22,7 @@ export function clustersSection(view: FleetView): Html {
     <div class="head" aria-hidden="true">${headings.map((heading) => html`<span>${heading}</span>`)}</div>${rows}
   </div>`;
   return html`<section id="clusters"><h2>Clusters</h2>
-    ${rows.length > 0 ? list : html`<p class="dim">The project has no stack file of a cluster.</p>`}
+    ${rows.length > 0 ? list : html`<p class="dim">The site has no stack file of a cluster.</p>`}
   </section>`;
 }
 

@@ -33,7 +33,7 @@ const help = `Checks the values of the catalogue against the charts, and all obj
 Usage
   npm run charts [-- add-ons...] [options]
 
-Downloads every chart at its pinned version and renders it for every cluster of the project with helm, which must be on the PATH.
+Downloads every chart at its pinned version and renders it for every cluster of this repository with helm, which must be on the PATH.
 The check fails for values that a chart does not support, for unsupported Kubernetes versions, and for objects that the Kubernetes
 API would reject, including unknown fields. It also checks the manifests that the Cluster API operator downloads.
 

@@ -104,7 +104,7 @@ async function save(file, { url, expected, target }, signal) {
     const found = hash.digest("hex");
     if (expected && found !== expected) {
       throw new SetupError(
-        `${url} has the checksum ${found}, but the release lists ${expected}; the file was deleted: run the command again`,
+        `${url} has the checksum ${found}, but the published one is ${expected}; the file was deleted: run the command again`,
       );
     }
     renameSync(temporary, target);

@@ -214,7 +214,7 @@ describe("set-up", () => {
       await assert.rejects(downloadAsset(asset, target, env, never), {
         message:
           `${env.ORRERY_GITHUB}/example/tool/releases/download/v1.0.0/tool-linux has the checksum ${sha256("changed")}, ` +
-          `but the release lists ${sha256("binary")}; the file was deleted: run the command again`,
+          `but the published one is ${sha256("binary")}; the file was deleted: run the command again`,
       });
       assert.deepEqual(readdirSync(path.dirname(target)), []);
     });

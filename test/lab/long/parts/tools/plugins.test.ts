@@ -104,7 +104,7 @@ describe("the plugins of the providers", () => {
     contentOf = (name) => archiveOf(name === "command" ? "kubernetes" : name);
     const { stdout, stderr } = await setup();
     assert.match(stdout, /except for these plugins: command;/);
-    assert.match(stderr, /pulumi-resource-command-\S+ has the checksum \w{64}, but the release lists \w{64}/);
+    assert.match(stderr, /pulumi-resource-command-\S+ has the checksum \w{64}, but the published one is \w{64}/);
   });
 
   it("come with a warning from a mirror without checksums, but not if the request for those fails", async () => {
