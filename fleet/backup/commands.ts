@@ -134,7 +134,8 @@ export function drill(found: Drillable, source: Source, cwd: string) {
     const hasSchedule = found.hasJob || !found.downstream;
     const problem = source.from === "latest" && hasSchedule && found.store && (await backupStatus(found.store)).problem;
     if (problem) throw new Error(problem);
-    const counted = await countObjects(file);
+    const lab = process.env.ORRERY_LAB ? await import("../../lab/tools/talosctl/snapshots.ts") : undefined;
+    const counted = lab ? lab.countInSnapshot(file) : await countObjects(file);
     return { snapshot: name, time, ...counted, seconds: Math.ceil((performance.now() - startedMs) / 1000) };
   });
 }

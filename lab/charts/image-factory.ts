@@ -32,7 +32,7 @@ export function isRegistered(world: World, schematic: string): boolean {
 export function keepSchematics(world: World, folder: string): { close(): void } {
   const file = join(folder, "image-factory.json");
   const schematics = world.state.parts.talos?.schematics ?? {};
-  if (world.state.nowMs === 0 && existsSync(file)) Object.assign(schematics, JSON.parse(readFileSync(file, "utf8")));
+  if (existsSync(file)) Object.assign(schematics, JSON.parse(readFileSync(file, "utf8")));
   return { close: () => writeAtomically(file, JSON.stringify(schematics), 0o600) };
 }
 

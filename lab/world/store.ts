@@ -27,7 +27,10 @@ export function openStore(folder: string) {
     release();
     throw error;
   }
-  const state = loaded ?? emptyWorld();
+  // Users delete the world to rehearse a loss. Time goes on, so that later backups are newer than those in the bucket.
+  const clockFile = join(folder, "clock");
+  const lastMs = existsSync(clockFile) ? Number(readFileSync(clockFile, "utf8")) : 0;
+  const state = loaded ?? { ...emptyWorld(), nowMs: lastMs || 0 };
   let timer: NodeJS.Timeout | undefined;
   let unsavedSince: number | undefined;
   let costMs = 0;
@@ -58,6 +61,7 @@ export function openStore(folder: string) {
     closed = true;
     process.removeListener("exit", close);
     save();
+    writeAtomically(clockFile, String(state.nowMs), 0o600);
     release();
   };
   process.once("exit", close);

@@ -35,7 +35,10 @@ export function countObjects(file: string, path = process.env.PATH): Promise<Dri
     const options = { cwd: dirname(await write("drill", "")), env: { PATH: path }, maxBuffer: 2 ** 29 };
     const run = (program: string, ...args: string[]) =>
       promisify(execFile)(program, args, options).catch((error) => {
-        if (error.code === "ENOENT") throw new MissingProgram(`${program} is not on the PATH; install etcd`);
+        if (error.code === "ENOENT")
+          throw new MissingProgram(
+            `${program} is not on the PATH; install etcd, etcdctl and etcdutl in the version that the cluster runs`,
+          );
         throw new Error(`${program} failed: ${lastLine(error.stderr) || error.signal}`);
       });
     await run("etcd", "--version");

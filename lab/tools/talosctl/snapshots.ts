@@ -1,5 +1,7 @@
 /** Snapshots of etcd in the lab: text with the cluster's objects, which ends with its SHA-256 like a real snapshot. */
+
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
 import type { TalosApi } from "../../talos/api.ts";
@@ -52,6 +54,15 @@ export function recover(api: TalosApi, machine: Machine, call: ToolCall, path: s
   if (kubernetes) clustersOf(api)[clusterId] = kubernetes;
   api.world.record("etcd.restore", nodeName);
   return `recovering from snapshot "${path}"\n`;
+}
+
+/** Counts the objects of a snapshot by their kinds, in place of the real etcd, which cannot read it. */
+export function countInSnapshot(file: string): { objects: number; kinds: Record<string, number> } {
+  const [content = ""] = readFileSync(file, "utf8").split("\n", 1);
+  const objects = Object.values<KubernetesObject>(JSON.parse(content).kubernetes?.objects ?? {});
+  const kinds: Record<string, number> = {};
+  for (const { kind } of objects) kinds[kind] = (kinds[kind] ?? 0) + 1;
+  return { objects: objects.length, kinds };
 }
 
 function databaseOf(api: TalosApi, machine: Machine): Buffer {

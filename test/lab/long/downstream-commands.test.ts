@@ -62,10 +62,9 @@ describe("commands for a downstream cluster", () => {
     );
   });
 
-  it("drills that snapshot, up to the start of etcd", () => {
-    // The snapshot is found, decrypted and checked, but those of the lab are text.
-    const [{ error }] = JSON.parse(/^\{.*/ms.exec(fleet(`drill media --key ${key} --json`, 1))?.[0] ?? "").clusters;
-    assert.match(error, /^etcd/);
+  it("drills that snapshot", () => {
+    const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
+    assert.ok(kinds.Namespace > 0);
   });
 
   it("issues credentials, defragments, and collects logs", () => {

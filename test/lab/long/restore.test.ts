@@ -62,9 +62,10 @@ describe("backup and restore in the lab", () => {
     assert.match(JSON.stringify(site.world().parts.kubernetes), /Job\.batch\/talos-backup\/talos-backup-test-/);
     const latest = ["--from", "latest", "--key", key];
     assert.match((await orrery(1, "restore", ...latest)).error, /etcd has a quorum/);
-    // As in the nightly workflow. The snapshot is decrypted and checked, but those of the lab are text.
-    const [{ cluster, error }] = (await runCommand(site, 1, "drill", "--key", key)).clusters;
-    assert.match(`${cluster}: ${error}`, /^luna: etcd/);
+    // As in the nightly workflow.
+    const [{ cluster, kinds }] = (await runCommand(site, 0, "drill", "--key", key)).clusters;
+    assert.equal(cluster, "luna");
+    assert.ok(kinds.Namespace > 0);
     for (const stack of Object.keys(others)) rmSync(otherFile(stack));
 
     const up = async () => (await site.run("up luna --only", silent, { skipUpToDate: true })).stacks;

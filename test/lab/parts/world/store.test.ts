@@ -70,4 +70,14 @@ describe("world on disk", () => {
     assert.throws(() => openStore(folder), /has version 9, but this lab requires version 1/);
     assert.equal(existsSync(join(folder, "world.lock")), false);
   });
+
+  it("keeps the time if a user deletes the world", () => {
+    const first = openStore(folder);
+    first.state.nowMs = 5000;
+    first.close();
+    rmSync(join(folder, "world.json"));
+    const second = openStore(folder);
+    second.close();
+    assert.equal(second.state.nowMs, 5000);
+  });
 });
