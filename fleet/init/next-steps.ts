@@ -20,7 +20,7 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
     ...(site?.summary ?? []),
     local
       ? `Back up ${local}: the state in it will have the keys of your clusters.`
-      : "The state will be in the backend of your Pulumi login: node_modules/orrery/docs/state.md",
+      : `The state will be in the backend of your Pulumi login${hasLogin(folder, env) ? "" : ", once you have one"}: node_modules/orrery/docs/state.md`,
     ...(local && !existsSync(join(local, "passphrase"))
       ? [
           "Also back up the passphrase that your environment has now: it is not in that folder, and every command needs it.",

@@ -144,7 +144,7 @@ function afterEmptyStart(before: Before): Report["missing"] {
         : "it had no backup",
     })),
     ...downstream.map(({ name, items }) => ({
-      item: `${items.length > 0 ? "other data" : "data"} of the downstream cluster ${name}`,
+      item: `${items.length > 0 ? "any other data" : "data"} of the downstream cluster ${name}`,
       reason: items.length > 0 ? "its setting backup does not list it" : "Cluster API creates it empty",
     })),
     { item: "objects that are in neither Git nor the stack file", reason: "etcd has started empty" },

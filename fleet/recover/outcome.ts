@@ -132,11 +132,14 @@ function clusterResult(step: ClusterRecovery): string[] {
   const { cluster, error, restored = [], kept = [], isComplete, warnings } = step;
   if (error !== undefined) return [`${cluster}: failed: ${error.replaceAll("\n", "\n  ")}`];
   if (step.action === "blocked") return [`${cluster}: not recovered: ${step.reason}`];
+  // `up` warns about each restore, because it is unexpected there.
+  const isListed = (text: string): boolean =>
+    restored.some(({ time }) => text.endsWith(` was restored from its backup of ${time}`));
   const done = step.newKeys ? "recovered with new keys" : step.action === "none" ? "no node was changed" : "recovered";
   return [
     `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : done}`,
     ...restored.map(({ item, time }) => `  restored ${item} from its backup of ${time}`),
     ...kept.map(({ item }) => `  kept the data of ${item}`),
-    ...warnings.map((text) => `  warning: ${text}`),
+    ...warnings.filter((text) => !isListed(text)).map((text) => `  warning: ${text}`),
   ];
 }

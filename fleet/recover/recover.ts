@@ -1,4 +1,5 @@
 /** The command `recover`: opens the recovery file, plans, brings back the states, and then each cluster. */
+
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
@@ -9,6 +10,7 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { once } from "../../operations/nodes/node-operations.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { markRehearsal } from "../backend/rehearsal-backend.ts";
+import { dataTimeMs } from "../backup/data-status.ts";
 import { timeOf } from "../backup/restore-point.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -115,11 +117,16 @@ function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: Keys
   if (!findings) return { cluster, ...step, warnings, newKeys };
   const { journal, data, plan, snapshot } = findings;
   const { restored, kept = [], missing } = dataReportOf({ cluster, journal, data, ...itemsIn(plan) });
-  const aged = <T extends { time: string }>(each: T) => ({
+  const aged = <T extends { time: string }>(each: T, nowMs: number) => ({
     ...each,
-    ageSeconds: Math.max(0, Math.round((Date.now() - Date.parse(each.time)) / 1000)),
+    ageSeconds: Math.max(0, Math.round((nowMs - Date.parse(each.time)) / 1000)),
   });
-  const planned = { snapshot: snapshot && aged(snapshot), restored: restored.map(aged), kept, missing };
+  const planned = {
+    snapshot: snapshot && aged(snapshot, Date.now()),
+    restored: restored.map((each) => aged(each, dataTimeMs())),
+    kept,
+    missing,
+  };
   return { cluster, ...step, warnings, newKeys, planned };
 }
 

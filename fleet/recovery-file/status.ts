@@ -47,7 +47,7 @@ export function conflictRemedy(): string {
 }
 
 export function missingRemedy(): string {
-  return `set backup in orrery:shared, or run ${orrery("backup --to <folder> --public-key <key>")}`;
+  return `set backup in orrery:shared, or run ${orrery("backup --to <path> --public-key <key>")}`;
 }
 
 /** For a site with a deployed stack. */
@@ -97,7 +97,7 @@ async function statusInBucket(engine: Engine, destination: Destination): Promise
 
 async function statusOfExport(engine: Engine, gap?: string): Promise<RecoveryStatus> {
   const saved = lastExport(engine.folders);
-  if (saved) return compare(saved, versionsOf(await readStates(engine)), `run ${orrery("backup --to <folder>")}`);
+  if (saved) return compare(saved, versionsOf(await readStates(engine)), `run ${orrery("backup --to <path>")}`);
   return { state: "missing", problem: { message: gap ?? "the recovery file is missing", fix: missingRemedy() } };
 }
 
