@@ -27,7 +27,7 @@ export function openStore(folder: string) {
     release();
     throw error;
   }
-  // Users delete the world to rehearse a loss. Time goes on, so that later backups are newer than those in the bucket.
+  // Users delete the world to rehearse a loss. Time continues, so that later backups are newer than those in the bucket.
   const clockFile = join(folder, "clock");
   const lastMs = existsSync(clockFile) ? Number(readFileSync(clockFile, "utf8")) : 0;
   const state = loaded ?? { ...emptyWorld(), nowMs: lastMs || 0 };
