@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { commandsPage } from "../../../fleet/commands-page.ts";
+import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
 import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
