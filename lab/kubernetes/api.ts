@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { mergeValues } from "../../catalogue/merge.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
@@ -66,8 +67,8 @@ export class ClusterApi {
         ...admitted.metadata,
         ...(namespace === undefined ? {} : { namespace }),
         ...(admitted.spec === undefined ? {} : { generation: generationOf(before, admitted) }),
-        // A rebuilt cluster repeats the revisions, but never a UID.
-        uid: before?.metadata.uid ?? uidOf(`${key} ${this.world.clock.nowMs}`, this.state.revision),
+        // A new UID is how Orrery notices a rebuilt cluster. After a loss, revisions and even the time can repeat.
+        uid: before?.metadata.uid ?? randomUUID(),
         resourceVersion: String(this.state.revision),
         creationTimestamp: before?.metadata.creationTimestamp ?? timestamp(this.world.clock.nowMs),
       },
@@ -326,10 +327,6 @@ export function encodedData({ data, stringData }: Yaml): Record<string, unknown>
   const texts = Object.entries(stringData ?? {});
   const encoded = texts.map(([key, value]) => [key, Buffer.from(String(value)).toString("base64")]);
   return { ...data, ...Object.fromEntries(encoded) };
-}
-
-function uidOf(key: string, revision: number): string {
-  return sha256(`${key}@${revision}`).replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, "$1-$2-4$3-8$4-$5");
 }
 
 /** Kinds of a definition: `<group>/<version>/<Kind>` to whether the kind lives in namespaces. */

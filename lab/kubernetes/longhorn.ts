@@ -5,6 +5,7 @@
  * `shouldEvictReplica`), volume_controller.go, volume_eviction_controller.go; webhook/resources/node/validator.go (the
  * object of a deleted node stays).
  */
+import { randomUUID } from "node:crypto";
 import { diskWith, type Files } from "../talos/files.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
@@ -47,7 +48,7 @@ function checkDisk(api: ClusterApi, running: RunningNode, namespace: string): Di
   const { path } = node.spec?.disks?.default ?? disks.default;
   const files = diskWith(api.world.state, running, path);
   if (!files) return [];
-  const uuid = files[`${path}/longhorn-disk.cfg`] ?? `${name}-${api.world.clock.nowMs}`;
+  const uuid = files[`${path}/longhorn-disk.cfg`] ?? randomUUID();
   files[`${path}/longhorn-disk.cfg`] = uuid;
   const diskUUID = node.status?.diskStatus?.default?.diskUUID || uuid;
   const state = diskUUID === uuid ? { status: "True" } : { status: "False", reason: "DiskFilesystemChanged" };

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../talos/interface.ts";
 
 /** State of a workload: requirements of its pods, and when they are ready. */
@@ -169,7 +170,7 @@ export function newCluster(): ClusterState {
     objects[`Namespace.//${name}`] = {
       apiVersion: "v1",
       kind: "Namespace",
-      metadata: { name, uid: `born-${name}`, resourceVersion: "1", labels: { "kubernetes.io/metadata.name": name } },
+      metadata: { name, uid: randomUUID(), resourceVersion: "1", labels: { "kubernetes.io/metadata.name": name } },
       status: { phase: "Active" },
     };
   }
