@@ -53,6 +53,13 @@ describe("the taint of outdated nodes", () => {
     assert.ok(!rig.calls.some((call) => call.includes("orrery/outdated")));
   });
 
+  it("is not taken from the run that has the lock", async () => {
+    await withTools((tools) => taintOnly(["node23"], tools, assert.fail));
+    rig.options.lock = { hold: () => Promise.reject(new LockedError("another run has the lock")) };
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /another run has the lock/);
+    assert.deepEqual(await taints(), ["node23 orrery/outdated"]);
+  });
+
   it("keeps a taint that someone else sets at the same time", async () => {
     await withTools(async (tools) => {
       const api = await tools.kubectl();
