@@ -87,7 +87,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       requireTools(cluster.talos);
     } catch (error) {
       // An `up` without changes to nodes does not need this check.
-      log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`);
+      log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`, { reason: "postponed" });
       return;
     }
     await this.tools.use(async (tools) => {
@@ -257,7 +257,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       tools,
     );
     if (lost.length === 0) {
-      log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
+      log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`, { reason: "postponed" });
       return undefined;
     }
     if (2 * lost.length + offlineMembers(cluster).length < controlPlanesOf(cluster.nodes).length) {

@@ -44,6 +44,8 @@ describe("a taint that an upgrade has left, in the lab", () => {
     await publish("v1.13.8");
     const { stacks } = await up({ ...patch, argument: '"taints":[]', kind: "error" });
     assert.match(JSON.stringify(stacks.map(({ failure }) => failure)), /cannot remove the taint orrery\/outdated/);
+    // A run that cannot read the nodes must not let the next one skip the stack.
+    assert.ok((await up({ provider: "kubectl", operation: "get", argument: "nodes", kind: "error" })).ok);
     assert.ok(await isTainted());
     assert.ok((await up()).ok);
     assert.equal(await isTainted(), false);
