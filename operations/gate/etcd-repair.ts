@@ -46,7 +46,7 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
     if (missing.length > 0) throw notHealthy(options, node, { reboot: true, cordoned: false }, missing);
   };
   const [before, hasData] = [await talosctl.machineStatus(node), await talosctl.hasEtcdData(node)];
-  await rebootNode(node, tools, { skipsGate: "etcd-is-down", configuration: next, progress });
+  await rebootNode(node, tools, { skipsGate: "etcd-is-down", configuration: next, healthTimeoutSeconds, progress });
   if (!hasData) return true;
   await waitFor(async () =>
     (await keepsRunning(node, talosctl))

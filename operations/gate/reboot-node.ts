@@ -1,4 +1,5 @@
 /** The only place that asks Talos for a reboot. */
+import { settingsPlace } from "../../config/command-name.ts";
 import { type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
@@ -43,9 +44,12 @@ export async function rebootNode(
   const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);
   if (passage) passage.hasBooted = missing.length === 0;
   else if (missing.length > 0) {
+    const revert = configuration
+      ? `if its new configuration is the cause, revert the change in ${settingsPlace()}; `
+      : "";
     throw new Error(
       `${node.name} has not finished its reboot after ${seconds} seconds; check its console, then run the command again; ` +
-        `last state at ${node.address}: ${missing.join("; ")}`,
+        `${revert}last state at ${node.address}: ${missing.join("; ")}`,
     );
   }
 }

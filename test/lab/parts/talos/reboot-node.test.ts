@@ -41,6 +41,16 @@ describe("the reboot of a node", () => {
         );
       }));
 
+    it("names a staged configuration as a possible cause", () =>
+      withWorker(async (node, tools) => {
+        tools.talosctl.reboot = async () => {};
+        const configuration = await rig.optionsWith({}).machineConfiguration(node.name);
+        await assert.rejects(
+          rebootNode(node, tools, { skipsGate: "etcd-is-down", configuration }),
+          /if its new configuration is the cause, revert the change in /,
+        );
+      }));
+
     it("fails if the node keeps answering from its former boot", () =>
       withWorker(async (node, tools) => {
         tools.talosctl.reboot = async () => {};
