@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
+import { pluralOf } from "../../kubernetes/kinds.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { Machine } from "../../talos/state.ts";
@@ -61,7 +62,7 @@ export function countInSnapshot(file: string): { objects: number; kinds: Record<
   const [content = ""] = readFileSync(file, "utf8").split("\n", 1);
   const objects = Object.values<KubernetesObject>(JSON.parse(content).kubernetes?.objects ?? {});
   const kinds: Record<string, number> = {};
-  for (const { kind } of objects) kinds[kind] = (kinds[kind] ?? 0) + 1;
+  for (const { kind } of objects) kinds[pluralOf(kind)] = (kinds[pluralOf(kind)] ?? 0) + 1;
   return { objects: objects.length, kinds };
 }
 

@@ -64,7 +64,7 @@ describe("commands for a downstream cluster", () => {
 
   it("drills that snapshot", () => {
     const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
-    assert.ok(kinds.Namespace > 0);
+    assert.ok(kinds.namespaces > 0);
   });
 
   it("issues credentials, defragments, and collects logs", () => {

@@ -65,7 +65,7 @@ describe("backup and restore in the lab", () => {
     // As in the nightly workflow.
     const [{ cluster, kinds }] = (await runCommand(site, 0, "drill", "--key", key)).clusters;
     assert.equal(cluster, "luna");
-    assert.ok(kinds.Namespace > 0);
+    assert.ok(kinds.namespaces > 0);
     for (const stack of Object.keys(others)) rmSync(otherFile(stack));
 
     const up = async () => (await site.run("up luna --only", silent, { skipUpToDate: true })).stacks;
