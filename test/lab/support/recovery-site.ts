@@ -22,10 +22,11 @@ export async function addBucket(site: Site): Promise<string> {
   return file;
 }
 
-/** Deletes the lab's machines, hosts and states. Only the bucket, Git and the Image Factory remain. */
+/** Deletes the lab's machines, hosts and states. Only the bucket, Git and the Image Factory remain, and time goes on. */
 export async function loseEverything({ folder }: { folder: string }): Promise<void> {
   const lab = join(folder, ".orrery/lab");
   for (const name of await readdir(lab)) {
-    if (!["buckets", "repositories", "image-factory.json"].includes(name)) rmSync(join(lab, name), { recursive: true });
+    if (!["buckets", "clock", "repositories", "image-factory.json"].includes(name))
+      rmSync(join(lab, name), { recursive: true });
   }
 }
