@@ -22,7 +22,7 @@ export async function addBucket(site: Site): Promise<string> {
   return file;
 }
 
-/** Deletes the lab's machines, hosts and states. Only the bucket, Git and the Image Factory remain, and time goes on. */
+/** Deletes the lab's machines, hosts and states. Only the bucket, Git and the Image Factory remain, and time continues. */
 export async function loseEverything({ folder }: { folder: string }): Promise<void> {
   const lab = join(folder, ".orrery/lab");
   for (const name of await readdir(lab)) {
