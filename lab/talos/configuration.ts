@@ -31,6 +31,14 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     ...((machine.network?.interfaces ?? []).flatMap(withVlans).some(({ dhcp }: Yaml) => dhcp === true)
       ? { usesDhcp: true }
       : {}),
+    uplink: {
+      gateways: [...(machine.network?.interfaces ?? []).flatMap(withVlans), ...documents]
+        .flatMap((link) => link.routes ?? [])
+        .flatMap((route) => route.gateway ?? []),
+      nameServers: machine.network?.nameservers,
+      timeServers: machine.time?.disabled ? [] : machine.time?.servers,
+      bootTimeout: machine.time?.bootTimeout,
+    },
     etcdSubnets: cluster.etcd?.advertisedSubnets ?? [],
     osCa: keep(machine.ca?.crt ?? ""),
     kubernetesCa: keep(cluster.ca?.crt ?? ""),

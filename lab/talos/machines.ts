@@ -8,6 +8,7 @@ import type { Etcd } from "./etcd.ts";
 import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
+import { registryError } from "./uplink.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
@@ -198,7 +199,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
     const canInstall = facts && image && installDiskOf(hardware, facts);
-    const canPull = hasUplink(part, machine);
+    const canPull = !registryError(part, machine, image ?? "");
     if (canInstall && !canPull && world.clock.nowMs < machine.phaseSinceMs + durationsMs.pull) {
       world.clock.schedule(durationsMs.install, "talos.phase", hardware.key);
       return;
@@ -288,10 +289,6 @@ export function talosVersionOf(machine: Machine): string {
 export function platformModeOf(machine: Machine): "cloud" | "metal" {
   const platform = machine.installed?.platform ?? machine.hardware.bootImage?.platform;
   return platform === "nocloud" ? "cloud" : "metal";
-}
-
-export function hasUplink({ withoutUplink = [] }: TalosPart, machine: Machine): boolean {
-  return !withoutUplink.includes("*") && !withoutUplink.includes(nameOf(machine));
 }
 
 /** Returns the configuration that a machine uses. It already does while it installs Talos. */

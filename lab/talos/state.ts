@@ -18,6 +18,8 @@ export interface ConfigurationFacts
   addresses: string[];
   /** Whether the machine keeps the IPv4 address that it had in maintenance mode. @default false */
   usesDhcp?: boolean;
+  /** The servers that it names. `timeServers` is empty if the time is not synchronized. @default those of Talos */
+  uplink?: { gateways: string[]; nameServers?: string[]; timeServers?: string[]; bootTimeout?: string };
   /** Ranges from which etcd advertises addresses; empty for all. */
   etcdSubnets: string[];
   /** Key of the Talos API's CA in `authorities`. */
@@ -201,6 +203,8 @@ export interface TalosPart {
   schematics: Record<string, string>;
   /** Names of the nodes that reach no server outside their network, or `*` for all. @default none */
   withoutUplink?: string[];
+  /** Gateways, name servers and time servers that do not exist or do not answer. @default none */
+  deadServers?: string[];
 }
 
 declare module "../world/state.ts" {

@@ -38,7 +38,7 @@ export interface MachineStatus {
   /** `running`, `booting`, `rebooting`, `maintenance`, ... */
   stage: string;
   ready: boolean;
-  unmetConditions: string[];
+  unmetConditions: { name: string; reason: string }[];
   /** Changes with every boot. */
   bootedAt: string;
 }
@@ -341,11 +341,10 @@ export class Talosctl {
 
 function statusIn(output: string): MachineStatus {
   const { metadata, spec } = JSON.parse(output);
-  const unmet: { name: string }[] = spec?.status?.unmetConditions ?? [];
   return {
     stage: spec?.stage ?? "unknown",
     ready: spec?.status?.ready === true,
-    unmetConditions: unmet.map(({ name }) => name),
+    unmetConditions: spec?.status?.unmetConditions ?? [],
     bootedAt: metadata?.created ?? "",
   };
 }

@@ -132,9 +132,10 @@ async function observe(
       return because(`${name} has not reported to Kubernetes since its reboot`);
     if (waitsForNetwork(seen)) return { reasons: [], processes };
     if (!seen.ready) return because(unreadyReason(name, seen.message));
+    if (status.ready) return { reasons: [], processes };
+    const unmet = status.unmetConditions.map((condition) => condition.name).join(", ");
     // Talos also counts the waiting scheduler.
-    const isReady = status.ready || (waitsForApi && status.unmetConditions.join() === "staticPods");
-    if (!isReady) return because(`${name} waits for ${status.unmetConditions.join(", ") || "its conditions"}`);
+    if (!waitsForApi || unmet !== "staticPods") return because(`${name} waits for ${unmet || "its conditions"}`);
     return { reasons: [], processes };
   } catch (error) {
     return because(unmetBy(error));

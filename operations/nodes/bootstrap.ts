@@ -12,8 +12,8 @@ import { kubectlFor } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { describeCause, diagnoseNode, isFault } from "../picture/node-causes.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
-import { obstaclesOf } from "./obstacles.ts";
 
 /**
  * Bootstraps the first control plane, but only if all control planes report that they have no etcd cluster.
@@ -113,7 +113,9 @@ export async function waitForKubernetes(
   }, request.timeoutSeconds);
   if (missing.length === 0) return;
   for (const node of request.controlPlanes) {
-    missing.push(...(await obstaclesOf(node, talosctl)).map((obstacle) => `${node.name}: ${obstacle}`));
+    missing.push(
+      ...(await diagnoseNode(node, talosctl)).filter(isFault).map((cause) => `${node.name}: ${describeCause(cause)}`),
+    );
   }
   throw new AdvisedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +

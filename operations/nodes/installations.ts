@@ -9,7 +9,7 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { isVerbose, reporting, summarize } from "../clients/progress.ts";
 import { findMachine, type Machine } from "../picture/find-machine.ts";
-import { obstaclesOf, withoutError } from "./obstacles.ts";
+import { describeCause, diagnoseNode, isFault, summarizeCause } from "../picture/node-causes.ts";
 
 export interface InstallationOptions
   extends Pick<OperationOptions, "healthTimeoutSeconds" | "log" | "progress" | "machineConfiguration"> {}
@@ -64,7 +64,8 @@ export class Installations {
     const isInstalling = found?.status.stage === "installing";
     const isAwaited = isInstalling || (!found && this.attempts.has(node.name));
     if (reason === undefined && !isAwaited) return [];
-    const obstacles = found ? await obstaclesOf(node, this.tools.talosctl) : [];
+    const causes = found ? await diagnoseNode(node, this.tools.talosctl, { status: found.status }) : [];
+    const obstacles = causes.filter(isFault).map(describeCause);
     if (isInstalling) this.attempts.set(node.name, obstacles.length > 0 ? { ...attempt, obstacles } : attempt);
     const state = isInstalling
       ? "it is installing Talos"
@@ -73,8 +74,8 @@ export class Installations {
     const phase = stage === "running" ? "joining the cluster" : stage;
     return [
       {
-        text: `${node.name}: ${[describeUnmet(state), ...obstacles].join(", and ")}`,
-        summary: `${node.name}: ${[summarize(state), ...obstacles.map(withoutError)].join(", and ")}`,
+        text: `${node.name}: ${[describeUnmet(state), ...causes.map(describeCause)].join(", and ")}`,
+        summary: `${node.name}: ${[summarize(state), ...causes.map(summarizeCause)].join(", and ")}`,
         node: node.name,
         phase: obstacles.length > 0 ? undefined : phase,
       },

@@ -2,6 +2,8 @@ import { TalosError } from "../../talos/errors.ts";
 import { kubeletServiceOf } from "../../talos/kubelets.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
+import { connectionError } from "../../talos/uplink.ts";
+import { timestamp } from "../../world/clock.ts";
 import type { World } from "../../world/world.ts";
 import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
 import { goDuration, table } from "../table.ts";
@@ -18,10 +20,10 @@ import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
   values:
-    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace",
+    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check",
   switches:
     "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
-  short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
+  short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure", k: "kubernetes" },
 };
 
 /** Time to wait for a node that restarts. */
@@ -53,6 +55,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return listFolder(session("error fetching logs"), words[0]);
       case "dmesg":
         return kernelLog(api, session("error getting dmesg"));
+      case "time":
+        return explain("error fetching time", () => time(session(), lastOf(parsed, "check")));
       case "logs":
         return session("error fetching logs").machine.logs?.[words[0] ?? ""] ?? "";
       case "containers":
@@ -100,6 +104,18 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   function version({ node, machine }: Session, isInsecure = false): string {
     if (isInsecure) throw new TalosError("Unimplemented", "API is not implemented in maintenance mode");
     return `Client:\n\tTag:         lab\nServer:\n\tNODE:        ${node}\n\tTag:         ${talosVersionOf(machine)}\n`;
+  }
+
+  /** Source: github.com/siderolabs/talos, v1.13.9: v1alpha1_time.go (`TimeCheck`). */
+  function time({ node, machine }: Session, server: string | undefined): string {
+    if (server === undefined) throw new ToolFailure("the lab requires the flag --check");
+    const error = connectionError(api.part, machine, server, 123);
+    if (error) throw new TalosError("Unknown", `error querying NTP server "${server}": ${error}`);
+    const now = timestamp(world.clock.nowMs);
+    return table([
+      ["NODE", "NTP-SERVER", "NODE-TIME", "NTP-SERVER-TIME"],
+      [node, server, now, now],
+    ]);
   }
 
   function service({ node, machine }: Session, [id, action]: string[]): string {

@@ -4,8 +4,9 @@ import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
-import { addressesOf, hasUplink } from "../../talos/machines.ts";
+import { addressesOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
+import { timeError, timeServersOf } from "../../talos/uplink.ts";
 import { volumeStatuses } from "../../talos/volumes.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
@@ -47,7 +48,12 @@ const kinds: Record<string, Kind> = {
   timestatus: {
     type: "TimeStatuses.v1alpha1.talos.dev",
     namespace: "runtime",
-    items: (api, machine) => ({ node: { synced: hasUplink(api.part, machine) } }),
+    items: (api, machine) => ({ node: { synced: !timeError(api.part, machine) } }),
+  },
+  timeservers: {
+    type: "TimeServerStatuses.net.talos.dev",
+    namespace: "network",
+    items: (_api, machine) => ({ timeservers: { timeServers: timeServersOf(machine) } }),
   },
   links: {
     type: "LinkStatuses.net.talos.dev",

@@ -4,7 +4,7 @@ import { decode } from "../../talos/client-credentials.ts";
 import { TalosError } from "../../talos/errors.ts";
 
 const reads =
-  /^(version|get (?!machineconfig|mc\b)|service \S+$|etcd (members|status|alarm list)|list|dmesg|logs|containers)/;
+  /^(version|get (?!machineconfig|mc\b)|service \S+$|etcd (members|status|alarm list)|list|time|dmesg|logs|containers)/;
 
 const allowed: Record<string, RegExp[]> = {
   "os:admin": [/^/],

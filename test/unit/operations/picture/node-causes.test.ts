@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { obstaclesIn } from "../../../../operations/nodes/obstacles.ts";
+import { causesIn, describeCause, type NodeReport } from "../../../../operations/picture/node-causes.ts";
 
 const [schematic, digest] = ["b92fda38".repeat(8), "21074258".repeat(8)];
 const image = `factory.talos.dev/nocloud-installer/${schematic}@sha256:${digest}`;
@@ -13,7 +13,37 @@ const pull = (cause: string) =>
 const time = (error: string) =>
   `time query error {"component": "controller-runtime", "controller": "time.SyncController", "server": "time.cloudflare.com", "error": "${error}"}`;
 
-describe("obstacles of an installation", () => {
+const installing: NodeReport["status"] = { stage: "installing", unmetConditions: [] };
+const obstaclesIn = (log: string, hasTime: boolean, status = installing): string[] =>
+  causesIn({ name: "a", address: "192.0.2.9" }, { status, log, hasTime }).map(describeCause);
+
+describe("the causes that Talos reports", () => {
+  it("reads the failed lookup of Talos 1.13, and tells a wrong name from a silent DNS server", () => {
+    const causeOf = (error: string) =>
+      obstaclesIn(
+        log(`failed looking up "ntp", ignored {"error": "lookup ntp on 127.0.0.53:53: ${error}"}`),
+        false,
+      ).join();
+    assert.match(causeOf("server misbehaving"), /reach its DNS servers.*`dnsServers`/);
+    assert.match(causeOf("no such host"), /check the name of its time servers, or set `ntpServers`/);
+  });
+
+  it("names the first unmet condition, and no pull that has failed long ago", () => {
+    const unmetConditions = [
+      { name: "services", reason: "kubelet not running" },
+      { name: "staticPods", reason: "kube-system/kube-apiserver-a not ready" },
+    ];
+    const lines = log(pull("EOF")) + log("service[kubelet](Waiting)").replace("12-27", "12-28");
+    assert.deepEqual(obstaclesIn(lines, true, { stage: "running", unmetConditions }), [
+      'Talos reports "kubelet not running" (if that lasts, see `talosctl -n 192.0.2.9 services`)',
+    ]);
+  });
+
+  it("shows neither the credentials in a URL nor control characters", () => {
+    const [text = ""] = obstaclesIn(log(pull('Get "https://me:secret@example.net/a?token=secret": \u001b[2J')), true);
+    assert.ok(text.includes('Get "https://example.net/a": \\u001b[2J'), text);
+  });
+
   it("has the last error of a pull, without repetitions", () => {
     const lines = [pull("EOF"), pull(`unexpected status from HEAD request to ${url}: 503 Service Unavailable`)];
     assert.deepEqual(obstaclesIn(log(...lines), true), [
