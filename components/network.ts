@@ -16,6 +16,8 @@ import { applyCommand, changedLines, removeCommand, routerScript } from "./netwo
 import type { VyosPlan } from "./network/router-vyos.ts";
 import { planSdn, type SdnPlan } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
+import type { ComposedArgs, ComposedOptions } from "./stack-plan.ts";
+import { type GivenOptions, wire } from "./wiring.ts";
 
 export interface NetworkArgs extends WithGroups {
   addresses: AddressPlan;
@@ -62,7 +64,12 @@ export class Network extends pulumi.ComponentResource {
   readonly routerConfiguration: RouterConfiguration;
   private readonly group?: { rules: number; resources: GroupLegacy[] };
 
-  constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
+  /** @param name `plan.name` */
+  constructor(name: string, args: ComposedArgs, opts?: ComposedOptions);
+  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
+  constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions);
+  constructor(name: string, given: ComposedArgs | NetworkArgs, options?: GivenOptions) {
+    const { args, opts, created } = wire<NetworkArgs>("Network", name, given, options);
     super(types.network, name, {}, opts);
     const zone = args.shared.sdn?.zone;
     const sdn = zone ? planSdn(args.addresses, zone) : undefined;
@@ -85,6 +92,7 @@ export class Network extends pulumi.ComponentResource {
     this.group = group;
     this.routerConfiguration = routerConfiguration(facts);
     this.registerOutputs({});
+    created?.(this);
   }
 
   /**

@@ -19,11 +19,20 @@ import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { sendReport, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
+import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
+import { type AddonSummary, addonSummaries, type ComposedArgs, type ComposedOptions } from "./stack-plan.ts";
 import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
+import type { TalosCluster } from "./talos-cluster.ts";
+import { type GivenOptions, wire } from "./wiring.ts";
 
 type Dependency = pulumi.Input<pulumi.Resource>;
 
+export interface ComposedAddonsArgs extends ComposedArgs {
+  cluster: TalosCluster;
+}
+
+/** The complete arguments, which Orrery derives from {@link ComposedAddonsArgs}. */
 export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed"> {
   /** Names of removed add-ons whose volumes can be deleted. @default none */
   allowDataLoss?: readonly string[];
@@ -50,14 +59,15 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
  * Pulumi always manages namespaces, Secrets and additional objects itself, so they do not change when an add-on moves
  * to another delivery. An add-on only waits for its dependencies, so independent ones are applied in parallel.
  *
- * With the option `dependsOn`, it waits until the cluster is available. Also set `deletedWith: <the cluster>`: when the
- * whole cluster is deleted, its add-ons are only removed from the state, and an unavailable API does not block the
- * destruction. As a result, objects outside the cluster are kept, such as disks of persistent volumes. An add-on that
- * is disabled while the cluster exists is removed.
+ * When the whole cluster is deleted, its add-ons are only removed from the state (`deletedWith`), so that an unavailable
+ * API does not block the destruction. As a result, objects outside the cluster are kept, such as disks of persistent
+ * volumes. An add-on that is disabled while the cluster exists is removed.
  */
 export class PlatformAddons extends pulumi.ComponentResource {
   /** Kubernetes provider of the cluster, for other objects. */
   readonly kubernetes: pulumi.ProviderResource;
+  /** The planned add-ons, in the order of their installation. */
+  readonly addons: AddonSummary[];
   private readonly name: string;
   private readonly args: PlatformAddonsArgs;
   private readonly opts: pulumi.CustomResourceOptions;
@@ -69,11 +79,17 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private readonly applied = new Map<string, pulumi.Resource[]>();
   private readonly backups?: BackupSteps;
 
-  constructor(name: string, args: PlatformAddonsArgs, opts: pulumi.ComponentResourceOptions = {}) {
+  /** @param name `plan.name` */
+  constructor(name: string, args: ComposedAddonsArgs, opts?: ComposedOptions);
+  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
+  constructor(name: string, args: PlatformAddonsArgs, opts?: pulumi.ComponentResourceOptions);
+  constructor(name: string, given: ComposedAddonsArgs | PlatformAddonsArgs, options?: GivenOptions) {
+    const { args, opts, created } = wire<PlatformAddonsArgs>("PlatformAddons", name, given, options);
     super(types.platformAddons, name, {}, opts);
     this.name = name;
     this.args = args;
-    this.kubernetes = this.createProvider(opts.dependsOn);
+    this.kubernetes = this.createProvider(created ? opts.dependsOn : afterCharts(args, opts.dependsOn));
+    this.addons = addonSummaries(args.addons);
     this.opts = { parent: this, provider: this.kubernetes };
     const { allowDataLoss = [], deployed = new DeployedStack([], args.destroying) } = args;
     this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed });
@@ -86,6 +102,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
     this.registerOutputs(args.startedCharts ? { startedCharts: args.startedCharts } : {});
+    created?.(this);
   }
 
   private createProvider(dependsOn: pulumi.ComponentResourceOptions["dependsOn"]): Provider {

@@ -4,6 +4,8 @@ import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/t
 import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import type { AddonPlan } from "../catalogue/addon.ts";
+import { machineRequirements } from "../catalogue/plan/addon-plan.ts";
 import { unfinished } from "../facts/canaries.ts";
 import { withEndpoint } from "../facts/endpoint.ts";
 import type { NodePlan, UpgradeTimes } from "../facts/facts.ts";
@@ -33,6 +35,8 @@ import { NodeHooks } from "../operations/nodes/node-hooks.ts";
 import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import type { PlannedSystems } from "../operations/upgrade/catch-up.ts";
+import type { Network } from "./network.ts";
+import { type ClusterVersions, type ComposedArgs, type ComposedOptions, versionsOf } from "./stack-plan.ts";
 import { type ConfigurationArgs, renderConfigurations } from "./talos-cluster/configurations.ts";
 import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { frozenConfiguration } from "./talos-cluster/frozen-configuration.ts";
@@ -40,10 +44,20 @@ import { metalEndpoint } from "./talos-cluster/metal-endpoint.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
 import { PublicRecords } from "./talos-cluster/public-records.ts";
+import type { TalosImage } from "./talos-image.ts";
+import { type GivenOptions, wire } from "./wiring.ts";
 
 export type { NodeSummary };
 
+export interface ComposedClusterArgs extends ComposedArgs {
+  image: TalosImage;
+  network: Network;
+}
+
+/** The complete arguments, which Orrery derives from {@link ComposedClusterArgs}. */
 export interface TalosClusterArgs extends ConfigurationArgs {
+  /** Add-ons whose settings the machines get, unless `requirements` is set. @default none */
+  addons?: readonly AddonPlan[];
   /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
   /** Systems that the nodes must run. @default they are only checked during an upgrade */
@@ -80,10 +94,10 @@ export class TalosCluster extends pulumi.ComponentResource {
   readonly talosconfig: pulumi.Output<string>;
   /** Password of the snapshots of etcd that `up` saves before an upgrade; secret. */
   readonly snapshotPassword: pulumi.Output<string>;
-  /** @deprecated Use `facts.addresses.endpoint`. */
+  /** URL of the Kubernetes API. */
   readonly endpoint: string;
-  /** @deprecated Use `facts.nodes`, or {@link configurations} for dependencies. */
   readonly nodes: NodeSummary[];
+  readonly versions: ClusterVersions;
   /** Exists once etcd and Kubernetes are available. */
   readonly ready: pulumi.Resource;
 
@@ -103,7 +117,13 @@ export class TalosCluster extends pulumi.ComponentResource {
   private readonly machines = new Map<string, pulumi.Resource>();
   private readonly configured = new Map<string, ConfigurationApply>();
 
-  constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions) {
+  /** @param name `plan.name` */
+  constructor(name: string, args: ComposedClusterArgs, opts?: ComposedOptions);
+  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
+  constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions);
+  constructor(name: string, given: ComposedClusterArgs | TalosClusterArgs, options?: GivenOptions) {
+    const { args: wired, opts, created } = wire<TalosClusterArgs>("TalosCluster", name, given, options);
+    const args = { ...wired, requirements: wired.requirements ?? machineRequirements(wired.addons ?? []) };
     super(types.talosCluster, name, {}, opts);
     this.name = name;
     this.netboot = args.netboot;
@@ -113,7 +133,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     const configurations = renderConfigurations(args, { secrets, state: this.state, parent: this });
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
     const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
-    const publicRecords = new PublicRecords({ ...args, requirements: args.requirements ?? [] });
+    const publicRecords = new PublicRecords(args);
     const hooks = new NodeHooks(this, name, {
       ...args,
       state: this.state,
@@ -144,6 +164,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.nodes = nodesWith(types.configurationApply, args).map((node) =>
       summaryOf(node, this.configured.get(node.name)),
     );
+    this.versions = versionsOf(args.facts);
     this.ready = bootstrap;
     this.isUpgraded = () => hooks.isUpgraded();
     this.upgradeTimes = () => hooks.upgradeTimes;
@@ -164,12 +185,17 @@ export class TalosCluster extends pulumi.ComponentResource {
         return [];
       }
     };
+    this.recordCluster(args, hooks, publicRecords);
+    created?.(this);
+  }
+
+  private recordCluster(args: TalosClusterArgs, hooks: NodeHooks, publicRecords: PublicRecords): void {
     const { talos, kubernetes, cilium } = args.facts.release;
     const { schematic } = args.image;
     const release = { name: args.facts.releaseName, talos, kubernetes, cilium, schematic };
     // The previous release must have been read first. A refused run must not record that an upgrade has begun.
     const mayBegin = this.state.then(() => args.deployedStack?.preflight?.whenPassed);
-    const due = pulumi.output(hooks.revert ? bootstrap.urn : mayBegin.then(() => ""));
+    const due = pulumi.output(hooks.revert ? this.ready.urn : mayBegin.then(() => ""));
     const canaries = args.canaries && { nodes: args.canaries.nodes, release: args.canaries.release };
     const touched = canaries ?? args.deployed?.canaries;
     // The stack has no outputs before the first `up` succeeds. Until then, these describe the cluster.

@@ -10,6 +10,7 @@ import type { PublishedImage } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { providerOn, type WithGroups } from "../machines/proxmox/group-providers.ts";
 import { savesPlan } from "../operations/hooks/after-up.ts";
+import type { ComposedArgs } from "./stack-plan.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
@@ -22,6 +23,7 @@ import {
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
 import { formerLocations, imageLocations, reachableLocations } from "./talos-image/locations.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
+import { type GivenOptions, wire } from "./wiring.ts";
 
 /**
  * Existing files are kept, because VMs have them in their drives: even if their host, source or checksum changes. Only
@@ -71,7 +73,12 @@ export class TalosImage extends pulumi.ComponentResource {
   /** Provider for a private Image Factory. */
   private readonly factory?: { host: string; provider: Provider };
 
-  constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions) {
+  /** @param name `plan.name` */
+  constructor(name: string, args: ComposedArgs);
+  /** For an image that is not the one of a cluster's plan, as in the stack `shared`. */
+  constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions);
+  constructor(name: string, given: ComposedArgs | TalosImageArgs, options?: GivenOptions) {
+    const { args, opts, created } = wire<TalosImageArgs>("TalosImage", name, given, options);
     super(types.talosImage, name, {}, opts);
     const plan = planImage(args.release, args.proxmox);
 
@@ -87,6 +94,7 @@ export class TalosImage extends pulumi.ComponentResource {
     this.vmInstallers = installers.of(args.vms);
     this.ready = pulumi.all([...made, ...installers.made]).apply(() => this.image);
     this.registerOutputs({});
+    created?.(this);
   }
 
   /** The default provider registers schematics with the public factory. */

@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { ClusterVersions } from "../components/stack-plan.ts";
+import type { NodeSummary } from "../components/talos-cluster.ts";
 import { types } from "../facts/resource-types.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
 import { holdProgram } from "../operations/sdk-patches/held-program.ts";
@@ -36,12 +38,12 @@ export class Cluster extends pulumi.ComponentResource {
    * @param args @default `orrery:cluster` of the stack file
    * @throws pulumi.RunError if the stack cannot have this cluster, or an option is not supported
    */
-  constructor(name: string, args?: ClusterArgs, { folder, transforms, ...opts }: ClusterOptions = {}) {
+  constructor(name: string, args?: ClusterArgs, { folder, transforms, compose, ...opts }: ClusterOptions = {}) {
     const signal = claimStack(`Cluster "${name}"`);
     checkCall(name, args, opts);
     super(types.cluster, name, {}, { ...opts, aliases: [...(opts.aliases ?? []), storedUrn()] });
     for (const warning of providerWarnings(this)) pulumi.log.warn(warning, this);
-    this.outputs = this.deploy(name, args, { folder, transforms }, signal);
+    this.outputs = this.deploy(name, args, { folder, transforms, compose }, signal);
   }
 
   /** Administrator's kubeconfig; secret. */
@@ -52,6 +54,19 @@ export class Cluster extends pulumi.ComponentResource {
   /** Administrator's talosconfig; secret. */
   get talosconfig(): pulumi.Output<string> {
     return pulumi.secret(pulumi.output(this.components()).apply(({ talos }) => talos.talosconfig));
+  }
+
+  /** URL of the Kubernetes API. */
+  get endpoint(): pulumi.Output<string> {
+    return pulumi.output(this.components().then(({ talos }) => talos.endpoint));
+  }
+
+  get nodes(): pulumi.Output<NodeSummary[]> {
+    return pulumi.output(this.components().then(({ talos }) => talos.nodes));
+  }
+
+  get versions(): pulumi.Output<ClusterVersions> {
+    return pulumi.output(this.components().then(({ talos }) => talos.versions));
   }
 
   /** For `dependsOn` of resources that need the nodes and the add-ons. */

@@ -3,10 +3,12 @@ import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
+import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { checkSdk } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/rehearsal.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
+import { mockedStack } from "./mocked-stack.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
@@ -23,7 +25,7 @@ import { readSecrets } from "./read/read-secrets.ts";
  */
 export async function program(options: ProgramOptions): Promise<Outputs> {
   checkSdk();
-  requireRehearsalBackend(options.folder);
+  if (!isMocked()) requireRehearsalBackend(options.folder);
   const name = pulumi.getStack();
   return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () => runStack(name, options));
 }
@@ -31,7 +33,7 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
 async function runStack(stack: string, options: ProgramOptions): Promise<Outputs> {
   let files: StackFiles | undefined;
   try {
-    const settings = options.env && { ...pulumi.runtime.allConfig(), ...options.env };
+    const settings = isMocked() ? undefined : options.env && { ...pulumi.runtime.allConfig(), ...options.env };
     const given = options.own?.cluster;
     const site =
       (given === undefined && options.files) || readSite(stack, options.source ?? options.folder, settings, given);
@@ -43,7 +45,9 @@ async function runStack(stack: string, options: ProgramOptions): Promise<Outputs
     ];
     if (problems.length > 0) throw new ConfigError(problems);
     return await registerAllResources(async () =>
-      guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
+      isMocked()
+        ? mockedStack(stack, site, options)
+        : guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
     );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw withoutStackTrace(error);

@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { PlatformAddons } from "../components/platform-addons.ts";
+import type { StackPlan } from "../components/stack-plan.ts";
 import type { TalosCluster } from "../components/talos-cluster.ts";
 import type { StackFiles } from "../config/load.ts";
 
@@ -14,6 +15,10 @@ export type Transform = (resource: {
 }) => { props?: pulumi.Inputs; ignoreChanges?: string[] } | undefined;
 
 export type Outputs = Record<string, pulumi.Input<unknown>>;
+
+/** Creates `TalosImage`, `Network`, `TalosCluster` and `PlatformAddons`, and can return further outputs of the stack. */
+// biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` has the type `void`
+export type Compose = (plan: StackPlan) => Outputs | void;
 
 /** Options of a run that `recover` starts. */
 export interface RecoveryRun {
@@ -80,6 +85,8 @@ export interface ProgramOptions extends Purpose {
   env?: Record<string, string | undefined>;
   /** Set unless the program returns the outputs of the run as those of the stack. @default none */
   own?: OwnProgram;
+  /** @default the four components, and nothing else */
+  compose?: Compose;
   /** Is aborted if the cluster must not be deployed. @default never */
   signal?: AbortSignal;
 }

@@ -4,9 +4,21 @@ import "./compile-cache.ts";
 export * from "../catalogue/public.ts";
 export { DownstreamClusters, type DownstreamClustersArgs } from "../components/downstream-clusters.ts";
 export { Network, type NetworkArgs } from "../components/network.ts";
-export { PlatformAddons, type PlatformAddonsArgs } from "../components/platform-addons.ts";
+export { type ComposedAddonsArgs, PlatformAddons, type PlatformAddonsArgs } from "../components/platform-addons.ts";
+export type {
+  AddonSummary,
+  ClusterVersions,
+  ComposedArgs,
+  ComposedOptions,
+  StackPlan,
+} from "../components/stack-plan.ts";
 export { writeStoredCommands } from "../components/stored-commands.ts";
-export { TalosCluster, type TalosClusterArgs } from "../components/talos-cluster.ts";
+export {
+  type ComposedClusterArgs,
+  type NodeSummary,
+  TalosCluster,
+  type TalosClusterArgs,
+} from "../components/talos-cluster.ts";
 export { TalosImage, type TalosImageArgs } from "../components/talos-image.ts";
 export {
   type ClusterConfig,
@@ -20,7 +32,8 @@ export {
 export type { ClusterArgs } from "./cluster-args.ts";
 export { Cluster } from "./cluster-component.ts";
 export type { ClusterOptions } from "./cluster-options.ts";
-export type { Outputs, Transform } from "./options.ts";
+export type { Compose, Outputs, Transform } from "./options.ts";
 export { type ClusterPlan, planCluster } from "./plan/plan.ts";
+export { type MockedResource, SiteMocks } from "./site-mocks.ts";
 export { program } from "./site-program.ts";
 export type { SiteOptions } from "./site-run.ts";

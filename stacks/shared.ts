@@ -15,6 +15,7 @@ import type { PublishedImage } from "../facts/facts.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { fullStackName } from "../operations/hooks/read-state.ts";
 import type { Outputs } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
@@ -139,9 +140,7 @@ function installersOf(
 
 /** Returns the previous outputs of this stack, which can read itself. */
 async function previousImages(): Promise<PreviousImages> {
-  const self = new pulumi.StackReference("previous", {
-    name: `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`,
-  });
+  const self = new pulumi.StackReference("previous", { name: fullStackName(pulumi.getStack()) });
   const [releases, retiredReleases, images] = await Promise.all(
     ["releases", "retiredReleases", "images"].map(async (output) => (await self.getOutputDetails(output)).value),
   );

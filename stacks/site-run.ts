@@ -2,9 +2,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { useAddonsOf } from "../catalogue/plan/addon-folder.ts";
 import { writeStoredCommands } from "../components/stored-commands.ts";
 import { messageOf } from "../facts/message.ts";
+import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { fleetRun } from "./fleet-run.ts";
 import { program as stackProgram } from "./index.ts";
-import type { Outputs, OwnProgram, Transform } from "./options.ts";
+import type { Compose, Outputs, OwnProgram, Transform } from "./options.ts";
 
 export interface SiteOptions {
   /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
@@ -14,14 +15,20 @@ export interface SiteOptions {
    * called for every resource of every stack. @default none
    */
   transforms?: readonly Transform[];
+  /**
+   * Creates the four components of a cluster from its checked plan, and your own resources. It is not called for the
+   * stack `shared`. @default the four components, and nothing else
+   */
+  compose?: Compose;
 }
 
 /** Prepares a site's folder, add-ons and transforms, and registers the resources of the current stack. */
 export async function runInSite(
-  { folder = process.cwd(), transforms = [] }: SiteOptions,
+  { folder = process.cwd(), transforms = [], compose }: SiteOptions,
   signal?: AbortSignal,
   own?: OwnProgram,
 ): Promise<Outputs> {
+  if (isMocked()) await prepareMocks();
   const run = fleetRun.getStore();
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
@@ -33,12 +40,18 @@ export async function runInSite(
   if (run) run.isStarted = true;
   else useAddonsOf(folder);
   try {
-    writeStoredCommands(options.folder);
+    if (!isMocked()) writeStoredCommands(options.folder);
   } catch (error) {
     throw new pulumi.RunError(messageOf(error));
   }
   for (const transform of transforms) pulumi.runtime.registerStackTransformation(asTransformation(transform));
-  return stackProgram({ ...options, own, signal });
+  return stackProgram({ ...options, own, signal, compose });
+}
+
+/** `setMocks` does not create the stack's root resource, which holds the transformations. */
+async function prepareMocks(): Promise<void> {
+  acceptHooksInMocks();
+  if (!pulumi.runtime.getStackResource()) await pulumi.runtime.runInPulumiStack(async () => undefined);
 }
 
 /** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */

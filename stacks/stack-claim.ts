@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Stops the cluster of a stack, by the stack's root resource. */
+/** Stops the cluster of a stack, by the stack's root resource. Mocks only have a monitor at first. */
 const claims = new WeakMap<object, AbortController>();
 
 /**
@@ -9,7 +9,7 @@ const claims = new WeakMap<object, AbortController>();
  * @throws pulumi.RunError if the stack already has a cluster
  */
 export function claimStack(caller: string): AbortSignal {
-  const root = pulumi.runtime.getStackResource() ?? {};
+  const root = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
   const reason = `the stack "${pulumi.getStack()}" already has a cluster; call either program() or new Cluster() once in each stack`;
   const first = claims.get(root);
   first?.abort(new pulumi.RunError(`${caller}: ${reason}`));

@@ -17,6 +17,7 @@ import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
 import { clusterPatches } from "../../machines/config/patches.ts";
 import { SimilarNodes } from "../../machines/config/similar-nodes.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
 import { appliedConfiguration } from "./applied-configuration.compat.ts";
 
@@ -81,6 +82,7 @@ function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, clu
     const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
     // The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark.
     const plain = pulumi.runtime.unwrapRpcSecret(secrets);
+    if (!plain && isMocked()) return mockedConfiguration(texts);
     const appliedHash = nodes.get(node.name)?.configurationHash;
     return similar.configuration({ role: node.role, patches: texts, appliedHash }, () =>
       nodeConfiguration(generationOf({ ...facts, configurationVersion }, node), plain, texts),
@@ -91,7 +93,14 @@ function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, clu
 function withProvider(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
   const { machineConfiguration } = getConfigurationOutput(requestFor(facts, node, patches, secrets), { parent });
   // Keeps the dependencies, which the SDK drops if a preview does not know an argument.
-  return pulumi.all([machineConfiguration, patches, secrets.urn]).apply(([text]) => text);
+  return pulumi
+    .all([machineConfiguration, patches, secrets.urn])
+    .apply(([text, texts]) => (!text && isMocked() ? mockedConfiguration(texts) : text));
+}
+
+/** Mocks have no keys from which a configuration could be generated, so a test gets the node's patches instead. */
+function mockedConfiguration(patches: string[]): string {
+  return patches.join("\n---\n");
 }
 
 /**

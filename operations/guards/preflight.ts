@@ -11,6 +11,7 @@ import { type Guard, preflightGuardsOf, type Step, verdictOf } from "../hooks/gu
 import type { State } from "../hooks/read-state.ts";
 import { abandonRegistrations } from "../sdk-patches/whole-program.ts";
 import { keyOf, plannedStep, storedSteps } from "./expected-steps.ts";
+import { HeldResources } from "./held-resources.ts";
 import { rejectUnlessDestroyed } from "./rejection.ts";
 
 const rejection = "preflight";
@@ -28,9 +29,7 @@ export class Preflight {
   private readonly ofDeletions: Guard[] = [];
   private readonly ofCreations: Guard[] = [];
   private readonly needed: Promise<unknown>[] = [];
-  private readonly checks: Promise<void>[] = [];
-  private readonly passed = Promise.withResolvers<void>();
-  private turn: Promise<unknown> = this.passed.promise;
+  private readonly held = new HeldResources();
 
   /** Must be called after the user's transformations are registered. */
   constructor(args: PreflightArgs) {
@@ -48,14 +47,12 @@ export class Preflight {
     this.planned.set(keyOf({ type, name }), { resource, type, name, props, opts });
     // The guards need the secrets for the next machine configurations.
     const isFree = name === rejection || type === types.secrets || isOfFamily(type, "pulumi");
-    if (isFree || resource instanceof pulumi.ComponentResource) return undefined;
-    const dependsOn = this.turn.then(() => opts.dependsOn ?? []) as pulumi.ResourceOptions["dependsOn"];
-    return { props, opts: { ...opts, dependsOn } };
+    return isFree ? undefined : this.held.hold({ resource, type, name, props, opts });
   };
 
   /** Resolves when changes can begin. */
   get whenPassed(): Promise<void> {
-    return this.passed.promise;
+    return this.held.whenReleased;
   }
 
   /** Adds a guard for all stored resources that {@link hold} has not seen. Their hooks are only known to the engine. */
@@ -75,10 +72,7 @@ export class Preflight {
 
   /** Runs a check of the resources so far once they can change. All later resources wait for it. */
   thenRequire(check: () => Promise<void>): void {
-    const checked = this.turn.then(check);
-    this.checks.push(checked);
-    // Only `run` reports the error.
-    this.turn = checked.catch(() => new Promise(() => {}));
+    this.held.thenRequire(check);
   }
 
   /**
@@ -91,8 +85,7 @@ export class Preflight {
     const problems = [...new Set(verdicts.filter(stopsRun).map(errorOf))].join("\n");
     if (problems && this.args.isReplacing) throw new pulumi.RunError(problems);
     if (problems) await rejectUnlessDestroyed(rejection, problems);
-    this.passed.resolve();
-    await Promise.all(this.checks);
+    await this.held.run();
   }
 
   /** Must be called if the program fails before {@link run} has returned. */

@@ -12,8 +12,13 @@ export function savesPlan(): boolean {
 
 /** Returns the value of an output. @throws Error with this message if a preview does not know it */
 export async function requireKnown(output: pulumi.Output<string>, message: string): Promise<string> {
-  const known: string[] = [];
+  return (await knownValue(output)) ?? Promise.reject(new Error(message));
+}
+
+/** Returns the value of an output; undefined if a preview does not know it. */
+export async function knownValue<T>(output: pulumi.Output<T>): Promise<T | undefined> {
+  const known: T[] = [];
   // This resolves for an unknown value too, after `apply` has been called or skipped.
-  await pulumi.isSecret(output.apply((value) => known.push(value)));
-  return known[0] ?? Promise.reject(new Error(message));
+  await pulumi.isSecret(output.apply((value) => known.push(value as T)));
+  return known[0];
 }

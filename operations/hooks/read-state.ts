@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { isMocked } from "../sdk-patches/mock-monitor.ts";
 
 /** Resources in the state of a stack, by URN. Outputs can contain secrets. */
 export type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
@@ -8,13 +9,20 @@ const readAttempts = 5;
 
 const ownStates = new WeakMap<object, Promise<State>>();
 
+/** Returns the name by which the engine finds a stack of this project. */
+export function fullStackName(stack: string): string {
+  // Few tests pass an organization to `setMocks`, and the SDK then has none.
+  const organization = isMocked() ? "organization" : pulumi.getOrganization();
+  return `${organization}/${pulumi.getProject()}/${stack}`;
+}
+
 /**
  * Reads the resources of a stack in this project.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`. It omits
  * resources that are about to be deleted.
  */
 export async function readState(stack: string): Promise<State> {
-  const stackName = `${pulumi.getOrganization()}/${pulumi.getProject()}/${stack}`;
+  const stackName = fullStackName(stack);
   for (let attempt = 1; ; attempt += 1) {
     try {
       const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
 import { lostEngine } from "./lost-engine.ts";
+import { isMocked } from "./mock-monitor.ts";
 import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
 
 /** Time in which all open calls fail once the engine has ended them. */
@@ -31,7 +32,8 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     abandonRegistrations(store);
     reject(reason);
   };
-  const isOwnProcess = !inlineRun();
+  // With mocks, the process belongs to the test runner.
+  const isOwnProcess = !inlineRun() && !isMocked();
   // The engine also ends all calls after a failed step, and the program cannot tell that from a broken connection.
   const lostMessage = (): string =>
     refusedRuns.has(store) && isOwnProcess
@@ -41,7 +43,7 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
   const note = (reason: unknown) => {
     if (currentRun() !== store) return;
     end(withoutStackTrace(reason, isOfConnection(reason) ? lostMessage() : undefined));
-    if (!inlineRun()) hideLaterRejections();
+    if (isOwnProcess) hideLaterRejections();
   };
   const forget = watchTermination(store, lose);
   process.prependListener("unhandledRejection", note);
@@ -59,7 +61,7 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     throw error;
   } finally {
     // In its own process, calls of the program can still fail after it has ended.
-    if (inlineRun()) process.off("unhandledRejection", note);
+    if (!isOwnProcess) process.off("unhandledRejection", note);
     forget();
   }
 }

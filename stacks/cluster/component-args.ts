@@ -3,7 +3,6 @@
 import { join } from "node:path";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
-import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import type { RolloutArgs } from "../../components/downstream-clusters/control-plane-hooks.ts";
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
@@ -18,6 +17,7 @@ import { types } from "../../facts/resource-types.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 import { runningCluster } from "../../operations/nodes/node-operations.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { startedCharts } from "../charts/chart-steps.ts";
 import { storedObjects } from "../checks/foreign-objects.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
@@ -45,16 +45,19 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
     published: published.images[facts.releaseName],
     metal: machinesIn(facts, "metal"),
     vms: machinesIn(facts, "vm"),
-    records: new ImageRecords(folder, {
-      urns: deployed.urns,
-      builds,
-      installers: [
-        ...metalInstallersIn(deployed, facts),
-        ...Object.values(deployed.release?.published?.vmInstallers ?? {}),
-        ...Object.values(deployed.canaries?.installers ?? {}),
-      ],
-      destroying,
-    }),
+    // The records download the digests that they lack.
+    records: isMocked()
+      ? undefined
+      : new ImageRecords(folder, {
+          urns: deployed.urns,
+          builds,
+          installers: [
+            ...metalInstallersIn(deployed, facts),
+            ...Object.values(deployed.release?.published?.vmInstallers ?? {}),
+            ...Object.values(deployed.canaries?.installers ?? {}),
+          ],
+          destroying,
+        }),
   };
 }
 
@@ -97,7 +100,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     vmInstallers: image.vmInstallers,
     securityGroup: network.securityGroup,
     network: network.ready,
-    requirements: machineRequirements(addons),
+    addons,
     systems: plannedSystems(plan),
     deployed: withRevertedImages(deployed, facts),
     secretKeys: secrets,

@@ -1,11 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
-import type { PlatformAddons } from "../../components/platform-addons.ts";
-import type { TalosCluster } from "../../components/talos-cluster.ts";
+import { addonSummaries } from "../../components/stack-plan.ts";
+import type { NodeSummary } from "../../components/talos-cluster.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
-import type { Release } from "../../config/shared.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
-import type { Deployed } from "../../facts/facts.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
@@ -17,12 +15,14 @@ import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
 
-/** Returns the outputs of a cluster stack. `nodeChanges` contains those that are only known after the nodes have changed. */
-export function clusterOutputs(
-  plan: CheckedPlan,
-  { image, network, talos, platform }: Components,
-  canaries?: Canaries,
-): Outputs {
+export interface Composed extends Components {
+  canaries?: Canaries;
+  /** What the function `compose` has returned. */
+  outputs: Outputs;
+}
+
+/** Returns the outputs of a cluster stack that do not wait for changes of the nodes. */
+export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outputs }: Composed): Outputs {
   const { facts, addons, downstream, published, deployed } = plan;
   const plugin = ownNetworkPlugin(plan.config);
   const backupStore = backupStoreOf(plan);
@@ -33,6 +33,7 @@ export function clusterOutputs(
   );
   const saved = (downstream?.clusters ?? []).flatMap(({ name, backups }) => (backups ? [[name, backups]] : []));
   return {
+    ...outputs,
     kubeconfig: pulumi.secret(talos.kubeconfig),
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
@@ -47,13 +48,7 @@ export function clusterOutputs(
     contacts: facts.contacts,
     endpoint: facts.addresses.endpoint,
     ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
-    nodes: facts.nodes.map(({ name, role, vm, addresses, isOffline }) => ({
-      name,
-      role,
-      ...(vm ? { host: (isOffline && deployed.nodes.get(name)?.host) || vm.host, vmId: vm.vmId } : {}),
-      addresses,
-      ...(isOffline && { offline: true }),
-    })),
+    nodes: nodeOutputs(plan),
     release: {
       ...facts.release,
       name: facts.releaseName,
@@ -66,16 +61,10 @@ export function clusterOutputs(
         (isSameRelease(deployed.release, facts.release) && deployed.release?.since) ||
         afterUp(new Date().toISOString()),
     },
-    addons: addons.map(({ name, version, delivery }) => ({
-      name,
-      version,
-      delivery,
-      ...(name === plugin ? { isCni: true } : {}),
-    })),
+    addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
     ...(changes ? { chartChanges: changes } : {}),
     ...(plan.isReleasePaused ? { releasePaused: true } : {}),
     routerConfiguration: network.routerConfiguration,
-    nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes(plan), canaries),
     ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),
     ...(downstream
       ? {
@@ -89,23 +78,29 @@ export function clusterOutputs(
   };
 }
 
+export function nodeOutputs({ facts, deployed }: CheckedPlan): (NodeSummary & { offline?: boolean })[] {
+  return facts.nodes.map(({ name, role, vm, addresses, isOffline }) => ({
+    name,
+    role,
+    ...(vm ? { host: (isOffline && deployed.nodes.get(name)?.host) || vm.host, vmId: vm.vmId } : {}),
+    addresses,
+    ...(isOffline && { offline: true }),
+  }));
+}
+
 /** Returns whether a run removes or imports nodes, and so repairs none. */
 export function keepsNodes({ destroying, emptiedNode, importing }: CheckedPlan): boolean {
   return destroying || emptiedNode !== undefined || importing !== undefined;
 }
 
-/**
- * Waits until the nodes have changed. Absent and pending nodes only remain in a preview.
- * @param isLeaving whether this run removes or imports nodes, so that none joins
- */
-async function changeNodes(
-  talos: TalosCluster,
-  platform: PlatformAddons,
-  next: Release,
-  { release, canaries: before }: Deployed,
-  isLeaving: boolean,
-  planned?: Canaries,
+/** Waits until the nodes have changed, and returns the remaining outputs. Only a preview has absent and pending nodes. */
+export async function changeNodes(
+  plan: CheckedPlan,
+  { talos, platform, canaries: planned }: Composed,
 ): Promise<Outputs> {
+  const next = plan.facts.release;
+  const { release, canaries: before } = plan.deployed;
+  const isLeaving = keepsNodes(plan);
   const absentNodes = isLeaving ? [] : await talos.settle();
   const keepsRelease =
     !release || (isSameRelease(release, next) && release.cilium === next.cilium && hasCanaries(before, planned));

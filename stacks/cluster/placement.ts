@@ -14,8 +14,13 @@ export type Placement = (type: string, name?: string) => pulumi.ComponentResourc
  * which its children inherit. A cluster can therefore move into a `Cluster`, out of it, and with it to another parent.
  * Source: github.com/pulumi/pulumi, pkg/resource/deploy: step_generator.go (`generateAliases`; `isTargetedForUpdate`
  * ignores aliases), snapshot.go (`NormalizeURNReferences` also moves the children that a failed run has not reached).
+ * @param hold delays the resources until the cluster can change
  */
-export async function placementOf(cluster: string, run: ClusterRun): Promise<Placement> {
+export async function placementOf(
+  cluster: string,
+  run: ClusterRun,
+  hold: pulumi.ResourceTransformation,
+): Promise<Placement> {
   const { own, deployed, providers, importing, emptiedNode } = run;
   // An import writes URNs without a parent.
   const parent = importing ? undefined : own?.component;
@@ -37,13 +42,12 @@ export async function placementOf(cluster: string, run: ClusterRun): Promise<Pla
   return (type, name = cluster) => {
     // Guards add transformations between the components.
     if (parent) inheritLateTransformations(parent);
-    const { preflight } = run.deployedStack;
     return {
       parent,
       providers: { ...providers },
       aliases: earlierUrns(type, name),
       // The machine configurations, which the guards read, name the installers.
-      ...(preflight && type !== types.talosImage ? { transformations: [preflight.hold] } : {}),
+      ...(type === types.talosImage ? {} : { transformations: [hold] }),
       // The deletion guard protects the cluster. If every resource were protected, no node or add-on could be removed.
       ...(own?.protect ? { protect: false } : {}),
     };

@@ -20,6 +20,14 @@ const plain = [
 ];
 const secret = ["kubeconfig", "talosconfig", "backupStore"];
 
+/** Names of all outputs that a cluster can have. */
+export const outputNames: readonly string[] = [
+  ...plain,
+  ...secret,
+  ...["snapshotPassword", "backupPassword", "earlierBackupPasswords", "routerConfiguration", "tenantClusters"],
+  ...["absentNodes", "pendingNodes", "nodeChanges"],
+];
+
 /** Returns the outputs that the next run and the commands read. Values from a state are no longer marked as secret. */
 export function recordOf(outputs: Outputs): Outputs {
   const known = Object.entries(outputs).filter(([name]) => plain.includes(name) || secret.includes(name));

@@ -12,7 +12,15 @@ export interface ClusterRun
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
     Pick<
       ProgramOptions,
-      "afterRefresh" | "isRefreshed" | "correctsState" | "emptiedNode" | "importing" | "recovery" | "own" | "signal"
+      | "afterRefresh"
+      | "isRefreshed"
+      | "correctsState"
+      | "emptiedNode"
+      | "importing"
+      | "recovery"
+      | "own"
+      | "signal"
+      | "compose"
     > {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */

@@ -130,6 +130,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       recovery: options.recovery,
       own,
       signal: options.signal,
+      compose: options.compose,
     };
     outputs = await cluster(stack, { ...files, clusters }, args).catch(fail);
   }

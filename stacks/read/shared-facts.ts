@@ -1,14 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
-
-function sharedName(): string {
-  return `${pulumi.getOrganization()}/${pulumi.getProject()}/shared`;
-}
+import { fullStackName } from "../../operations/hooks/read-state.ts";
+import { sharedStack } from "../names.ts";
 
 /** A run can only create it once. */
 export function sharedReference(): pulumi.StackReference {
-  return new pulumi.StackReference(sharedName());
+  return new pulumi.StackReference(fullStackName(sharedStack));
 }
 
 /**
@@ -41,7 +39,9 @@ export async function readShared(
   );
   if (releases === undefined || images === undefined) {
     if (whileMissing) return whileMissing;
-    throw new pulumi.RunError(`stack "${sharedName()}" has no outputs; deploy it first: ${deployCommand("shared")}`);
+    throw new pulumi.RunError(
+      `stack "${fullStackName(sharedStack)}" has no outputs; deploy it first: ${deployCommand("shared")}`,
+    );
   }
   return { releases, images, sdn };
 }

@@ -1,6 +1,7 @@
 /** Runs programs with Pulumi's mocks and returns all registered resources with their options. */
 import { createRequire } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
+import { acceptHooksInMocks } from "../../operations/sdk-patches/mock-monitor.ts";
 
 const settings = createRequire(import.meta.url)("@pulumi/pulumi/runtime/settings.js");
 
@@ -107,17 +108,13 @@ interface RegisterRequest {
 
 interface Monitor {
   registerResource(request: RegisterRequest, callback: unknown): unknown;
-  registerResourceHook?(request: unknown, callback: (error: null) => void): void;
-  registerErrorHook?(request: unknown, callback: (error: null) => void): void;
 }
 
 /** Mocks do not receive parents, dependencies and options, so they are read from the requests to the monitor. */
 function watch(monitor: Monitor): Registered[] {
   const resources: Registered[] = [];
   const register = monitor.registerResource.bind(monitor);
-  // The mocked monitor claims to support hooks but does not, so they are accepted and never run.
-  monitor.registerResourceHook = (_, callback) => callback(null);
-  monitor.registerErrorHook = (_, callback) => callback(null);
+  acceptHooksInMocks();
   monitor.registerResource = (request, callback) => {
     if (request.getType() !== "pulumi:pulumi:Stack") resources.push(registered(request));
     return register(request, callback);

@@ -80,6 +80,20 @@ describe("the installed package", function () {
       }
     });
 
+    it("runs the test of the example with the four components, as its page describes", () => {
+      const own = install("components", join(root, tarball));
+      for (const example of ["fleet", "components"]) {
+        cpSync(join(own, "node_modules/orrery/examples", example), own, { recursive: true });
+      }
+      orrery(own, "init");
+      try {
+        run(own, npmLine(root, ["install", "--save-dev", "mocha@12.0.3"]));
+        assert.match(orrery(own, "exec npx mocha test/luna.test.ts"), /1 passing/);
+      } finally {
+        rmSync(localBackendOf(own) ?? own, { recursive: true, force: true });
+      }
+    });
+
     it("enables a compile cache for a site's program", () => {
       const code = 'require("orrery"); require("node:module").getCompileCacheDir()';
       assert.match(run(folder, [process.execPath, "--print", code]), /home lab\/node_modules\/orrery\//);

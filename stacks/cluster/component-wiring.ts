@@ -1,0 +1,144 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { Network, NetworkArgs } from "../../components/network.ts";
+import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
+import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
+import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
+import type { ComponentKind, Wired, Wiring } from "../../components/wiring.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import type { HeldResources } from "../../operations/guards/held-resources.ts";
+import { guardEmptyData } from "../guards/empty-data.ts";
+import { platformBeforeRestore } from "./before-restore.ts";
+import { canaryImages } from "./canary-images.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { ciliumOrder } from "./cilium-order.ts";
+import { type Components, imageArgs, networkArgs, platformArgs, talosArgs } from "./component-args.ts";
+import { checkedDependencies, composeError } from "./compose-checks.ts";
+import { netbootOrder } from "./netboot-order.ts";
+import type { Placement } from "./placement.ts";
+import { beforeAddons } from "./repair-order.ts";
+
+interface ComponentOf {
+  TalosImage: TalosImage;
+  Network: Network;
+  TalosCluster: TalosCluster;
+  PlatformAddons: PlatformAddons;
+}
+
+interface Context {
+  stack: string;
+  plan: CheckedPlan;
+  available: SharedFacts;
+  place: Placement;
+  held: Pick<HeldResources, "thenRequire">;
+}
+
+/** Gives each of the four components its arguments, its place in the state, and its order among the others. */
+export class ComponentWiring {
+  /** Set once the image exists, if an upgrade pauses at canaries. */
+  canaries: TalosClusterArgs["canaries"];
+
+  private readonly context: Context;
+  private readonly made: Partial<ComponentOf> = {};
+  private readonly cilium: ReturnType<typeof ciliumOrder>;
+  private readonly netboot: ReturnType<typeof netbootOrder>;
+  private readonly steps: Record<ComponentKind, (dependsOn: pulumi.Resource[]) => Wired<object>> = {
+    TalosImage: () => this.image(),
+    Network: (dependsOn) => this.network(dependsOn),
+    TalosCluster: (dependsOn) => this.cluster(dependsOn),
+    PlatformAddons: (dependsOn) => this.platform(dependsOn),
+  };
+
+  constructor(context: Context) {
+    this.context = context;
+    this.cilium = ciliumOrder(context.plan);
+    this.netboot = netbootOrder(context.stack, context.plan);
+  }
+
+  readonly wire: Wiring = (kind, name, opts) => {
+    const cluster = this.context.plan.facts.name;
+    if (this.made[kind]) throw composeError(`creates ${kind} twice; a stack has one cluster`);
+    if (name !== cluster) throw composeError(`gives ${kind} the name "${name}"; use plan.name, which is "${cluster}"`);
+    const wired = this.steps[kind](checkedDependencies(kind, opts));
+    return {
+      ...wired,
+      created: (component) => {
+        Object.assign(this.made, { [kind]: component });
+        wired.created?.(component);
+      },
+    };
+  };
+
+  /** @throws pulumi.RunError if one is missing */
+  components(): Components {
+    return {
+      image: this.require("TalosImage"),
+      network: this.require("Network"),
+      talos: this.require("TalosCluster"),
+      platform: this.require("PlatformAddons"),
+    };
+  }
+
+  private require<K extends ComponentKind>(kind: K, before = "it returns"): ComponentOf[K] {
+    const component = this.made[kind];
+    if (!component) throw composeError(`must create ${kind} from its plan before ${before}`);
+    return component;
+  }
+
+  private image(): Wired<TalosImageArgs, TalosImage> {
+    const { plan, available, place } = this.context;
+    const created = (): void => {
+      this.canaries = canaryImages(plan, available, place);
+    };
+    return { args: imageArgs(plan), opts: place(types.talosImage), created };
+  }
+
+  private network(dependsOn: pulumi.Resource[]): Wired<NetworkArgs, Network> {
+    const { plan, place, held } = this.context;
+    return {
+      args: networkArgs(plan),
+      opts: { ...place(types.network), dependsOn },
+      created: (network) => {
+        if (!plan.destroying && !plan.importing) held.thenRequire(() => network.requireRules());
+      },
+    };
+  }
+
+  private cluster(dependsOn: pulumi.Resource[]): Wired<TalosClusterArgs, TalosCluster> {
+    const { plan, place } = this.context;
+    const args = talosArgs(plan, this.require("TalosImage", "TalosCluster"), this.require("Network", "TalosCluster"));
+    const awaitsEtcd = plan.recovery?.awaitsEtcd;
+    // Only the machines wait for the user's resources, because the guards need the cluster's secrets before any change.
+    const network = [...args.network, ...dependsOn];
+    return {
+      args: { ...args, ...(awaitsEtcd ? {} : this.beforeNodes()), network, canaries: this.canaries, awaitsEtcd },
+      opts: place(types.talosCluster),
+    };
+  }
+
+  private platform(dependsOn: pulumi.Resource[]): Wired<PlatformAddonsArgs, PlatformAddons> {
+    const { plan, place } = this.context;
+    const talos = this.require("TalosCluster", "PlatformAddons");
+    // Deleting the cluster also deletes everything that runs in it.
+    const after = (resources: pulumi.Input<pulumi.Resource>[]): pulumi.ComponentResourceOptions => ({
+      ...place(types.platformAddons),
+      dependsOn: resources,
+      deletedWith: talos,
+    });
+    if (plan.recovery?.awaitsEtcd) return { args: platformBeforeRestore(plan, talos), opts: after([talos.ready]) };
+    guardEmptyData(plan, talos.kubeconfig);
+    return {
+      args: { ...platformArgs(plan, talos), ...this.cilium.forAddons(talos), configurations: talos.configurations },
+      opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...dependsOn]),
+      created: (platform) => {
+        this.cilium.resolve(platform);
+        this.netboot.resolve(platform);
+      },
+    };
+  }
+
+  /** Returns the add-ons that nodes wait for. */
+  private beforeNodes(): Pick<TalosClusterArgs, "cilium" | "netboot"> {
+    return { ...this.cilium.forNodes, ...this.netboot.forNodes };
+  }
+}

@@ -1,0 +1,60 @@
+/** Runs the function that creates a cluster's components. Orrery's own function and a user's take the same way. */
+import * as pulumi from "@pulumi/pulumi";
+import { DownstreamClusters } from "../../components/downstream-clusters.ts";
+import { addonSummaries, type StackPlan, versionsOf } from "../../components/stack-plan.ts";
+import { setWiring } from "../../components/wiring.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { HeldResources } from "../../operations/guards/held-resources.ts";
+import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
+import type { Compose } from "../options.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { downstreamArgs } from "./component-args.ts";
+import { ComponentWiring } from "./component-wiring.ts";
+import { ownOutputs } from "./compose-checks.ts";
+import { type Composed, nodeOutputs } from "./outputs.ts";
+import { placementOf } from "./placement.ts";
+
+/**
+ * Creates the components, and lets them change once all four exist and the guards agree.
+ * @throws pulumi.RunError if `compose` does not create the whole cluster, because the engine would delete the rest
+ */
+export async function composeCluster(
+  plan: CheckedPlan,
+  { available, reference }: { available: SharedFacts; reference: pulumi.StackReference },
+  compose: Compose,
+): Promise<Composed> {
+  const { name } = plan.facts;
+  const held = plan.deployedStack.preflight ?? new HeldResources();
+  const place = await placementOf(name, plan, held.hold);
+  const wiring = new ComponentWiring({ stack: pulumi.getStack(), plan, available, place, held });
+  const shown = stackPlanOf(plan, reference);
+  setWiring(shown, wiring.wire);
+  try {
+    const outputs = ownOutputs(compose(shown));
+    const components = wiring.components();
+    const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
+    if (downstream) new DownstreamClusters(name, downstream, place(types.downstreamClusters));
+    await held.run();
+    plan.own?.onComponents(components);
+    return { ...components, canaries: wiring.canaries, outputs };
+  } catch (error) {
+    abandonRegistrations();
+    throw error;
+  }
+}
+
+/** Returns copies, so that a program cannot change what the guards have checked. */
+function stackPlanOf(plan: CheckedPlan, shared: pulumi.StackReference): StackPlan {
+  const { facts, addons, config } = plan;
+  const values = {
+    name: facts.name,
+    versions: versionsOf(facts),
+    endpoint: facts.addresses.endpoint,
+    nodes: nodeOutputs(plan),
+    addons: addonSummaries(addons),
+    settings: config,
+  };
+  const frozen: typeof values = JSON.parse(JSON.stringify(values), (_, value) => Object.freeze(value));
+  return Object.freeze({ ...frozen, shared });
+}

@@ -1,0 +1,77 @@
+/**
+ * Runs a stack in a test with Pulumi's mocks. The stack counts as new, and no running system is asked, even if the
+ * environment has credentials. Nothing is downloaded or written.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { hostGroups } from "../config/host-groups.ts";
+import { type SharedConfig, type StackFiles, usesProxmox } from "../config/index.ts";
+import type { Located } from "../facts/observed.ts";
+import { ProxmoxApi } from "../machines/proxmox/api.ts";
+import { Leftovers } from "../machines/proxmox/leftovers.ts";
+import { nameGroups, suffixOf } from "../machines/proxmox/stored-groups.ts";
+import { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { knownValue } from "../operations/hooks/after-up.ts";
+import type { CheckedPlan } from "./cluster/checked-plan.ts";
+import { composeCluster } from "./cluster/composition.ts";
+import { clusterOutputs } from "./cluster/outputs.ts";
+import { defaultComponents } from "./cluster.ts";
+import { ConditionGuard } from "./guards/condition-guard.ts";
+import { sharedStack } from "./names.ts";
+import type { Outputs, ProgramOptions } from "./options.ts";
+import { planCluster } from "./plan/plan.ts";
+import { expectedSecrets } from "./plan/secrets.ts";
+import type { ConnectedGroup } from "./proxmox-groups.ts";
+import { groupProvider } from "./proxmox-provider.ts";
+import { deployedIn } from "./read/deployed.ts";
+import { readSecrets } from "./read/read-secrets.ts";
+import { readShared, sharedReference } from "./read/shared-facts.ts";
+import { publishedImages, shared } from "./shared.ts";
+
+export async function mockedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
+  const groups = groupsOf(files.shared);
+  const api = new ProxmoxApi(files.shared.proxmox, () => Promise.reject(new Error("mocks have no Proxmox VE")));
+  const apiContext = { api, state: {}, deployed: new DeployedStack() };
+  if (stack === sharedStack) return shared(files.shared, { groups, former: [] }, undefined, apiContext);
+
+  const reference = sharedReference();
+  const { releases, sdn } = files.shared;
+  const ofFile = { releases, images: publishedImages(files.shared, []), sdn: sdn && { zone: sdn.zone, mtu: sdn.mtu } };
+  const published = (await knownValue(reference.outputs)) ? await readShared(ofFile, reference) : ofFile;
+  const deployed: Located = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [], isLocated: true };
+  const planned = planCluster(stack, files, { published, groups, deployed, guests: [] });
+  const expected = expectedSecrets(planned);
+  const placeholders = expected.map(({ configKey }) => [configKey, pulumi.secret(`mocked-${configKey}`)]);
+  const plan: CheckedPlan = {
+    ...planned,
+    folder: options.folder,
+    own: options.own,
+    destroying: false,
+    afterShared: false,
+    builds: {},
+    deployed,
+    published,
+    groups,
+    providers: groups[0] ? { proxmoxve: groups[0].provider } : {},
+    apiContext,
+    deployedStack: apiContext.deployed,
+    leftovers: new Leftovers([], api),
+    conditions: new ConditionGuard(stack, {}, { destroying: false }),
+    secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),
+  };
+  const composed = await composeCluster(
+    plan,
+    { available: published, reference },
+    options.compose ?? defaultComponents,
+  );
+  options.own?.onRegistered();
+  return clusterOutputs(plan, composed);
+}
+
+function groupsOf(config: SharedConfig): ConnectedGroup[] {
+  const named = usesProxmox(config) ? nameGroups(hostGroups(config.proxmox), []) : [];
+  return named.map((group) => ({
+    hosts: group.hosts,
+    suffix: suffixOf(group),
+    provider: groupProvider(config, group),
+  }));
+}

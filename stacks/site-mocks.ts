@@ -1,0 +1,54 @@
+import * as pulumi from "@pulumi/pulumi";
+import { isObject } from "../config/is-object.ts";
+import { types } from "../facts/resource-types.ts";
+import { sha256 } from "../machines/tools/checksums.ts";
+
+export interface MockedResource {
+  /** Such as `proxmoxve:index/vmLegacy:VmLegacy`. */
+  type: string;
+  name: string;
+  /** Plain values, including those that are secret. */
+  inputs: pulumi.runtime.MockResourceArgs["inputs"];
+}
+
+/**
+ * Mocks that answer for Orrery's resources, and record all resources. Extend the class to answer for your own.
+ * @example
+ * ```ts
+ * const mocks = new SiteMocks();
+ * await pulumi.runtime.setMocks(mocks, "orrery", "luna");
+ * await main();
+ * assert.equal(mocks.ofType("VmLegacy").length, 6);
+ * ```
+ */
+export class SiteMocks implements pulumi.runtime.Mocks {
+  readonly resources: MockedResource[] = [];
+
+  /** Outputs of the stack `shared`. @default those that follow from `Pulumi.shared.yaml` */
+  shared: Record<string, unknown> = {};
+
+  /** @param type a full type, or its last part, such as `VmLegacy` or `Release` */
+  ofType(type: string): MockedResource[] {
+    return this.resources.filter((each) => each.type === type || each.type.endsWith(`:${type}`));
+  }
+
+  newResource({ type, name, inputs }: pulumi.runtime.MockResourceArgs): pulumi.runtime.MockResourceResult {
+    this.resources.push({ type, name, inputs: revealed(inputs) });
+    // Like the Image Factory, which names a schematic after its content.
+    if (type === types.schematic) return { id: sha256(inputs.schematic), state: inputs };
+    if (type === "pulumi:pulumi:StackReference") return { id: name, state: { ...inputs, outputs: this.shared } };
+    const credentials = type === types.kubeconfig && { kubeconfigRaw: "mocked-kubeconfig" };
+    return { id: `${name}-id`, state: { ...inputs, ...credentials } };
+  }
+
+  call({ token, inputs }: pulumi.runtime.MockCallArgs): pulumi.runtime.MockCallResult {
+    return token.startsWith("talos:client/") ? { ...inputs, talosConfig: "mocked-talosconfig" } : inputs;
+  }
+}
+
+function revealed(input: unknown): unknown {
+  const value: unknown = pulumi.runtime.unwrapRpcSecret(input);
+  if (Array.isArray(value)) return value.map(revealed);
+  if (!isObject(value) || pulumi.Resource.isInstance(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, revealed(item)]));
+}

@@ -1,0 +1,142 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
+import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
+import { StackReference } from "@pulumi/pulumi";
+import { foldersOf } from "../../../fleet/project/folders.ts";
+import {
+  Network,
+  PlatformAddons,
+  planCluster,
+  program,
+  readStackFiles,
+  TalosCluster,
+  TalosImage,
+} from "../../../stacks/public.ts";
+import { projectFolder } from "../../../tools/setup/places.js";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
+
+function smallSite() {
+  const site = new TestSite();
+  const addons = { "kubelet-csr-approver": true };
+  site.edit("luna", (config) =>
+    Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons }),
+  );
+  before(() => site.deploy("shared"));
+  after(() => site.remove());
+  const up = (main, more = {}) =>
+    withPulumi(site, "luna", (stack, options) => stack.up({ ...options, program: main, ...more }));
+  return { site, up, folder: foldersOf(site.folder, true).work };
+}
+
+function assertMachineSettings(site) {
+  const files = site.files(join(site.folder, ".orrery/lab/talos/configurations"));
+  assert.ok(files.length >= 2);
+  for (const file of files) assert.match(readFileSync(file, "utf8"), /rotate-server-certificates|serverTLSBootstrap/);
+}
+
+describe("the four components in a user's program", () => {
+  const { site, up, folder } = smallSite();
+  const vms = () => Object.keys(site.world().parts.proxmox?.vms ?? {}).length;
+  const nodesOf = (plan) =>
+    new TalosCluster(plan.name, {
+      plan,
+      image: new TalosImage(plan.name, { plan }),
+      network: new Network(plan.name, { plan }),
+    });
+  const withoutAddons = () => program({ folder, compose: nodesOf });
+
+  it("create no VM if one of them is missing", async () => {
+    assert.match((await up(withoutAddons)).join(), /compose must create PlatformAddons/);
+    assert.equal(vms(), 0);
+  });
+
+  it("deploy the same cluster as `program`, with the machine settings of its add-ons", async () => {
+    const example = readFileSync(join(projectFolder, "examples/components/index.ts"), "utf8");
+    writeFileSync(
+      join(site.folder, "index.ts"),
+      example.replace('"orrery"', JSON.stringify(join(projectFolder, "stacks/public.ts"))),
+    );
+    await site.succeed("up luna --only");
+    assertMachineSettings(site);
+    const errors = await withPulumi(site, "luna", async (stack, options) => {
+      assert.deepEqual((await stack.outputs()).workers?.value, ["lunawk01"]);
+      await stack.preview({ ...options, program: () => program({ folder }), expectNoChanges: true });
+    });
+    assert.deepEqual(errors, []);
+  });
+
+  it("deploy the user's resources with the cluster's provider", async () => {
+    const compose = (plan) => {
+      const platform = new PlatformAddons(plan.name, { plan, cluster: nodesOf(plan) });
+      const shop = new Namespace(
+        "shop",
+        { metadata: { name: "shop" } },
+        { provider: platform.kubernetes, dependsOn: platform },
+      );
+      return { shop: shop.metadata.name };
+    };
+    const errors = await withPulumi(site, "luna", async (stack, options) => {
+      const { outputs, summary } = await stack.up({ ...options, program: () => program({ folder, compose }) });
+      assert.deepEqual([outputs.shop?.value, summary.resourceChanges?.create], ["shop", 1]);
+    });
+    assert.deepEqual(errors, []);
+  });
+
+  it("change nothing in a running cluster if one of them is missing", async () => {
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 2 } } }));
+    const mark = site.mark();
+    assert.match((await up(withoutAddons)).join(), /compose must create PlatformAddons/);
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /create|delete|uninstall/.test(kind)),
+      [],
+    );
+    assert.equal(vms(), 2);
+  });
+
+  it("have the guards of `program`", async () => {
+    site.edit("luna", (config) => Object.assign(config, { protect: true }));
+    await assert.rejects(site.succeed("destroy luna --yes"), /protect/);
+    site.edit("luna", (config) => Object.assign(config, { network: { mode: "vlan", primaryFamily: "ipv4" } }));
+    await assert.rejects(site.succeed("up luna --only"), /network\.primaryFamily: cannot change/);
+    assert.equal(vms(), 2);
+  });
+});
+
+describe("the four components with parts of `planCluster`, as the manual of 1.3 described", () => {
+  const { site, up, folder } = smallSite();
+
+  it("download the charts, and give the nodes the machine settings of the add-ons", async () => {
+    const errors = await up(async () => {
+      const plan = planCluster("luna", readStackFiles(folder));
+      const { releaseName, release, addresses, nodes } = plan.facts;
+      const reference = new StackReference("organization/orrery/shared");
+      const [releases, images] = [await reference.getOutputValue("releases"), await reference.getOutputValue("images")];
+      const opts = { providers: { proxmoxve: new Provider("own", { endpoint: process.env.PROXMOX_VE_ENDPOINT }) } };
+      const { image } = new TalosImage(
+        "luna",
+        { releaseName, release, use: "use", proxmox: plan.shared.proxmox, published: images[releaseName] },
+        opts,
+      );
+      const network = new Network(
+        "luna",
+        { addresses, nodes, shared: { releases, images }, managementRanges: [], firewall: false },
+        opts,
+      );
+      const talos = new TalosCluster(
+        "luna",
+        { ...plan, image, network: network.ready, snapshotFolder: `${folder}/snapshots` },
+        opts,
+      );
+      new PlatformAddons(
+        "luna",
+        { ...plan, kubeconfig: talos.kubeconfig, secrets: {}, folder },
+        { dependsOn: talos.ready, deletedWith: talos },
+      );
+    });
+    assert.deepEqual(errors, []);
+    assertMachineSettings(site);
+  });
+});
