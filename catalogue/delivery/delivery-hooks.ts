@@ -29,11 +29,12 @@ import {
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
 import { waitForStart } from "../../operations/addons/start-check.ts";
-import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
+import { waitForProfile } from "../../operations/addons/sveltos-wait.ts";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { readOnce } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import type { ProfileChart } from "../../operations/picture/platform/sveltos-status.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import type { StoredObjects } from "../ownership/footprints.ts";

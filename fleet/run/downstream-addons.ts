@@ -6,15 +6,15 @@
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import type { ProfileSpec } from "../../catalogue/delivery/sveltos.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import type { ApplicationObject } from "../../operations/clients/custom-objects.ts";
+import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import {
   type ProfileChart,
   type ClusterSummary as ProfileSummary,
   type Progress,
   progressOf,
   summaryType,
-} from "../../operations/addons/sveltos-wait.ts";
-import type { ApplicationObject } from "../../operations/clients/custom-objects.ts";
-import { queryCluster } from "../../operations/clients/query-cluster.ts";
+} from "../../operations/picture/platform/sveltos-status.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 import type { StackRun } from "./stack-run.ts";
 

@@ -8,11 +8,11 @@ import { automated, engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { managementReference } from "../../catalogue/delivery/sveltos-cluster.ts";
 import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { unmetBy } from "../../operations/addons/argocd-wait.ts";
-import { type ClusterSummary, progressOf, summaryType } from "../../operations/addons/sveltos-wait.ts";
 import type { ApplicationObject } from "../../operations/clients/custom-objects.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
+import { unmetBy } from "../../operations/picture/platform/argocd-status.ts";
+import { type ClusterSummary, progressOf, summaryType } from "../../operations/picture/platform/sveltos-status.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Warns of add-ons that their engine has not deployed, and of paused Applications. */

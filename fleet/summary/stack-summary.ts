@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
-import type { Progress } from "../../operations/addons/sveltos-wait.ts";
 import type { Machine } from "../../operations/downstream/machines.ts";
 import type { PauseCause } from "../../operations/downstream/pause.ts";
 import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
+import type { Progress } from "../../operations/picture/platform/sveltos-status.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";

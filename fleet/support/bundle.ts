@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { readPatchFile } from "../../config/check-file.ts";
 import { checkStackFiles, clusterStacksIn, stackFileName, stackFilesIn } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { redactor } from "../../config/redaction.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { messageOf } from "../../facts/message.ts";
 import { run } from "../../machines/tools/run-tool.ts";
@@ -28,7 +29,6 @@ import {
   secretsInEnvironment,
   secretsInState,
 } from "./known-secrets.ts";
-import { redactor } from "./redaction.ts";
 import { placesOf, shareableText } from "./stack-text.ts";
 
 type Section = [title: string, text: string];

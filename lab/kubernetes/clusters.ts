@@ -27,6 +27,7 @@ import { publishRootCa } from "./root-ca.ts";
 import { newCluster } from "./state.ts";
 import { runStatefulSets } from "./stateful-sets.ts";
 import { provisionVolumes } from "./volumes.ts";
+import { eventsOf, withPodCounts } from "./workload-status.ts";
 import { networkRuns, refreshWorkloads } from "./workloads.ts";
 
 /** Event that runs Cluster API's controllers periodically. */
@@ -159,7 +160,14 @@ export class Clusters {
     if (/^(nodes?|no)$/.test(resource)) return nodesOf(api, running, this.cniRunning(clusterId));
     if (/^(pods?|po)$/.test(resource)) return podsOf(api, running);
     if (/^leases?(\.|$)/.test(resource)) return [...electionsOf(api, running), ...api.all("leases")];
+    if (/^events?$/.test(resource)) return [...eventsOf(api, running), ...api.all("events")];
     return api.list(resource);
+  }
+
+  /** Adds the numbers of pods to the workloads among some objects. The lab does not store them. */
+  withStatus(clusterId: string, objects: KubernetesObject[]): KubernetesObject[] {
+    const [api, running] = [this.api(clusterId), this.runningNodes(clusterId)];
+    return objects.map((object) => (object.apiVersion === "apps/v1" ? withPodCounts(api, object, running) : object));
   }
 
   /** Deletes all clusters except these, because no disk contains them any longer. */

@@ -78,7 +78,9 @@ function run(api: ClusterApi, engine: Engine, home: ClusterApi): void {
     const state = stateOf(api, key, object, order);
     advance(api, engine, key, order, state);
     if (home === api || engine.reportsToManagementCluster) {
-      home.setStatus(object, engine.statusOf(order, state, api.world.clock.nowMs));
+      const status = engine.statusOf(order, state, api.world.clock.nowMs);
+      if ("observedGeneration" in status) status.observedGeneration = object.metadata.generation;
+      home.setStatus(object, status);
     }
     if (engine.reportOf) report(home, state, engine.reportOf(object, order, state));
   }

@@ -22,11 +22,17 @@ export function podsOf(api: ClusterApi, running: RunningNode[]): KubernetesObjec
     const controller = owner === "Deployment" ? "ReplicaSet" : owner;
     for (const node of owner === "DaemonSet" ? running : running.slice(-1)) {
       const suffix = owner === "StatefulSet" ? "0" : sha256(`${key}@${node.name}`).slice(0, 5);
-      pods.push(pod(`${name}-${suffix}`, namespace, node.name, blocker, controller, created));
+      const made = pod(`${name}-${suffix}`, namespace, node.name, blocker, controller, created);
+      made.metadata.labels = podLabels(name);
+      pods.push(made);
     }
   }
   const place = ({ metadata }: KubernetesObject) => `${metadata.namespace}/${metadata.name}`;
   return pods.sort((a, b) => (place(a) < place(b) ? -1 : 1));
+}
+
+export function podLabels(workload: string): Record<string, string> {
+  return { "lab.orrery/workload": workload };
 }
 
 /** A static pod of a control plane. Its annotation is that of the configuration with which it was started. */
@@ -62,7 +68,12 @@ function pod(
     spec: blocker ? {} : { nodeName: node },
     status: {
       phase: blocker ? "Pending" : "Running",
-      conditions: [condition("Ready", !blocker, blocker && { message: blocker })],
+      conditions: [
+        condition("Ready", !blocker, blocker && { message: blocker }),
+        ...(/nodes are available|untolerated taint/.test(blocker ?? "")
+          ? [condition("PodScheduled", false, { reason: "Unschedulable", message: blocker })]
+          : []),
+      ],
     },
   };
 }

@@ -109,7 +109,7 @@ export default defineAddon({
   claimValues: ["server.dataStorage.size", "server.dataStorage.storageClass"],
   workloads: ({ injector }) => [
     { kind: "StatefulSet", name },
-    ...((injector as { enabled?: boolean }).enabled
+    ...((injector as { enabled?: boolean } | undefined)?.enabled
       ? ([{ kind: "Deployment", name: `${name}-agent-injector` }] as const)
       : []),
   ],

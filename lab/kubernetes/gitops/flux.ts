@@ -66,7 +66,7 @@ function checkOut(api: ClusterApi, object: KubernetesObject, repositories: Repos
   const revision = state.commit && `${branch}@sha1:${state.commit}`;
   const done = { reason: "Succeeded", message: `stored artifact for revision '${revision}'` };
   api.setStatus(object, {
-    observedGeneration: 1,
+    observedGeneration: object.metadata.generation,
     conditions: [condition("Ready", !problem, problem ?? done)],
     ...(revision ? { artifact: { revision } } : {}),
   });
@@ -92,7 +92,7 @@ function reconcile(api: ClusterApi, object: KubernetesObject, repositories: Repo
   const branch = source?.status?.artifact?.revision ?? "";
   const done = { reason: "ReconciliationSucceeded", message: `Applied revision: ${branch}` };
   api.setStatus(object, {
-    observedGeneration: 1,
+    observedGeneration: object.metadata.generation,
     conditions: [condition("Ready", !problem, problem ?? done)],
     inventory: {
       entries: state.objects.map(({ apiVersion, kind, name, namespace = "" }) => {

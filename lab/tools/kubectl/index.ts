@@ -24,6 +24,7 @@ import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.
 import { authorize } from "./authorization.ts";
 import { evictable } from "./drain.ts";
 import { printTable } from "./print.ts";
+import { rawList } from "./raw-lists.ts";
 import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
@@ -216,6 +217,11 @@ function getType(command: Command, words: string[]): ToolResult | string {
   if (raw !== undefined) {
     if (/^\/(readyz|livez|healthz)$/.test(raw)) return "ok";
     if (raw === "/metrics") return metrics(command);
+    const page = rawList(raw, (type) => {
+      const objects = command.kubernetes.list(command.clusterId, type);
+      return objects && command.kubernetes.withStatus(command.clusterId, objects);
+    });
+    if (page !== undefined) return page;
     throw new ToolFailure("Error from server (NotFound): the server could not find the requested resource");
   }
   const { type, names } = targetsOf(words);

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
 import { checkStackFiles } from "../../../../config/load.ts";
+import { redactor } from "../../../../config/redaction.ts";
 import { readYaml } from "../../../../config/yaml-text.ts";
 import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
-import { redactor } from "../../../../fleet/support/redaction.ts";
 import { placesOf, shareableText } from "../../../../fleet/support/stack-text.ts";
 
 describe("secrets in a support bundle", () => {

@@ -1,7 +1,7 @@
 /** Removes secrets from texts that other programs have written. */
 
-import { canContainSecret } from "../../config/secret-names.ts";
-import { redacted } from "../../config/secret-text.ts";
+import { canContainSecret } from "./secret-names.ts";
+import { redacted } from "./secret-text.ts";
 
 const mark = "[secret]";
 

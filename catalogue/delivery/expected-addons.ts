@@ -1,0 +1,47 @@
+/** Describes add-ons for the reader of a cluster: the objects by which each delivery shows them. */
+import type { ExpectedAddon, ObjectName } from "../../operations/picture/platform/types.ts";
+import type { AddonPlan, Workload } from "../addon.ts";
+import { engineNamespace } from "./argocd.ts";
+import { fluxNamespaceName } from "./flux.ts";
+import { managementReference } from "./sveltos-cluster.ts";
+
+export function expectedAddon(plan: AddonPlan): ExpectedAddon {
+  const { name, delivery, chart, fromGit, provides } = plan;
+  const parts = fromGit && delivery === "flux" ? [`${name}-before`, `${name}-objects`] : [];
+  return {
+    name,
+    delivery,
+    chart,
+    fromGit,
+    namespace: plan.namespace.name,
+    objects: [...(chart ? engineReports(name, delivery) : []), ...plan.objectsBefore, ...plan.objects],
+    optional: parts.map((part) =>
+      objectName("kustomize.toolkit.fluxcd.io/v1", "Kustomization", part, fluxNamespaceName),
+    ),
+    workloads: chart ? workloadNames(plan.workloads, plan.namespace.name) : [],
+    isBase: provides.includes("cni") || provides.includes("dns"),
+  };
+}
+
+/** The engine of a downstream cluster runs in the management cluster, and reports there which objects it has applied. */
+export function expectedDownstreamAddon(plan: AddonPlan, engine: string): ExpectedAddon {
+  const optional = [...plan.objectsBefore, ...plan.objects];
+  return { ...expectedAddon(plan), delivery: engine, fromGit: false, objects: [], optional };
+}
+
+/** Returns the object in which an engine reports on the chart of an add-on; none for the delivery `direct`. */
+export function engineReports(addon: string, delivery: string): ObjectName[] {
+  if (delivery === "argocd") return [objectName("argoproj.io/v1alpha1", "Application", addon, engineNamespace)];
+  if (delivery === "flux") return [objectName("helm.toolkit.fluxcd.io/v2", "HelmRelease", addon, fluxNamespaceName)];
+  if (delivery !== "sveltos") return [];
+  const { name, namespace } = managementReference;
+  return [objectName("config.projectsveltos.io/v1beta1", "ClusterSummary", `${addon}-sveltos-${name}`, namespace)];
+}
+
+export function workloadNames(workloads: readonly Workload[], usual: string | undefined): ObjectName[] {
+  return workloads.map(({ kind, name, namespace = usual }) => objectName("apps/v1", kind, name, namespace));
+}
+
+function objectName(apiVersion: string, kind: string, name: string, namespace: string | undefined): ObjectName {
+  return { apiVersion, kind, metadata: { name, namespace } };
+}

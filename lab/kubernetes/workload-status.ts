@@ -1,0 +1,36 @@
+/** What the API shows about workloads: their numbers of pods, and the events of pods that cannot start. */
+import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
+import type { ClusterApi } from "./api.ts";
+import { conditionsOf } from "./fields.ts";
+import { podLabels, podsOf } from "./pods.ts";
+
+/** The lab runs no container, so a workload from a manifest is ready, unless a controller of the lab sets its status. */
+export function withPodCounts(api: ClusterApi, object: KubernetesObject, running: RunningNode[]): KubernetesObject {
+  const { kind, metadata, spec, status } = object;
+  const key = api.keyFor(object);
+  const isOfChart = key in api.state.workloads;
+  const wanted = kind === "DaemonSet" ? running.length : (spec?.replicas ?? 1);
+  const ready = (isOfChart ? api.runs(key) : !status) ? wanted : 0;
+  const counts =
+    kind === "DaemonSet"
+      ? { desiredNumberScheduled: wanted, updatedNumberScheduled: wanted, numberReady: ready }
+      : { replicas: wanted, updatedReplicas: wanted, ...(ready > 0 && { readyReplicas: ready }) };
+  if (!isOfChart) return { ...object, status: { ...counts, ...status } };
+  return { ...object, spec: { ...spec, selector: { matchLabels: podLabels(metadata.name) } }, status: counts };
+}
+
+const eventReasons: [RegExp, string][] = [
+  [/^MountVolume/, "FailedMount"],
+  [/violates PodSecurity/, "FailedCreate"],
+  [/probe failed/, "Unhealthy"],
+];
+
+export function eventsOf(api: ClusterApi, running: RunningNode[]): KubernetesObject[] {
+  return podsOf(api, running).flatMap((pod) => {
+    const { name, namespace } = pod.metadata;
+    const message = conditionsOf(pod)[0]?.message ?? "";
+    const [, reason] = eventReasons.find(([pattern]) => pattern.test(message)) ?? [];
+    const about = { metadata: { name, namespace }, involvedObject: { kind: "Pod", name, namespace } };
+    return reason ? [{ apiVersion: "v1", kind: "Event", ...about, type: "Warning", reason, message }] : [];
+  });
+}

@@ -1,0 +1,131 @@
+/** Turns what was seen in a cluster into the states of its add-ons and the first causes. Pure functions. */
+import { absenceFindings, type Finding, memberFindings, nodeFindings } from "./findings.ts";
+import { foreignText } from "./foreign-text.ts";
+import { membersOf, versionOf } from "./members.ts";
+import type {
+  AddonState,
+  Cause,
+  ExpectedAddon,
+  ExpectedPlatform,
+  PlatformHealth,
+  SeenObject,
+  SeenPlatform,
+} from "./types.ts";
+
+/** @param secrets values that no text of the result may contain */
+export function judgePlatform(
+  expected: ExpectedPlatform,
+  seen: SeenPlatform,
+  secrets: readonly string[] = [],
+): PlatformHealth {
+  const members = membersOf(expected, seen.objects);
+  const objectsOf = (addon: ExpectedAddon): SeenObject[] =>
+    members.flatMap((member) => (member.addon === addon ? member.object : []));
+  const clean = foreignText(secrets);
+  const all = [
+    ...nodeFindings(expected, seen),
+    ...members.flatMap((member) => memberFindings(member, expected, seen)),
+    ...(expected.isInstalling ? [] : expected.addons.flatMap((each) => absenceFindings(each, objectsOf(each), seen))),
+  ]
+    .map((each): Finding => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
+    .sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
+  // An error in the user's files concerns the platform as soon as add-ons wait for the same repository.
+  const waitsForGit = all.some(isAwaitedFromGit);
+  const counts = ({ isApplication, layer, addon }: Finding): boolean =>
+    !isApplication || (waitsForGit && layer === "git" && addon !== undefined);
+  const own = all.filter(counts);
+  const first = all.filter((finding) => !own.some((other) => other !== finding && follows(finding, other, expected)));
+  // Faults can explain each other, such as a node that is not ready and the pod of its network plugin.
+  const causes = merged(first.some(counts) ? first.filter(counts) : own);
+  const addons = expected.addons.map((addon): AddonState => {
+    const found = [...first.filter(counts), ...own].find((finding) => finding.addon === addon);
+    const version = versionOf(addon, objectsOf(addon));
+    const reason = found && `${found.object}: ${found.reason}`;
+    return { name: addon.name, state: found?.state ?? "ready", ...(version && { version }), ...(reason && { reason }) };
+  });
+  const applications = merged(first.flatMap((each) => (counts(each) ? [] : { ...each, addon: undefined })));
+  return { state: stateOf(causes), addons, causes, applications };
+}
+
+export function stateOf(causes: readonly Cause[]): PlatformHealth["state"] {
+  if (causes.length === 0) return "healthy";
+  return causes.every(({ state }) => state === "unknown") ? "unknown" : "degraded";
+}
+
+function isAwaitedFromGit({ layer, addon, state }: Finding): boolean {
+  return layer === "missing" && addon?.fromGit === true && state === "pending";
+}
+
+/** Returns whether a finding is a consequence of another one. */
+function follows(finding: Finding, other: Finding, { addons }: ExpectedPlatform): boolean {
+  const { layer, addon, reason } = finding;
+  if (finding.isFirst) return false;
+  if (layer === "node") return /NetworkPluginNotReady/.test(reason) && isBaseFault(other) && !isOfNode(other);
+  if (other.layer === "node") {
+    return isOfNode(finding) && (finding.node === other.object || reason.startsWith("Unschedulable"));
+  }
+  if (layer === "missing") {
+    const isEngineDown = other.addon?.name === addon?.delivery && other.isOutage === true;
+    // A folder that is not in Git yet needs the same step as its add-ons.
+    const isGitDown = other.layer === "git" && other.state === "failed" && !isUnpushed(other);
+    return isAwaitedFromGit(finding) && (isGitDown || isEngineDown);
+  }
+  if (isUnpushed(finding)) return isAwaitedFromGit(other);
+  if (waitsForOther(finding)) return ["git", "engine"].includes(other.layer) && !waitsForOther(other);
+  if (addon && addon === other.addon) {
+    if (layer === "workload") return false;
+    return other.layer === "workload" && (other.state === "failed" || finding.state === "pending");
+  }
+  if (!other.addon || !other.isOutage || !isBaseFault(other) || reason.startsWith("Unschedulable")) return false;
+  return !addon || addons.indexOf(addon) > addons.indexOf(other.addon);
+}
+
+function isBaseFault({ addon, state }: Finding): boolean {
+  return addon?.isBase === true && state === "failed";
+}
+
+/** Newer schedulers do not name the taints. */
+function isOfNode({ reason }: Finding): boolean {
+  return /^its node |^Evicted|^Unschedulable.*untolerated taint( \{node\.kubernetes\.io\/|\(s\)$)/.test(reason);
+}
+
+function isUnpushed({ layer, reason }: Finding): boolean {
+  return layer === "git" && /repository is empty|path (does not exist|not found)/.test(reason);
+}
+
+function waitsForOther({ reason }: Finding): boolean {
+  return /^DependencyNotReady|Source artifact not found/.test(reason);
+}
+
+/** Combines the findings that have the same reason and the same remedy. */
+function merged(findings: readonly Finding[]): Cause[] {
+  const groups = Map.groupBy(findings, ({ reason, next, layer, state }) =>
+    layer === "node" || state === "pending" ? reason : `${reason} ${next}`,
+  );
+  return [...groups.values()].map((group) => {
+    const [{ object, reason, next, state, log = [] }, ...rest] = group as [Finding, ...Finding[]];
+    const addons = [...new Set(group.flatMap(({ addon }) => addon?.name ?? []))];
+    const others = rest.map((each) => each.object);
+    return {
+      object,
+      reason,
+      next,
+      state,
+      addons,
+      ...(others.length > 0 && { others }),
+      ...(log.length > 0 && { log }),
+    };
+  });
+}
+
+/** Describes a cause on one line. */
+export function causeLine({ object, others = [], addons, reason }: Cause): string {
+  const more = others.length > 1 ? ` and ${others.length} more` : others.map((other) => ` and ${other}`).join("");
+  const owner = addons.length === 1 && !object.startsWith("add-on ") ? `add-on ${addons[0]}: ` : "";
+  return `${owner}${object}${more}: ${reason}`;
+}
+
+/** Describes a cause with its log and its next step, on several lines. */
+export function describeCause(cause: Cause): string {
+  return [causeLine(cause), ...(cause.log ?? []).map((line) => `| ${line}`), `next: ${cause.next}`].join("\n");
+}

@@ -1,0 +1,107 @@
+/** Reads why one object is not ready, with at most three requests, however many pods it has. */
+import { leavesOf } from "../../../config/leaves.ts";
+import { redactor } from "../../../config/redaction.ts";
+import { messageOf } from "../../../facts/message.ts";
+import { type Kubectl, readObject } from "../../clients/kubectl.ts";
+import type { DataObject, Selector } from "../../clients/objects.ts";
+import { readPage } from "./lists.ts";
+import type { Member } from "./members.ts";
+import { crashOf } from "./pod-reasons.ts";
+import { conditionOf, downNodes, isWorkload, unreadyOf } from "./readiness.ts";
+import type { Evidence, SeenContainer, SeenEvent, SeenObject, SeenPod } from "./types.ts";
+
+const logBytes = 32_768;
+
+/** Shorter values of a Secret, such as `true` or a port, occur in every log. */
+const shortestSecret = 6;
+
+/** @param objects all that were listed */
+export async function readEvidence(
+  kubectl: Kubectl,
+  { object, isPlatform }: Member,
+  objects: readonly SeenObject[],
+): Promise<Evidence> {
+  const evidence: Evidence = {};
+  try {
+    const pods = await unreadyPods(kubectl, object, downNodes(objects));
+    const [pod] = pods;
+    const claim = pod && unboundClaim(pod, objects);
+    Object.assign(evidence, { pod, claim, nodes: pods.map(({ spec }) => spec.nodeName ?? "") });
+    const crash = pod && crashOf(pod);
+    if (!crash) evidence.events = await readEvents(kubectl, claim ?? pod ?? object);
+    // The logs of the user's applications are private.
+    else if (isPlatform) evidence.log = await readLog(kubectl, pod, crash);
+  } catch (error) {
+    evidence.failure = messageOf(error);
+  }
+  return evidence;
+}
+
+/** The newest pod of a working node is first. Pods that have ended or are being deleted are usually leftovers. */
+async function unreadyPods(kubectl: Kubectl, object: SeenObject, down: ReadonlySet<string>): Promise<SeenPod[]> {
+  const labelSelector = isWorkload(object) || object.kind === "Job" ? selectorText(object.spec?.selector) : "";
+  if (!labelSelector) return [];
+  const path = `/api/v1/namespaces/${object.metadata.namespace}/pods`;
+  const { items } = await readPage<SeenPod>(kubectl, path, { labelSelector });
+  const rank = ({ metadata, spec, status }: SeenPod): number =>
+    [down.has(spec.nodeName ?? ""), Boolean(metadata.deletionTimestamp), status?.phase === "Failed"].lastIndexOf(true);
+  const created = ({ metadata }: SeenPod): string => metadata.creationTimestamp ?? "";
+  return items
+    .filter((pod) => pod.status?.phase !== "Succeeded" && !conditionOf(pod, "Ready", "True"))
+    .sort((a, b) => rank(a) - rank(b) || created(b).localeCompare(created(a)));
+}
+
+function selectorText({ matchLabels = {}, matchExpressions = [] }: Selector = {}): string {
+  const expressions = matchExpressions.map(({ key, operator, values = [] }) => {
+    if (operator.endsWith("In")) return `${key} ${operator.toLowerCase()} (${values.join(",")})`;
+    return operator === "Exists" ? key : `!${key}`;
+  });
+  return [...Object.entries(matchLabels).map((pair) => pair.join("=")), ...expressions].join(",");
+}
+
+function unboundClaim(pod: SeenPod, objects: readonly SeenObject[]): SeenObject | undefined {
+  const names = (pod.spec.volumes ?? []).map((volume) => volume.persistentVolumeClaim?.claimName);
+  return objects
+    .filter(({ kind, metadata }) => kind === "PersistentVolumeClaim" && metadata.namespace === pod.metadata.namespace)
+    .find((claim) => names.includes(claim.metadata.name) && unreadyOf(claim));
+}
+
+type TimedEvent = SeenEvent & { lastTimestamp?: string; eventTime?: string; series?: { lastObservedTime?: string } };
+
+async function readEvents(kubectl: Kubectl, { metadata }: Pick<SeenObject, "metadata">): Promise<SeenEvent[]> {
+  const { namespace, name, uid } = metadata;
+  // Events outlive their object, and a new object can have the same name.
+  const fieldSelector = `involvedObject.name=${name}${uid ? `,involvedObject.uid=${uid}` : ""}`;
+  const { items } = await readPage<TimedEvent>(kubectl, `/api/v1/namespaces/${namespace}/events`, { fieldSelector });
+  const timeOf = (event: TimedEvent): string =>
+    event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? "";
+  return items
+    .sort((a, b) => timeOf(a).localeCompare(timeOf(b)))
+    .reverse()
+    .map(({ type, reason, message }) => ({ type, reason, message }));
+}
+
+/** Returns the end of a log without the values of the pod's Secrets. @throws Error if those cannot be read */
+async function readLog(kubectl: Kubectl, pod: SeenPod, { name, state }: SeenContainer): Promise<string> {
+  // Until the container starts again, its current log is that of the crash.
+  const previous = !state?.terminated && !state?.waiting;
+  const path = `/api/v1/namespaces/${pod.metadata.namespace}/pods/${pod.metadata.name}/log`;
+  const [text, secrets] = await Promise.all([
+    kubectl("get", "--raw", `${path}?container=${name}&previous=${previous}&tailLines=20&limitBytes=${logBytes}`),
+    readSecrets(kubectl, pod),
+  ]);
+  // The limit can cut a secret, which would then not be recognized.
+  return redactor(secrets)(Buffer.byteLength(text) < logBytes ? text : text.slice(0, text.lastIndexOf("\n") + 1));
+}
+
+async function readSecrets(kubectl: Kubectl, { metadata, spec }: SeenPod): Promise<string[]> {
+  const references = leavesOf(spec).filter(({ path }) => /\.secret(Name|(KeyRef|Ref)?\.name)$/.test(path.join(".")));
+  const names = [...new Set(references.map(({ leaf }) => `${leaf}`))].filter((name) => /^\w[\w.-]*$/.test(name));
+  if (names.length === 0) return [];
+  const place = ["secrets", ...names, `--namespace=${metadata.namespace}`];
+  const found = await readObject<DataObject & { items?: DataObject[] }>(kubectl, ...place);
+  return (found?.items ?? [found])
+    .flatMap((secret) => Object.values(secret?.data ?? {}))
+    .map((value) => Buffer.from(value, "base64").toString())
+    .filter(({ length }) => length >= shortestSecret);
+}

@@ -1,0 +1,153 @@
+/** Lists all that is wrong in a cluster, including consequences. Pure functions. */
+import { valueAt } from "../../../config/schema-tree.ts";
+import { builtInKinds, isCustom } from "./lists.ts";
+import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
+import { deployAgain, lookAt, remedyOf } from "./next-steps.ts";
+import { claimReason, reasonIn } from "./pod-reasons.ts";
+import {
+  conditionOf,
+  downNodes,
+  failed,
+  isNode,
+  isWorkload,
+  labelOf,
+  nodeProblems,
+  podCounts,
+  type Unready,
+  unreadyOf,
+} from "./readiness.ts";
+import type {
+  Cause,
+  Evidence,
+  ExpectedAddon,
+  ExpectedPlatform,
+  ObjectName,
+  SeenObject,
+  SeenPlatform,
+} from "./types.ts";
+
+export interface Finding extends Omit<Cause, "addons"> {
+  /** `git` reads a repository, `engine` installs a chart, and `missing` also covers another version. */
+  layer: "node" | "git" | "engine" | "workload" | "object" | "missing";
+  addon?: ExpectedAddon;
+  isApplication?: boolean;
+  /** Whether its reason shows that no other fault causes it. */
+  isFirst?: boolean;
+  /** Whether the main workload of its add-on has no ready pod. */
+  isOutage?: boolean;
+  /** Label of the node of its pod. */
+  node?: string;
+}
+
+export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }: SeenPlatform): Finding[] {
+  const nodes = objects.filter((each) => isNode(each) && !absentNodes.includes(each.metadata.name));
+  return nodes.flatMap((node) =>
+    nodeProblems(node).map((reason): Finding => {
+      const next = remedyOf(reason, node) ?? lookAt(reason, node);
+      return { layer: "node", object: labelOf(node), state: "failed", reason, next };
+    }),
+  );
+}
+
+export function memberFindings(member: Member, expected: ExpectedPlatform, seen: SeenPlatform): Finding[] {
+  const { object, addon, isPlatform } = member;
+  const evidence = seen.evidence[labelOf(object)] ?? {};
+  const problem = problemOf(object, evidence, expected, seen);
+  if (!problem) return [];
+  const { state, reason } = problem;
+  const remedy = remedyOf(reason, object);
+  const layer = layerOf(object);
+  const [main] = addon?.workloads ?? [];
+  const finding: Finding = {
+    layer,
+    addon,
+    object: labelOf(object),
+    state,
+    reason: evidence.failure ? `${reason}; further details cannot be read: ${evidence.failure}` : reason,
+    next: remedy ?? lookAt(reason, object, evidence),
+    log: evidence.log?.split("\n"),
+    isApplication: !isPlatform || (layer === "git" && isAboutContent(object, reason)),
+    isFirst: remedy !== undefined,
+    isOutage: main && isSame(main, object) && podCounts(object).ready === 0,
+    node: evidence.pod && `Node ${evidence.pod.spec.nodeName}`,
+  };
+  return [finding];
+}
+
+function problemOf(
+  object: SeenObject,
+  evidence: Evidence,
+  { absentNodes = [], isInstalling }: ExpectedPlatform,
+  { objects, nowMs }: SeenPlatform,
+): Unready | undefined {
+  const own = unreadyOf(object);
+  if (!own || conditionOf(object, "ReplicaFailure", "True")) return own;
+  const { nodes = [], events = [] } = evidence;
+  if (object.kind === "PersistentVolumeClaim" && own.state === "pending") {
+    return claimReason(object.metadata.name, events) ?? (isInstalling || evidence.failure ? own : undefined);
+  }
+  const { ready, wanted } = podCounts(object);
+  const excused = nodes.filter((node) => absentNodes.includes(node)).length;
+  if (object.kind === "DaemonSet" && excused > 0 && ready + excused >= wanted) return undefined;
+  const found = reasonIn(evidence, nowMs);
+  const [node] = nodes;
+  // The pod of a network plugin is the reason why its node is not ready, so its own error comes first.
+  const hasOwnError = found?.state === "failed" && !/^(Node|Network)NotReady/.test(found.reason);
+  if (node && !hasOwnError && downNodes(objects).has(node)) return { ...own, reason: `its node ${node} is not ready` };
+  const problem = found && own.state === "failed" ? failed(found.reason) : (found ?? own);
+  return object.kind === "Job" && problem.state === "pending" && !isInstalling ? undefined : problem;
+}
+
+function layerOf(object: SeenObject): Finding["layer"] {
+  if (!isOfEngine(object)) return isCustom(object) ? "object" : "workload";
+  const readsGit = /^(GitRepository|Kustomization|Application(Set)?)$/.test(object.kind);
+  return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
+}
+
+/** Returns whether an engine can reach its repository, so that the problem is in the user's files. */
+function isAboutContent({ kind }: SeenObject, reason: string): boolean {
+  if (/repository is empty/.test(reason)) return true;
+  if (kind !== "Application") return kind === "Kustomization";
+  return !reason.startsWith("ComparisonError") || /app path does not exist|Manifest generation error/.test(reason);
+}
+
+/** Finds what an add-on lacks. @param present its objects */
+export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], seen: SeenPlatform): Finding[] {
+  const { name, chart, fromGit, progress, workloads: [main] = [] } = addon;
+  const lack = (object: string, reason: string, rest: Partial<Finding> = {}): Finding => {
+    const state = fromGit ? "pending" : "failed";
+    return { layer: "missing", addon, object, state, reason, next: deployAgain(addon), ...rest };
+  };
+  if (progress && progress.state !== "delivered") {
+    const next = `${addon.delivery} in the management cluster retries; if the reason stays, correct the add-on`;
+    return [lack(`add-on ${name}`, progress.reason ?? "", { layer: "engine", state: progress.state, next })];
+  }
+  const missing = addon.objects.filter((each) => isLasting(each) && !seen.objects.some((one) => isSame(each, one)));
+  if (missing.length > 0) {
+    const reason = fromGit ? "it has not arrived from Git" : "it does not exist";
+    return missing.map((each) => lack(labelOf(each), reason, { isOutage: main && isSame(main, each) }));
+  }
+  // An engine that has not finished reports the reason itself.
+  if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
+  const running = present.filter(isWorkload);
+  const outage = { state: "failed", isOutage: true, next: deployAgain({ ...addon, fromGit: false }, true) } as const;
+  if (main && running.length === 0) return [lack(labelOf(main), "it does not exist", outage)];
+  const stopped = main && running.find((each) => isSame(main, each) && each.spec?.replicas === 0);
+  if (stopped) return [lack(labelOf(stopped), "it is scaled to 0 pods", { ...outage, next: "scale it up again" })];
+  if (needsRecord(addon, present) && !seen.releases?.includes(name)) {
+    return [lack(`Helm release ${name}`, "it is not deployed")];
+  }
+  const [version, wanted] = [versionOf(addon, present), chart?.version].map((text) => text?.replace(/^v/, ""));
+  const isOther = fromGit && version && version !== wanted;
+  return isOther ? [lack(`add-on ${name}`, `Git delivers chart ${version} instead of ${wanted}`)] : [];
+}
+
+/** Returns whether only Helm's record shows that an add-on is installed. */
+export function needsRecord({ chart, delivery }: ExpectedAddon, present: readonly SeenObject[]): boolean {
+  return chart !== undefined && delivery === "direct" && !present.some(isWorkload);
+}
+
+/** Kubernetes can delete a finished Job, and Services are only read during an installation. */
+function isLasting(object: ObjectName): boolean {
+  return isCustom(object) || (object.kind in builtInKinds && !["Job", "Service"].includes(object.kind));
+}

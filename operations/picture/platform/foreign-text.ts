@@ -1,0 +1,46 @@
+/** Makes events, conditions and logs safe to print. Any program in the cluster can have written them. */
+import { stripVTControlCharacters } from "node:util";
+import { redactor } from "../../../config/redaction.ts";
+import { endsWithSecretName } from "../../../config/secret-names.ts";
+
+const [reasonLength, lineLength, logLines] = [700, 240, 5];
+
+export interface ForeignText {
+  line: (text: string) => string;
+  /** Returns the last lines. */
+  log: (lines: readonly string[]) => string[];
+}
+
+/** Secrets are removed after control characters, which can split them, and before a text is shortened. */
+export function foreignText(secrets: readonly string[] = []): ForeignText {
+  const redact = redactor(secrets);
+  const clean = (text: string): string =>
+    redact(stripVTControlCharacters(text).replace(/[^\P{Cc}\n\t]|\p{Cf}/gu, ""))
+      // Pulumi would turn the first into a color, and GitHub Actions the second into a command.
+      .replaceAll("<{%", "<{ %")
+      .replaceAll("##[", "## [");
+  return {
+    line: (text) => shortened(clean(text), reasonLength),
+    log: (lines) =>
+      clean(lines.join("\n"))
+        .split("\n")
+        .filter((line) => line.trim() !== "")
+        .slice(-logLines)
+        .map((line) => shortened(withoutSettings(line), lineLength)),
+  };
+}
+
+/** Hides what a program prints of its settings: `password: abc`, and lines of a key whose beginning is cut off. */
+function withoutSettings(line: string): string {
+  if (/^\s*[A-Za-z0-9+/=]{40,}\s*$/.test(line)) return "[secret]";
+  const found = [...line.matchAll(/(?<![\w.-])([\w.-]+)'?(?:: ?| = )/g)].find(([, key = ""]) =>
+    endsWithSecretName(key),
+  );
+  return found ? `${line.slice(0, found.index)}${found[0]}[secret]` : line;
+}
+
+/** Keeps both ends, because a wrapped error has its cause last. */
+function shortened(text: string, length: number): string {
+  const line = text.replace(/\s+/g, " ").trim();
+  return line.length > length ? `${line.slice(0, length / 2)} ... ${line.slice(-length / 2)}`.toWellFormed() : line;
+}

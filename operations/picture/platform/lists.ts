@@ -1,0 +1,85 @@
+/**
+ * Lists objects with little memory. With `--output json`, kubectl collects and converts a whole list, but with `--raw`
+ * it only passes one page on.
+ */
+import { groupOf } from "../../../facts/facts.ts";
+import { failedWith } from "../../clients/errors.ts";
+import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
+import type { ObjectName, SeenObject } from "./types.ts";
+
+const pageSize = 500;
+
+/** The kinds of Kubernetes that have a readiness, with their API versions. */
+export const builtInKinds: Readonly<Record<string, string>> = {
+  Node: "v1",
+  DaemonSet: "apps/v1",
+  Deployment: "apps/v1",
+  StatefulSet: "apps/v1",
+  CronJob: "batch/v1",
+  Job: "batch/v1",
+  PersistentVolumeClaim: "v1",
+  Service: "v1",
+};
+
+/** Kubernetes' own groups have no dot, or one word before `k8s.io`, except for those of RBAC and flow control. */
+export function isCustom({ apiVersion }: ObjectName): boolean {
+  return !/^(\w*|(\w+|rbac\.authorization|flowcontrol\.apiserver)\.k8s\.io)$/.test(groupOf(apiVersion));
+}
+
+export async function readPage<T>(
+  kubectl: Kubectl,
+  path: string,
+  query: Record<string, string>,
+): Promise<{ items: T[]; metadata?: { continue?: string } }> {
+  return JSON.parse(
+    await kubectl("get", "--raw", `${path}?${new URLSearchParams({ limit: `${pageSize}`, ...query })}`),
+  );
+}
+
+export async function listBuiltIn(kubectl: Kubectl, kind: string): Promise<SeenObject[]> {
+  const apiVersion = builtInKinds[kind] ?? "";
+  const path = `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}/${kind.toLowerCase()}s`;
+  const objects: SeenObject[] = [];
+  let query = {};
+  for (;;) {
+    const { items, metadata } = await readPage<SeenObject>(kubectl, path, query);
+    objects.push(...items.map((item) => trimmed({ ...item, apiVersion, kind })));
+    if (!metadata?.continue) return objects;
+    query = { continue: metadata.continue };
+  }
+}
+
+/** Lists the custom kinds among some objects with one call, unless the cluster lacks one of them. */
+export async function listCustom(kubectl: Kubectl, objects: readonly ObjectName[]): Promise<SeenObject[]> {
+  const types = [...new Set(objects.filter(isCustom).map(typeOf))].sort();
+  if (types.length === 0) return [];
+  return listObjects<SeenObject>(kubectl, types.join(","), "--all-namespaces").catch(async (error: unknown) => {
+    if (!failedWith(error, "missing-type")) throw error;
+    return (await Promise.all(types.map((type) => listType<SeenObject>(kubectl, type)))).flat();
+  });
+}
+
+/** Returns the name of an object's type for kubectl. */
+export function typeOf(object: ObjectName): string {
+  return `${object.kind.toLowerCase()}${isCustom(object) ? `.${groupOf(object.apiVersion)}` : ""}`;
+}
+
+/** Returns the names of the deployed Helm releases. A table spares the content of their records, up to 1 MB each. */
+export async function listReleases(kubectl: Kubectl): Promise<string[]> {
+  const table = await kubectl("get", "secrets", "--all-namespaces", "--selector", "owner=helm,status=deployed");
+  return [...table.matchAll(/ sh\.helm\.release\.v1\.(\S+)\.v\d+ /g)].map(([, name = ""]) => name);
+}
+
+function trimmed({ apiVersion, kind, metadata, spec = {}, status }: SeenObject): SeenObject {
+  const { managedFields: _, annotations: all = {}, ...rest } = metadata as typeof metadata & { managedFields?: object };
+  const annotations = Object.fromEntries(Object.entries(all).filter(([key]) => /helm\.sh\/|argoproj\.io\//.test(key)));
+  const { replicas, selector, suspend, type, updateStrategy } = spec;
+  const template = { spec: { priorityClassName: spec.template?.spec?.priorityClassName } };
+  return {
+    apiVersion,
+    kind,
+    metadata: { ...rest, annotations },
+    spec: { replicas, selector, suspend, type, updateStrategy, template },
+    status: kind === "Node" ? { conditions: status?.conditions } : status,
+  };
+}

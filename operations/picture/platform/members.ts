@@ -1,0 +1,102 @@
+/** Assigns the objects of a cluster to its add-ons. Pure functions. */
+import { valueAt } from "../../../config/schema-tree.ts";
+import { groupOf } from "../../../facts/facts.ts";
+import { isNode, isWorkload, labelOf } from "./readiness.ts";
+import type { ExpectedAddon, ExpectedPlatform, ObjectName, SeenObject } from "./types.ts";
+
+export interface Member {
+  object: SeenObject;
+  addon?: ExpectedAddon;
+  /** False for the user's applications. */
+  isPlatform: boolean;
+}
+
+/** The manifest of a cluster-wide object can have a namespace, which Kubernetes drops. */
+export function isSame(wanted: ObjectName, { apiVersion, kind, metadata }: ObjectName): boolean {
+  const { name, namespace = metadata.namespace } = wanted.metadata;
+  if (name !== metadata.name || wanted.kind !== kind) return false;
+  return groupOf(wanted.apiVersion) === groupOf(apiVersion) && namespace === (metadata.namespace ?? namespace);
+}
+
+/** Returns the objects that count: those of the add-ons in their order, and then all others. */
+export function membersOf(expected: ExpectedPlatform, objects: readonly SeenObject[]): Member[] {
+  const current = withoutOldJobs(objects).filter((object) => !isNode(object));
+  const named = new Map(current.map((object) => [object, namedAddon(object, expected)]));
+  const byLabel = new Map([...named].map(([object, addon]) => [labelOf(object), addon]));
+  const members = current.flatMap((object): Member[] => {
+    const addon = named.get(object) ?? byLabel.get(ownerOf(object) ?? "") ?? addonAround(object, expected);
+    // Talos itself can deploy the network plugin, kube-proxy and the DNS.
+    const isCritical = object.spec?.template?.spec?.priorityClassName?.startsWith("system-") ?? false;
+    const isPlatform = addon !== undefined || (isCritical && object.metadata.namespace === "kube-system");
+    const isShown = !expected.isInstalling && (isWorkload(object) || isOfEngine(object));
+    return isPlatform || isShown ? [{ object, addon, isPlatform }] : [];
+  });
+  const rank = ({ addon }: Member): number => (addon ? expected.addons.indexOf(addon) : expected.addons.length);
+  return members.sort((a, b) => rank(a) - rank(b));
+}
+
+export function isOfEngine({ apiVersion }: ObjectName): boolean {
+  return /^(argoproj\.io|\w+\.toolkit\.fluxcd\.io|config\.projectsveltos\.io)\//.test(apiVersion);
+}
+
+function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform): ExpectedAddon | undefined {
+  const { annotations = {} } = object.metadata;
+  const [release, place] = [annotations["meta.helm.sh/release-name"], annotations["meta.helm.sh/release-namespace"]];
+  const [application] = annotations["argocd.argoproj.io/tracking-id"]?.split(":") ?? [];
+  return addons.find(
+    ({ name, chart, namespace = place, objects, optional = [], workloads = [] }) =>
+      (chart && release === name && place === namespace) ||
+      (chart && application === (downstream ? `${downstream}-${name}` : name)) ||
+      [objects, optional, workloads].some((list) => list.some((each) => isSame(each, object))),
+  );
+}
+
+/** Workloads that an operator creates, and the hooks of a chart, only have the namespace in common with their add-on. */
+function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatform): ExpectedAddon | undefined {
+  const { namespace, annotations } = object.metadata;
+  const isHook = isInstalling && annotations?.["helm.sh/hook"];
+  const isOfOperator = isWorkload(object) && ownerOf(object) && !/^(default|kube-system)$/.test(namespace ?? "");
+  return isHook || isOfOperator ? addons.findLast((addon) => addon.chart && addon.namespace === namespace) : undefined;
+}
+
+function ownerOf({ metadata: { namespace, ownerReferences: [owner] = [] } }: SeenObject): string | undefined {
+  return owner && labelOf({ kind: owner.kind, metadata: { name: owner.name, namespace } });
+}
+
+/** Only the newest job of an owner counts, and only if it is newer than the last success of its CronJob. */
+function withoutOldJobs(objects: readonly SeenObject[]): SeenObject[] {
+  const newest = new Map<string, string>();
+  for (const each of objects.filter(({ apiVersion }) => apiVersion === "batch/v1")) {
+    const [owner, time = ""] =
+      each.kind === "Job"
+        ? [ownerOf(each), each.metadata.creationTimestamp]
+        : [labelOf(each), each.status?.lastSuccessfulTime];
+    if (owner && time > (newest.get(owner) ?? "")) newest.set(owner, time);
+  }
+  return objects.filter(
+    (each) => each.kind !== "Job" || (each.metadata.creationTimestamp ?? "") >= (newest.get(ownerOf(each) ?? "") ?? ""),
+  );
+}
+
+const versionPaths: Record<string, PropertyKey[][]> = {
+  Application: [["status", "sync", "revision"]],
+  HelmRelease: [
+    ["status", "history", 0, "chartVersion"],
+    ["spec", "chart", "spec", "version"],
+  ],
+  ClusterSummary: [["spec", "clusterProfileSpec", "helmCharts", 0, "chartVersion"]],
+};
+
+/** Returns the version of an add-on's chart, from its engine or from the labels of its workloads. */
+export function versionOf({ name, chart }: ExpectedAddon, objects: readonly SeenObject[]): string | undefined {
+  const prefix = `${chart?.name ?? name}-`;
+  const found = [
+    ...objects.flatMap((object) => (versionPaths[object.kind] ?? []).map((path) => valueAt(object, path))),
+    ...objects
+      .flatMap(({ metadata }) => metadata.labels?.["helm.sh/chart"] ?? [])
+      .flatMap((label) => (label.startsWith(prefix) ? label.slice(prefix.length).replace("_", "+") : [])),
+  ];
+  const version = found.map(String).find((text) => /^v?\d+\.\d+\.\d[\w.+-]*$/.test(text));
+  // Flux appends the digest of an OCI chart.
+  return chart && version?.replace(/\+[0-9a-f]{12}$/, "");
+}

@@ -1,0 +1,73 @@
+/** The next step for a reason. The patterns match the words of Kubernetes, registries and Git, and of no single add-on. */
+import { cli, orrery, stackFileCommand } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
+import { typeOf } from "./lists.ts";
+import { isOfEngine } from "./members.ts";
+import { crashOf } from "./pod-reasons.ts";
+import type { Evidence, ExpectedAddon, ObjectName } from "./types.ts";
+
+/** Returns the step for a fault that its reason identifies, and that no other fault causes. */
+export function remedyOf(reason: string, object: ObjectName): string | undefined {
+  const { namespace } = object.metadata;
+  const [, kind = "", name] = /\b(secret|configmap)s? "([a-z0-9][a-z0-9.-]*)" not found/i.exec(reason) ?? [];
+  if (name) {
+    const place = namespace ? ` in the namespace ${namespace}` : "";
+    return `create the ${/secret/i.test(kind) ? "Secret" : "ConfigMap"} ${name}${place}, or correct its name`;
+  }
+  const isLogin = /authentication (required|failed)|authorization failed|unable to authenticate/i.test(reason);
+  if (isLogin && isOfEngine(object)) return "correct the URL of the repository, or the credentials in its Secret";
+  return remedies.find(([pattern]) => pattern.test(reason))?.[1];
+}
+
+const remedies: [RegExp, string][] = [
+  [
+    /pull.*(toomanyrequests|too many requests|rate limit)/i,
+    "wait until the pull limit ends, or set `machine.registryAuth` or `registryMirrors`",
+  ],
+  [
+    /pull.*(dial tcp|no such host|i\/o timeout|x509)/i,
+    "check the name of the registry, and that the nodes can resolve, reach and trust it",
+  ],
+  [
+    /Failed to pull image|ErrImage|ImagePull|InvalidImageName/,
+    "correct the name and the tag of the image; for a private image, set `machine.registryAuth`",
+  ],
+  [/repository not found/i, "create the repository, or correct its URL or its credentials"],
+  [/couldn't find key/, "add the key, or correct its name"],
+  [
+    /violates PodSecurity/,
+    "remove these settings from the pod, or allow them in its namespace; for your own add-on, set `podSecurity`",
+  ],
+  [/exceeded quota|failed quota/, "change the resources of the pod, or the ResourceQuota of its namespace"],
+  [
+    /storageclass\S* "[^"]*" not found|no storage class is set/,
+    "create the storage class, or delete the PVC and give it a class that exists",
+  ],
+  [/Insufficient /, "lower the requests of the pod, or add a node with enough room"],
+  [/OOMKilled/, "raise the memory limit of the container"],
+  [/no load balancer address/, "check that `network.loadBalancerRanges` has a free address"],
+  [/^DiskPressure/, "free space on the system disk of the node, or enlarge it"],
+  [/^(Memory|PID)Pressure/, "move pods off the node, or give it more resources"],
+  [/^NodeStatusUnknown/, "start the machine; if it waits for repair, set its `offline: true`"],
+];
+
+/** Returns the command that shows more about a problem. */
+export function lookAt(reason: string, object: ObjectName, { pod, claim }: Evidence = {}): string {
+  const place = object.metadata.namespace ? ` --namespace ${object.metadata.namespace}` : "";
+  const command = (words: string): string => `\`${cli("kubectl")} ${words}${place}\``;
+  const crash = pod && crashOf(pod);
+  if (crash) return `fix the error in its log: ${command(`logs ${pod.metadata.name} --container ${crash.name}`)}`;
+  if (reason.startsWith("Unschedulable")) return "change the pod's selectors or tolerations, or add a node that fits";
+  if (claim) return `check the provisioner of its storage class: ${command(`describe pvc ${claim.metadata.name}`)}`;
+  const target = pod ? `pod ${pod.metadata.name}` : `${typeOf(object)} ${object.metadata.name}`;
+  return `for details, run ${command(`describe ${target}`)}`;
+}
+
+/** Returns the step for an add-on that lacks objects, or has outdated ones. */
+export function deployAgain({ fromGit, delivery }: ExpectedAddon, isOfChart = false): string {
+  if (fromGit) return `run ${stackFileCommand(`render ${hintedStack()}`)}, then commit and push the files`;
+  if (isOfChart && delivery !== "direct") {
+    return `check that ${delivery} runs; a change of the add-on's values makes it apply the chart again`;
+  }
+  return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
+}

@@ -1,0 +1,75 @@
+/** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
+import { cli } from "../../../config/command-name.ts";
+import { messageOf } from "../../../facts/message.ts";
+import type { Kubectl } from "../../clients/kubectl.ts";
+import { judgePlatform } from "./causes.ts";
+import { readEvidence } from "./evidence.ts";
+import { needsRecord } from "./findings.ts";
+import { foreignText } from "./foreign-text.ts";
+import { builtInKinds, isCustom, listBuiltIn, listCustom, listReleases } from "./lists.ts";
+import { type Member, membersOf } from "./members.ts";
+import { labelOf, unreadyOf } from "./readiness.ts";
+import type { ExpectedPlatform, PlatformHealth, SeenPlatform } from "./types.ts";
+
+/** Numbers of objects that are examined. The others are reported with their own status. */
+const examined = { platform: 16, applications: 3, atOnce: 4 };
+
+/**
+ * Reads and judges a cluster. Never throws: after a failed request, the state is "unknown".
+ * @param secrets returns values that the result must not contain; only called if there is something to report
+ */
+export async function observePlatform(
+  kubectl: Kubectl,
+  expected: ExpectedPlatform,
+  secrets: () => Promise<readonly string[]> = async () => [],
+): Promise<PlatformHealth> {
+  try {
+    const seen = await readPlatform(kubectl, expected);
+    const health = judgePlatform(expected, seen);
+    if (health.causes.length + health.applications.length === 0) return health;
+    return judgePlatform(expected, seen, await secrets());
+  } catch (error) {
+    return unknownPlatform(expected, messageOf(error));
+  }
+}
+
+export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): PlatformHealth {
+  const reason = `cannot read the add-ons: ${foreignText().line(failure)}`;
+  const next = `check the access with \`${cli("kubectl")} get deployments --all-namespaces\``;
+  return {
+    state: "unknown",
+    addons: addons.map(({ name }) => ({ name, state: "unknown", reason })),
+    causes: [{ object: "Kubernetes", reason, next, state: "unknown", addons: [] }],
+    applications: [],
+  };
+}
+
+/** The result has foreign text, which only {@link judgePlatform} makes safe to print. @throws Error if a list fails */
+export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
+  const { addons, isInstalling } = expected;
+  const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
+  const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);
+  const lists = await Promise.all([...kinds.map((kind) => listBuiltIn(kubectl, kind)), listCustom(kubectl, named)]);
+  const seen: SeenPlatform = { objects: lists.flat(), evidence: {}, nowMs: Date.now() };
+  const members = membersOf(expected, seen.objects);
+  const queue = suspectsOf(members).values();
+  const examine = async (): Promise<void> => {
+    for (const each of queue) seen.evidence[labelOf(each.object)] = await readEvidence(kubectl, each, seen.objects);
+  };
+  await Promise.all(Array.from({ length: examined.atOnce }, examine));
+  const byAddon = Map.groupBy(members, ({ addon }) => addon);
+  const hasUnseen = addons.some((addon) => needsRecord(addon, byAddon.get(addon)?.map(({ object }) => object) ?? []));
+  if (hasUnseen && !isInstalling) seen.releases = await listReleases(kubectl);
+  return seen;
+}
+
+/** Takes one object of each add-on first, so that a large add-on does not hide the others. */
+function suspectsOf(members: readonly Member[]): Member[] {
+  const unready = members.filter(({ object }) => !isCustom(object) && unreadyOf(object));
+  const own = unready.filter(({ isPlatform }) => isPlatform);
+  const firsts = own.filter(({ addon }, index) => index === 0 || addon !== own[index - 1]?.addon);
+  return [
+    ...[...new Set([...firsts, ...own])].slice(0, examined.platform),
+    ...unready.filter(({ isPlatform }) => !isPlatform).slice(0, examined.applications),
+  ];
+}
