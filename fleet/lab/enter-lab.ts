@@ -1,9 +1,11 @@
 import { mkdirSync } from "node:fs";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { delimiter, join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
 import type { Lab, LabOptions } from "../../lab/lab.ts";
 import type { Folders } from "../project/folders.ts";
+
+const packagesFolder = fileURLToPath(new URL("../..", import.meta.resolve("@pulumi/pulumi/package.json")));
 
 /** Settings of the lab that only tests use. */
 export type LabSettings = Pick<LabOptions, "faults" | "seed" | "kubeconfig">;
@@ -33,6 +35,8 @@ export async function enterLab(
     // Disables the metadata files next to the state files: they are not needed, and a killed engine can leave them
     // incomplete.
     PULUMI_BACKEND_URL: `${pathToFileURL(folders.state).href}?metadata=skip`,
+    // A language host needs Pulumi's SDK, and a folder with only stack files has no packages.
+    NODE_PATH: [process.env.NODE_PATH, packagesFolder].filter(Boolean).join(delimiter),
   };
   const { timestamp } = await import("../../lab/world/clock.ts");
   const restore = applyEnvironment({ ...env, ORRERY_LAB_TIME: timestamp(lab.world.clock.nowMs) });

@@ -3,11 +3,9 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { parse } from "yaml";
 import { readStackFiles } from "../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
-import { findOnPath } from "../../tools/setup/programs.js";
-import { serveLanguageHost } from "../lab/support/language-host.ts";
+import { hasOfficialHost } from "../../tools/setup/language-host.js";
 import { median } from "./numbers.ts";
 import { cpuTimeIn } from "./processes.ts";
 import { writeScenario } from "./scenario.ts";
@@ -30,12 +28,11 @@ export interface PlainPreview {
   program: CpuParts;
   /** The same site with a program that only loads Pulumi's SDK. */
   empty: CpuParts;
-  /** Whether Pulumi's own language host ran. A CLI that set-up has built lacks it. */
-  hasLanguageHost: boolean;
+  /** Whether Pulumi's own language host ran. A CLI that set-up has built uses Orrery's. */
+  hasOfficialHost: boolean;
 }
 
 const nodes = 5;
-const hasLanguageHost = findOnPath("pulumi-language-nodejs", process.env) !== undefined;
 
 /** Measures the Pulumi CLI itself in a site, with the lab's providers. */
 export async function measurePlainPreview(folder: string, runs: number): Promise<PlainPreview> {
@@ -55,7 +52,12 @@ export async function measurePlainPreview(folder: string, runs: number): Promise
       programs.push(await runProgram(lab, folder, ["preview", "--expect-no-changes", "--stack", stack]));
       empties.push(await runProgram(lab, empty, ["preview", "--expect-no-changes", "--stack", stack]));
     }
-    return { nodes, program: medians(programs), empty: medians(empties), hasLanguageHost };
+    return {
+      nodes,
+      program: medians(programs),
+      empty: medians(empties),
+      hasOfficialHost: hasOfficialHost(process.env),
+    };
   } finally {
     await lab.close();
     process.chdir(before);
@@ -78,11 +80,9 @@ async function runProgram(lab: Lab, folder: string, args: string[]): Promise<Cpu
   rmSync(record, { force: true });
   const recorder = `--import=${import.meta.resolve("./record-cpu.js")}`;
   const env = { ...environment(lab, folder), NODE_OPTIONS: recorder, ORRERY_BENCH_CPU: record };
-  const nodeArgs = parse(readFileSync(join(folder, "Pulumi.yaml"), "utf8")).runtime.options.nodeargs?.split(" ");
-  const host = hasLanguageHost ? undefined : await serveLanguageHost(join(folder, "index.ts"), env, nodeArgs);
   const read = (file: string) => cpuTimeIn(readFileSync(file, "utf8"));
   const before = read("/proc/self/stat");
-  await pulumi(folder, env, host ? [...args, "--client", host.address] : args).finally(() => host?.close());
+  await pulumi(folder, env, args);
   const after = read("/proc/self/stat");
   const { ownMs: node, childrenMs: tools } = read(record);
   const engine = after.childrenMs - before.childrenMs - node - tools;

@@ -107,8 +107,8 @@ function totalMs({ engine, node, plugins, tools }: CpuParts): number {
 }
 
 /** Formats the parts of a plain preview's CPU time as a Markdown table. */
-export function cpuTable({ nodes, program, empty, hasLanguageHost }: PlainPreview): string {
-  const engine = `Pulumi CLI ${hasLanguageHost ? "with" : "without"} its language host`;
+export function cpuTable({ nodes, program, empty, hasOfficialHost }: PlainPreview): string {
+  const engine = `Pulumi CLI with ${hasOfficialHost ? "its" : "Orrery's"} language host`;
   const cells = (at: CpuParts) => [at.engine, at.node, at.plugins, at.tools, totalMs(at)].map(duration);
   return table(
     ["program", engine, "Node.js", "the lab, for the plugins", "tools", "total"],

@@ -1,8 +1,4 @@
-/**
- * Needs Pulumi's language host for Node.js, which is part of the official release but not of a CLI that set-up has
- * built.
- * So far, it has run with the CLI 3.279 and the language host 3.260. Not covered: `Cluster` in a user's own program.
- */
+/** Plain `pulumi` with real nodes. Not covered: `Cluster` in a user's own program. */
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";

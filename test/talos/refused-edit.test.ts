@@ -1,7 +1,7 @@
 /**
  * An edit that reconfigures the control plane and removes a worker with the only copy of a volume. The engine deletes last,
  * so a guard that only runs before its own step would come too late for the control plane.
- * Without `pulumi-language-nodejs` on the PATH, the Pulumi CLI gets the lab's language host. No pod mounts the volume.
+ * No pod mounts the volume.
  */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -9,8 +9,6 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { nodeFlags } from "../../tools/node-flags.js";
-import { findOnPath } from "../../tools/setup/programs.js";
-import { serveLanguageHost } from "../lab/support/language-host.ts";
 import { addProgram } from "../support/add-program.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 
@@ -43,11 +41,7 @@ async function orrery(line: string): Promise<{ ok: boolean; output: string }> {
   return { ok: code === 0, output };
 }
 
-async function pulumi(line: string): ReturnType<typeof orrery> {
-  if (findOnPath("pulumi-language-nodejs", process.env)) return cluster.dataCenter.pulumi(line);
-  const host = await serveLanguageHost(join(folder, "index.ts"), environment());
-  return cluster.dataCenter.pulumi(`${line} --client ${host.address}`).finally(host.close);
-}
+const pulumi = (line: string) => cluster.dataCenter.pulumi(line);
 
 async function bindLocalVolume(): Promise<void> {
   const metadata = { name: "data" };

@@ -2,6 +2,7 @@ import path from "node:path";
 import { dependenciesTask } from "./dependencies.js";
 import { refuseInTests } from "./in-tests.js";
 import { planKubectl } from "./kubectl.js";
+import { installLanguageHost, languageHost } from "./language-host.js";
 import { planNode } from "./node.js";
 import { nodeFeatures, withTypeScript } from "./node-features.js";
 import { isCompiled, projectFolder, toolsFolder } from "./places.js";
@@ -33,6 +34,7 @@ export async function setUpNode(env, signal) {
  */
 export async function setUpTools(env, signal, stackFolders, forLab) {
   await runAll(await planTools(env, stackFolders, forLab), env, signal);
+  installLanguageHost(env);
   return environmentWithTools(env, stackFolders);
 }
 
@@ -64,7 +66,12 @@ export async function isMissingTools(env, stackFolders, forLab) {
 export async function environmentWithTools(env, stackFolders) {
   const withKubectl = withPath(env, (await planKubectl(env, stackFolders)).folder);
   const { folder } = await planPulumi(env, stackFolders[0]);
-  return { ...withPath(withKubectl, folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
+  return {
+    ...withPath(withKubectl, folder),
+    ORRERY_LANGUAGE_HOST: languageHost,
+    ORRERY_TOOLS: toolsFolder(env),
+    PULUMI_SKIP_UPDATE_CHECK: "true",
+  };
 }
 
 /**

@@ -130,6 +130,10 @@ describe("the installed package", function () {
       ]);
     });
 
+    it("runs that site's index.ts with plain pulumi", () => {
+      assert.match(orrery(folder, "exec --lab pulumi preview -s home --expect-no-changes"), /\d+ unchanged/);
+    });
+
     it("has types for a site's code", () => {
       const wrong = `import { Cluster, program, TalosCluster } from "orrery";
 program({ folder: 1 });

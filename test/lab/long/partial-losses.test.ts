@@ -1,18 +1,15 @@
 /** `recover` does what each kind of loss needs. */
 import assert from "node:assert/strict";
-import { globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { globSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { shellWord } from "../../../facts/shell-word.ts";
 import { drillRecoveryFile } from "../../../fleet/backup/recovery-file.ts";
 import { checkRecoveryFile } from "../../../fleet/doctor/recovery-file.ts";
 import type { Recovery } from "../../../fleet/recover/outcome.ts";
 import { recover } from "../../../fleet/recover/recover.ts";
 import { Cluster } from "../../../stacks/public.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
-import { findOnPath } from "../../../tools/setup/programs.js";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
-import { serveLanguageHost } from "../support/language-host.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { ProgramSite } from "../support/program-site.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
@@ -130,11 +127,7 @@ describe("recover, for a cluster of VMs", function () {
 describe("recover, for a cluster in a user's own program", function () {
   this.timeout(600_000);
   const site = new ProgramSite();
-  const { PATH } = process.env;
-  after(() => {
-    process.env.PATH = PATH;
-    site.remove();
-  });
+  after(() => site.remove());
 
   it("runs the program with Pulumi", async () => {
     const key = await addBucket(site);
@@ -151,30 +144,17 @@ describe("recover, for a cluster in a user's own program", function () {
     await runCommand(site, 0, "backup");
     await loseEverything(site);
 
-    for (const name of ["node_modules", "package.json"])
+    for (const name of ["node_modules", "package.json", "tools"])
       symlinkSync(join(projectFolder, name), join(site.folder, name));
-    const [entry, bin, variables] = ["own.js", "bin", "variables"].map((name) => join(site.folder, name));
     writeFileSync(
-      entry,
+      join(site.folder, "index.ts"),
       `import { Cluster } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
 new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
     );
-    // The CLI of the tests has no language host.
-    const host = await serveLanguageHost(entry, {}, [`--env-file=${variables}`]);
-    const script = `#!/bin/sh
-case "$*" in *--client*) ;; up*) env > ${shellWord(variables)}; set -- "$@" --client ${host.address};; esac
-exec ${shellWord(findOnPath("pulumi", process.env) ?? "")} "$@"\n`;
-    mkdirSync(bin);
-    writeFileSync(join(bin, "pulumi"), script, { mode: 0o755 });
-    process.env.PATH = `${bin}:${PATH}`;
-    try {
-      assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
-      const { snapshot } = await runCommand(site, 0, "backup", "luna");
-      await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
-      assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
-    } finally {
-      await host.close();
-    }
+    assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
+    const { snapshot } = await runCommand(site, 0, "backup", "luna");
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+    assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
   });
 });

@@ -7,7 +7,6 @@ import { readStackFiles } from "../../../config/load.ts";
 import { withEngine } from "../../../fleet/context/with-engine.ts";
 import type { Engine } from "../../../fleet/engine/engine.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
-import { serveLanguageHost } from "./language-host.ts";
 import type { TestSite } from "./site.ts";
 
 interface CliOptions {
@@ -42,25 +41,19 @@ async function run(engine: Engine, args: string[], { prepare = [], env, interrup
 export default () => program({ folder: import.meta.dirname, env: process.env });`,
   );
   const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(await engine.connect()) };
-  const host = await serveLanguageHost(join(work, "cli.js"), variables);
-  try {
-    for (const each of prepare) await promisify(execFile)("pulumi", each, { cwd: work, env: variables });
-    const child = spawn("pulumi", [...args, "--client", host.address, "--non-interactive", "--color", "never"], {
-      cwd: work,
-      env: variables,
-      stdio: ["ignore", "pipe", "pipe"],
+  for (const each of prepare) await promisify(execFile)("pulumi", each, { cwd: work, env: variables });
+  const child = spawn("pulumi", [...args, "--non-interactive", "--color", "never"], {
+    cwd: work,
+    env: variables,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+      if (interruptAt?.test(output) && !child.killed) child.kill("SIGINT");
     });
-    let output = "";
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding("utf8").on("data", (text: string) => {
-        output += text;
-        if (interruptAt?.test(output) && !child.killed) child.kill("SIGINT");
-        if (output.includes("^C received")) host.cancel();
-      });
-    }
-    const [code] = await once(child, "close");
-    return { code: code as number, output, diagnostics: output.split("Diagnostics:")[1] ?? "" };
-  } finally {
-    host.close();
   }
+  const [code] = await once(child, "close");
+  return { code: code as number, output, diagnostics: output.split("Diagnostics:")[1] ?? "" };
 }

@@ -33,7 +33,7 @@ describe("the report of the benchmark", () => {
   it("compares a plain preview with an empty program, the plugins and the tools", () => {
     const program = { engine: 1000, node: 3000, plugins: 600, tools: 200 };
     const empty = { engine: 700, node: 1500, plugins: 100, tools: 0 };
-    const plainPreview = { nodes: 5, program, empty, hasLanguageHost: true };
+    const plainPreview = { nodes: 5, program, empty, hasOfficialHost: true };
     assert.deepEqual(results(linesOf({ nodes: [], clusters: [], plainPreview })), [
       ["plain `pulumi preview` of 5 nodes, in CPU time", "1.60 times (4.8 s, 3.0 s)", false],
     ]);

@@ -1,20 +1,16 @@
-/**
- * `npm run test:pulumi` runs `index.ts` with plain `pulumi up`, `preview` and `destroy` against the lab.
- * Needs Pulumi's language host for Node.js, which is part of the official release but not of a CLI that set-up has
- * built.
- */
+/** Runs `index.ts` with plain `pulumi` against the lab. `npm run test:pulumi` runs only this file. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { readStackFiles } from "../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
-import { TestSite } from "../lab/support/site.ts";
-import { addProgram } from "../support/add-program.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
+import { addProgram } from "../../support/add-program.ts";
+import { TestSite } from "../support/site.ts";
 
-const project = join(import.meta.dirname, "../..");
+const project = join(import.meta.dirname, "../../..");
 
 describe("index.ts with the Pulumi CLI and its language host", () => {
   const site = new TestSite();
