@@ -46,10 +46,10 @@ export interface DownstreamClustersArgs
   after: pulumi.Resource[];
   /** Add-ons whose namespaces and kinds the services use. @default none */
   servicesAfter?: pulumi.Resource[];
-  /** The add-on in whose namespace the jobs for snapshots of etcd run. */
-  snapshotsAfter: pulumi.Resource[];
-  /** Returns undefined if no data of a cluster has ever had backups. */
-  dataOf: (plan: DownstreamPlan) => DataStepsArgs | undefined;
+  /** The add-on in whose namespace the jobs for snapshots of etcd run. @default none */
+  snapshotsAfter?: pulumi.Resource[];
+  /** Returns undefined if no data of a cluster has ever had backups. @default no data has backups */
+  dataOf?: (plan: DownstreamPlan) => DataStepsArgs | undefined;
   wait: boolean;
   /** Providers of hosts with different endpoints. @default the provider of the component reaches all hosts */
   groups?: readonly GroupProvider[];
@@ -193,7 +193,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       return;
     }
     for (const object of plan.services ?? []) {
-      const others = object.metadata.namespace === backupAddon ? this.args.snapshotsAfter : services;
+      const others = object.metadata.namespace === backupAddon ? (this.args.snapshotsAfter ?? []) : services;
       this.createObject(object, [namespace, ...others]);
     }
     if (plan.isByTenant) {
@@ -208,7 +208,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
 
   /** @param after resources after which the cluster's API starts, or after which another tool creates the cluster */
   private createDataSteps(plan: DownstreamPlan, after: pulumi.Resource[]): DataSteps | undefined {
-    const args = this.args.dataOf(plan);
+    const args = this.args.dataOf?.(plan);
     return args && new DataSteps(this.name, plan, args, { parent: this, delivery: this.args.delivery, after });
   }
 

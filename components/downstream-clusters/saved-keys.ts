@@ -13,12 +13,12 @@ export interface SavedKeysArgs {
   delivery: "direct" | "git";
   /** Credentials of the management cluster; secret. */
   kubeconfig: pulumi.Output<string>;
-  /** The copies in the state, by cluster; secret. */
-  keys: ReadonlyMap<string, string>;
-  /** Whether the run must ask the management cluster even for keys that it has. */
-  asksAgain: boolean;
-  /** Whether the run only deletes. */
-  isDestroyed: boolean;
+  /** The copies in the state, by cluster; secret. @default none */
+  keys?: ReadonlyMap<string, string>;
+  /** Whether the run must ask the management cluster even for keys that it has. @default false */
+  asksAgain?: boolean;
+  /** Whether the run only deletes. @default false */
+  isDestroyed?: boolean;
 }
 
 export class SavedKeys {
@@ -29,13 +29,13 @@ export class SavedKeys {
   constructor(name: string, args: SavedKeysArgs) {
     this.name = name;
     this.args = args;
-    const saved = args.clusters.filter((plan) => args.keys.get(plan.name));
+    const saved = args.clusters.filter((plan) => args.keys?.get(plan.name));
     if (saved.length === 0) return;
     this.hook = resourceHook(`${name}-downstream-keys`, async ({ newInputs }) => {
       const { namespace } = (newInputs as { metadata: { namespace: string } }).metadata;
       // A cluster that Git manages entirely gets its credentials from a Secret that all clusters share.
       for (const { name: cluster } of saved.filter((plan) => plan.fromGit || plan.name === namespace)) {
-        await putKeysBack(await whenKnown(args.kubeconfig), cluster, args.keys.get(cluster) ?? "");
+        await putKeysBack(await whenKnown(args.kubeconfig), cluster, args.keys?.get(cluster) ?? "");
       }
     });
   }
@@ -58,7 +58,7 @@ export class SavedKeys {
   /** Only Git and tenants can create a cluster with other keys than the saved ones. */
   private keysOf({ name, isByTenant }: DownstreamPlan, after: pulumi.Resource[]): pulumi.Output<string> {
     const { keys, delivery, kubeconfig, asksAgain, isDestroyed } = this.args;
-    const saved = keys.get(name) ?? "";
+    const saved = keys?.get(name) ?? "";
     if (isDestroyed || (saved && delivery === "direct" && !isByTenant && !asksAgain)) return pulumi.secret(saved);
     const warn = hookLog("warn");
     const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;

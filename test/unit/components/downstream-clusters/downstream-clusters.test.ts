@@ -49,11 +49,6 @@ async function register(changes: Partial<DownstreamClustersArgs> = {}): Promise<
       after: [kubernetes],
       delivery: "direct",
       wait: true,
-      keys: new Map(),
-      asksAgain: false,
-      isDestroyed: false,
-      snapshotsAfter: [],
-      dataOf: () => undefined,
       ...changes,
     });
   };

@@ -1,0 +1,71 @@
+/** Runs the unedited programs in `test/releases` with the current exports. */
+import assert from "node:assert/strict";
+import { copyFileSync, globSync } from "node:fs";
+import { type ModuleHooks, registerHooks } from "node:module";
+import { join } from "node:path";
+import { runMocked } from "../../support/mocks.ts";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
+
+const releases = join(import.meta.dirname, "../../releases");
+const filesOf = (pattern: string): string[] => globSync(pattern, { cwd: releases }).sort();
+
+describe("programs of earlier releases", () => {
+  const site = new TestSite([]);
+  const work = join(site.folder, ".orrery/lab/work");
+  let hooks: ModuleHooks;
+
+  const run = async (file: string) => (await import(join(releases, file))).default(work);
+
+  /** Returns the inputs of the VMs that a preview would create. */
+  async function previewVms(stack: string, file: string): Promise<Record<string, unknown>[]> {
+    const vms: Record<string, unknown>[] = [];
+    const errors = await withPulumi(site, stack, (opened, { onEvent }) =>
+      opened.preview({
+        program: () => run(file),
+        onEvent(event) {
+          onEvent(event);
+          const step = event.resourcePreEvent?.metadata;
+          if (step?.type.endsWith(":VmLegacy")) vms.push(step.new.inputs);
+        },
+      }),
+    );
+    assert.deepEqual(errors, []);
+    return vms;
+  }
+
+  before(async () => {
+    const exported = import.meta.resolve("../../../stacks/public.ts");
+    hooks = registerHooks({ resolve: (name, context, next) => next(name === "orrery" ? exported : name, context) });
+    for (const file of filesOf("Pulumi.*.yaml")) copyFileSync(join(releases, file), join(site.folder, file));
+    await site.succeed("up shared");
+  });
+  after(() => {
+    hooks.deregister();
+    site.remove();
+  });
+
+  for (const file of filesOf("*/program.ts")) {
+    it(`${file} plans the cluster of a stack file, with a transform`, async () => {
+      const vms = await previewVms("luna", file);
+      assert.deepEqual(vms.map(({ name, keyboardLayout }) => [name, keyboardLayout]), [["lunacp01", "de"]]);
+    });
+  }
+
+  for (const file of filesOf("*/cluster.ts")) {
+    it(`${file} plans the cluster of its arguments`, async () => {
+      const vms = await previewVms("mars", file);
+      assert.deepEqual(vms.map(({ name }) => name).sort(), ["marscp01", "marswk01"]);
+    });
+  }
+
+  for (const file of filesOf("*/components.ts")) {
+    it(`${file} registers the resources of each component`, async () => {
+      const { result, resources } = await runMocked(() => run(file), {}, "sol", {}, true);
+      assert.equal(result.endpoint, "https://[fd00:110::10]:6443");
+      assert.deepEqual(result.nodes, ["solcp01", "solwk01"]);
+      const registered = resources.map(({ type, name }) => `${type.split(":").at(-1)} ${name}`);
+      console.log(registered.sort().join(", "));
+    });
+  }
+});
