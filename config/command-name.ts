@@ -93,6 +93,11 @@ export function cliWithoutStack(tool: Tool): string {
   return lab || folder !== undefined || execTools?.includes(tool) ? `${commandLine("exec")} ${tool}` : tool;
 }
 
+/** Returns the hint for a user who lacks credentials, and may have no hosts at all. */
+export function labHint(): string {
+  return `to use simulated hosts, add --lab, or run pulumi with \`${commandLine("exec", { lab: true })}\``;
+}
+
 /** Returns where the user changes the settings of the cluster that hints are about. */
 export function settingsPlace(): string {
   return hasArguments() ? "your program" : "the stack file";

@@ -4,7 +4,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { clusterStacksIn, readStackFiles, renameHint, stackFileName } from "../../config/load.ts";
+import { orrery } from "../../config/command-name.ts";
+import { clusterStacksIn, readStackFiles, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { readYaml } from "../../config/yaml-text.ts";
@@ -12,14 +13,18 @@ import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { requiredVersions } from "../../tools/setup/talosctl.js";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
+import { hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { refuseMisplacedOptions } from "../command-line/misplaced-options.ts";
 import { findDownstream, refuseDownstream } from "../project/downstream-names.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 
 /** Commands of Pulumi before which a missing stack is created. */
 const createStack = ["config", "preview", "up"];
+
+/** Commands of Pulumi that can run the program. */
+const operations = ["preview", "up", "refresh", "destroy"];
 
 export default defineCommand({
   names: "<program> [arguments...]",
@@ -86,8 +91,10 @@ that folder.`,
     const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
     return withEngine(options, sources, async (engine) => {
       const call = isPulumi ? pulumiCall(args, stack) : undefined;
-      if (call?.stack && known.includes(call.stack) && createStack.includes(call.command))
+      if (call?.stack && known.includes(call.stack) && createStack.includes(call.command)) {
         await engine.openOrCreate(call.stack);
+        if (sources.files) await prepareLabSecrets(call.stack, folders, sources.files);
+      }
       return cluster && !saved
         ? withToolAccess(engine, cluster, downstream ? "kubectl" : program, enter)
         : enter(saved);
@@ -126,9 +133,25 @@ async function preparePulumi(project: string, cwd: string, args: string[], selec
         "instead of -C or --cwd, put --folder before the word pulumi",
     );
   }
+  // The CLI asks for a login before the program can report missing credentials.
+  if (operations.includes(command) && !hasLogin(project)) {
+    const inLab = orrery("exec", { lab: true });
+    process.stderr.write(
+      `note: you are not logged in to Pulumi; to use simulated hosts, run pulumi with \`${inLab}\`\n`,
+    );
+  }
   if (stack === undefined || !existsSync(join(project, stackFileName(stack)))) return;
-  if (["config", "preview", "up", "refresh", "destroy"].includes(command)) requireYaml(project, stackFileName(stack));
+  if (["config", ...operations].includes(command)) requireYaml(project, stackFileName(stack));
   if (createStack.includes(command)) await createLocalStack(project, stack);
+}
+
+/** Generates the secrets of add-ons, as `up --lab` does. The program reports a stack file that is not valid. */
+async function prepareLabSecrets(stack: string, folders: Folders, files: StackFiles): Promise<void> {
+  if (!(stack in files.clusters)) return;
+  const { checkCluster } = await import("../../stacks/plan/plan.ts");
+  const { setLabSecrets } = await import("../lab/random-secrets.ts");
+  const { plan } = checkCluster(stack, files);
+  if (plan) await setLabSecrets(stack, folders, plan);
 }
 
 /** The CLI quotes an unknown alias, which can be a password that starts with `*`. @throws ConfigError */

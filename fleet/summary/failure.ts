@@ -50,7 +50,7 @@ const stopped = [
 const remedies = () => [
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
-    remedy: `log in to a backend (${cliWithoutStack("pulumi")} login, ${cliWithoutStack("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL)`,
+    remedy: `log in to a backend (${cliWithoutStack("pulumi")} login, ${cliWithoutStack("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL), or add --lab to use simulated hosts`,
   },
   {
     pattern: /volume '[^']+:iso\/[^']+' does not exist/,

@@ -1,5 +1,6 @@
 /** Requests to one endpoint of Proxmox VE, with the settings of its provider. */
 
+import { labHint } from "../../config/command-name.ts";
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../../facts/request-error.ts";
 import { useSystemNetwork } from "../tools/system-network.js";
@@ -28,7 +29,7 @@ export class Connection {
     this.group = group;
     this.certificate = server.certificate;
     this.env = groupVariables(server, group, env);
-    if (!hasCredentials(this.env)) throw new MissingVariable(`${usualTokenVariable(group)} is not set`);
+    if (!hasCredentials(this.env)) throw new MissingVariable(`${usualTokenVariable(group)} is not set; ${labHint()}`);
     if (!this.env.PROXMOX_VE_ENDPOINT && !env.ORRERY_PROXMOX_MIRROR)
       throw new MissingVariable("PROXMOX_VE_ENDPOINT is not set");
   }

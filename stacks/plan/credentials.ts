@@ -1,5 +1,6 @@
 /** Checks the credentials for Proxmox VE. */
 
+import { labHint } from "../../config/command-name.ts";
 import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import { type Problem, problemIf, type SharedConfig, uniqueByPath, usesProxmox } from "../../config/index.ts";
 import {
@@ -47,7 +48,7 @@ function groupProblems(settings: Variables, { proxmox }: SharedConfig, group: Ho
       path: usualTokenVariable(group),
       message: "environment variable is missing",
       allowed: "a token such as orrery@pve!pulumi=<uuid>",
-      hint: `or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret ${secret}`,
+      hint: `or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret ${secret}; ${labHint()}`,
     }),
     ...problemIf(token && !/^[^@\s'"=]+@[^!\s]+![^=\s]+=[^\s'"=]+$/.test(token), {
       path: tokenSource(group, env) ?? sourceOf("PROXMOX_VE_API_TOKEN"),

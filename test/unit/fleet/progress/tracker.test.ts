@@ -292,7 +292,7 @@ describe("fleet/progress", () => {
     const failure = failureOf(new Error(message), untouched);
     assert.equal(
       failure.next,
-      "log in to a backend (pulumi login, pulumi login file://<folder>, or set PULUMI_BACKEND_URL), then: npm run fleet -- up luna",
+      "log in to a backend (pulumi login, pulumi login file://<folder>, or set PULUMI_BACKEND_URL), or add --lab to use simulated hosts, then: npm run fleet -- up luna",
     );
     const other = failureOf(new Error("no route to host"), untouched);
     assert.equal(other.next, "fix the cause, then: npm run fleet -- up luna");
