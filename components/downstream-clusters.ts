@@ -14,7 +14,7 @@ import { type MachineTemplate, vmTemplateArguments, waitUntilListed } from "../m
 import { reportMachines } from "../operations/downstream/machine-progress.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { endsWithEngine } from "../operations/hooks/ends-with-engine.ts";
-import { progressLog, resourceHook, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
+import { hookLog, progressLog, resourceHook, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { type AutoscalerPlan, chartOfAutoscaler } from "./downstream-clusters/autoscaler.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cluster-plan.ts";
 import { machinesDigest } from "./downstream-clusters/control-plane-hooks.ts";
@@ -279,6 +279,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       { parent: this, dependsOn: [...dependsOn, this.start], hooks: this.args.removal.replace },
     );
     this.changing.push(command);
+    this.showMachines(`${this.name}-${name}-replace`, types.localCommand, name, command, dependsOn);
   }
 
   private createAutoscaler(plan: AutoscalerPlan, dependsOn: pulumi.Resource[]): void {
@@ -315,25 +316,25 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     });
     if (!machineOwners.includes(kind)) return resource;
     this.changing.push(resource);
-    if (this.args.wait) this.showMachines(name, object, resource, dependsOn);
+    if (this.args.wait) this.showMachines(name, `kubernetes:${object.apiVersion}:${kind}`, String(metadata.namespace), resource, dependsOn);
     return resource;
   }
 
   /** Shows the machines of a cluster while the provider waits for a resource. */
   private showMachines(
     name: string,
-    { apiVersion, kind, metadata }: KubernetesObject,
+    type: string,
+    cluster: string,
     resource: pulumi.Resource,
     dependsOn: pulumi.Resource[],
   ): void {
     if (pulumi.runtime.isDryRun()) return;
-    const log = progressLog();
-    const urn = pulumi.createUrn(name, `kubernetes:${apiVersion}:${kind}`, this);
-    const cluster = String(metadata.namespace);
+    const [log, warn] = [progressLog(), hookLog("warn", this)];
+    const urn = pulumi.createUrn(name, type, this);
     const show = endsWithEngine(async () => {
       await whenRegistered(dependsOn);
       const kubeconfig = await whenKnown(this.args.kubeconfig);
-      await reportMachines(kubeconfig, cluster, whenRegistered([resource]), (text) => log(text, urn));
+      await reportMachines(kubeconfig, cluster, whenRegistered([resource]), (text) => log(text, urn), undefined, warn);
     });
     // The engine reports the failure of a dependency.
     show().catch(() => undefined);

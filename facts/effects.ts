@@ -125,10 +125,10 @@ export interface Meaning {
   verdict?: Finding;
   /**
    * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
-   * `unchecked-nodes` needs a deployment even without changes.
+   * `unchecked-nodes` needs a deployment even without changes. With `broken-node`, no wait makes `nodes` ready.
    * @default none
    */
-  reason?: "postponed" | "lost-vm" | "unchecked-nodes";
+  reason?: "postponed" | "lost-vm" | "unchecked-nodes" | "broken-node";
   /** @default none */
   nodes?: string[];
   /** The warning without the parts that change with time. @default the warning */

@@ -19,12 +19,19 @@ export function pause(seconds: number): Promise<void> {
   return pauses.sleep(fixedIntervalMs() ?? seconds * 1000);
 }
 
+/** Returns a function that a wait calls once in each poll. It returns the seconds that count towards the timeout. */
+export function pollClock(): () => number {
+  const startedMs = Date.now();
+  let polls = 0;
+  return () => (fixedIntervalMs() === undefined ? (Date.now() - startedMs) / 1000 : usualInterval * ++polls);
+}
+
 /** An unmet condition. Errors show its text, and progress shows the other forms if it has them. */
 export type Unmet =
   | string
   | {
       text: string;
-      /** Words for a condition that every healthy node passes through, which must not name a fault. */
+      /** Words for a condition that every healthy node passes through, which must not name a fault. They can be empty. */
       phase: string | undefined;
       /** The node that is in the phase, which is then a word such as `installing`. @default the phase is a sentence */
       node?: string;

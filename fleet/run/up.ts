@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
-import { onlineNodes } from "../../facts/offline.ts";
+import { offlineHint, onlineNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
@@ -254,17 +255,22 @@ async function upWithRetry(run: StackRun, stack: EngineStack, options: Operation
  * @param postponed warnings that name nodes which can be off on purpose
  */
 async function reportUnreadyNodes(run: StackRun, { facts, config }: ClusterPlan, postponed: Warning[]): Promise<void> {
-  const { kubeconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
+  const { kubeconfig, talosconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
   if (!existsSync(kubeconfig)) return;
   run.begin("waiting for nodes");
-  const held = postponed.flatMap(({ nodes = [] }) => nodes);
-  const names = onlineNodes(facts.nodes)
-    .map(({ name }) => name)
-    .filter((name) => !held.includes(name));
+  const held = [...postponed, ...run.tracker.warningsWith("broken-node")].flatMap(({ nodes = [] }) => nodes);
+  const nodes = onlineNodes(facts.nodes).map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
+  const names = nodes.map(({ name }) => name).filter((name) => !held.includes(name));
   if (names.length === 0) return;
   const show = (message: string): void => run.tracker.show(message);
-  const problems = await waitForNodes(kubeconfig, names, config.rollout.healthTimeoutSeconds, run.stopped, show);
-  if (problems.length > 0) {
-    run.outcome.warnings.push(`${problems.join(", ")} after ${config.rollout.healthTimeoutSeconds} seconds`);
-  }
+  const cluster = {
+    name: facts.name,
+    talos: facts.release.talos,
+    nodes,
+    talosconfig: () => readFile(talosconfig, "utf8"),
+  };
+  const seconds = config.rollout.healthTimeoutSeconds;
+  const problems = await waitForNodes(kubeconfig, names, seconds, run.stopped, show, cluster);
+  if (problems.length > 0)
+    run.outcome.warnings.push(`after ${seconds} seconds, ${problems.join("; ")}; ${offlineHint}`);
 }

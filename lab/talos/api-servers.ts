@@ -47,7 +47,9 @@ export function openApiServers(world: World, part: TalosPart, machines: Machines
 
   function restart(machine: Machine, name: StaticPod): void {
     const { boots } = machine;
-    const { version = "", crashes = false } = machine.active?.components?.[name] ?? {};
+    const { version = "", image, crashes: hasWrongFlag } = machine.active?.components?.[name] ?? {};
+    const isBad = (release: string) => release === talosVersionOf(machine) || image?.endsWith(`:${release}`);
+    const crashes = hasWrongFlag || (name === "kube-apiserver" && part.badReleases?.some(isBad));
     const last = runOf(machine, name);
     if (last?.boots === boots && last.version === version) return;
     const isReboot = last !== undefined && last.boots !== boots;

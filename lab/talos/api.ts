@@ -40,6 +40,7 @@ export function openTalosApi(
     connectEither,
     apply,
     stage,
+    applyNow,
     patch,
     factsFor,
     activeConfiguration,
@@ -125,6 +126,19 @@ export function openTalosApi(
     return "Staged configuration to be applied after the next reboot";
   }
 
+  /** Applies a configuration in the mode `no-reboot`, or in the mode `try` for `trialMs`. */
+  async function applyNow(machine: Machine, text: string, trialMs?: number): Promise<string> {
+    const problem = await validate(machine, text);
+    if (problem) throw new TalosError("InvalidArgument", problem);
+    const paths = changesThatReboot(activeConfiguration(machine) ?? "", text);
+    if (minorNumber(talosVersionOf(machine)) < 14 && paths.length > 0)
+      throw new TalosError("InvalidArgument", "this config change can't be applied in immediate mode");
+    contents.put(text);
+    if (trialMs === undefined) machines.reconfigure(machine, factsFor(machine, text), "now");
+    else machines.tryOut(machine, factsFor(machine, text), trialMs);
+    return "Applied configuration without a reboot";
+  }
+
   function applyRunning(machine: Machine, text: string, dryRun: boolean): string {
     const active = configurationOf(machine);
     if (!active) throw unreachable(addressesOf(machine)[0] ?? "");
@@ -134,6 +148,8 @@ export function openTalosApi(
     const reboots = paths.length > 0;
     const details = `Applied configuration ${reboots ? "with" : "without"} a reboot`;
     if (dryRun) {
+      // Source: github.com/siderolabs/talos, v1.13.9: v1alpha1_server.go stops the timer before it checks for a dry run.
+      if (minorNumber(talosVersionOf(machine)) < 14) machines.stopTrialTimer(machine);
       const diff = changedPathsOf(before, text).join("\n") || "No changes.";
       return `Dry run summary:\n${details} (skipped in dry-run).\nConfig diff:\n\n${diff}`;
     }

@@ -2,8 +2,10 @@ import { supportedTalos } from "../../config/compatibility.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { contentOf } from "../charts/image-factory.ts";
 import type { World } from "../world/world.ts";
+import { TalosError } from "./errors.ts";
 import { pullInstaller } from "./installers.ts";
 import type { Installation, Machine, TalosPart } from "./state.ts";
+import { registryError } from "./uplink.ts";
 
 export const pullMs = 20_000;
 
@@ -14,6 +16,9 @@ export const pullMs = 20_000;
  */
 export async function pullImage(world: World, part: TalosPart, machine: Machine, image: string) {
   const storedAs = image.replace(/:[^:/@]+(?=@)/, "");
+  const error = machine.images?.includes(storedAs) ? undefined : registryError(part, machine, image);
+  if (error) throw new TalosError("Unknown", error);
+  if (/\/kubelet:(?!v)/.test(image)) throw new TalosError("NotFound", `error pulling image: ${image}: not found`);
   const installation: Installation = pullInstaller(world, part, machine, withTag(world, image));
   if (!machine.images?.includes(storedAs)) {
     await world.clock.sleep(pullMs);

@@ -38,11 +38,13 @@ export function openKubelets(world: World, machines: Machines, etcd: Etcd) {
 }
 
 /** Returns whether Kubernetes has noticed that the kubelet of a machine does not run. */
-export function isSilent({ kubelet }: Machine, nowMs: number): boolean {
+export function isSilent({ kubelet, waitsForTime }: Machine, nowMs: number): boolean {
+  if (waitsForTime) return true;
   return kubelet?.crashes === true && nowMs >= kubelet.silentAtMs;
 }
 
-export function kubeletServiceOf({ kubelet }: Machine, nowMs: number) {
+export function kubeletServiceOf({ kubelet, waitsForTime }: Machine, nowMs: number) {
+  if (waitsForTime) return { state: "Waiting", health: "?", event: "Waiting for time sync" };
   const { startsAtMs = 0, crashes = false } = kubelet ?? {};
   const started = (pid: number) => `Started task kubelet (PID ${2000 + (pid % 30_000)}) for container kubelet`;
   const healthy = { state: "Running", health: "OK", event: "Health check successful" };

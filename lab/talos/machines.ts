@@ -4,15 +4,16 @@ import { shortName } from "../../facts/node-names.ts";
 import type { World } from "../world/world.ts";
 import { installDiskOf } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
+import { parseDuration } from "./duration.ts";
 import type { Etcd } from "./etcd.ts";
 import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
-import { registryError } from "./uplink.ts";
+import { registryError, timeError } from "./uplink.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
-const durationsMs = { boot: 20_000, install: 60_000, reboot: 30_000, disconnect: 8_000, pull: 1_200_000 };
+const durationsMs = { boot: 20_000, install: 60_000, reboot: 30_000, disconnect: 8_000, pull: 1_200_000, time: 5_000 };
 
 /** The machines and their phases, which change with power, installation, reboot and reset. */
 export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
@@ -29,6 +30,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     destroyed,
     configure,
     reconfigure,
+    tryOut,
+    stopTrialTimer,
     reboot,
     write,
     failBoot,
@@ -36,6 +39,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   };
   world.clock.handle("talos.phase", (key) => advance(part.machines[key] as Machine));
   world.clock.handle("talos.network", (key) => setDisconnected(part.machines[key] as Machine, false));
+  world.clock.handle("talos.trial", (key) => endTrial(part.machines[key]));
+  world.clock.handle("talos.time", (key) => retryTime(part.machines[key]));
   return machines;
 
   /**
@@ -132,11 +137,47 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
 
   /** Applies a configuration on a running machine, immediately or at the next boot. */
   function reconfigure(machine: Machine, facts: ConfigurationFacts, when: "now" | "next-boot"): void {
+    stopTrialTimer(machine);
     machine.persisted = facts;
     if (when === "now") machine.active = facts;
     const { clusterName: cluster, hash, kubeletVersion: kubelet } = facts;
     world.record("node.configure", facts.nodeName, { cluster, when, hash, kubelet });
     machines.onChange(machine.hardware.key);
+  }
+
+  /** Activates a configuration for some time, without storing it. A second trial returns to the first one. */
+  function tryOut(machine: Machine, facts: ConfigurationFacts, forMs: number): void {
+    stopTrialTimer(machine);
+    machine.beforeTrial = machine.active;
+    machine.active = facts;
+    world.record("node.try", facts.nodeName);
+    world.clock.schedule(forMs, "talos.trial", machine.hardware.key);
+    changed(machine);
+  }
+
+  function stopTrialTimer(machine: Machine): void {
+    world.clock.cancel("talos.trial", machine.hardware.key);
+    delete machine.beforeTrial;
+  }
+
+  function endTrial(machine: Machine | undefined): void {
+    if (!machine?.beforeTrial) return;
+    machine.active = machine.beforeTrial;
+    delete machine.beforeTrial;
+    changed(machine);
+  }
+
+  /** Once a machine has had the time, or its `bootTimeout` is over, it counts as synchronized until its next boot. */
+  function retryTime(machine: Machine | undefined): void {
+    if (!machine?.waitsForTime || machine.phase !== "running") return;
+    const timeoutMs = parseDuration(machine.active?.uplink?.bootTimeout ?? "") || Number.POSITIVE_INFINITY;
+    if (timeError(part, machine) && world.clock.nowMs < machine.phaseSinceMs + timeoutMs) {
+      world.clock.schedule(durationsMs.time, "talos.time", machine.hardware.key);
+      return;
+    }
+    delete machine.waitsForTime;
+    changed(machine);
+    etcd.considerJoins(machine.active?.clusterId ?? "");
   }
 
   function reboot(machine: Machine, reason: string): void {
@@ -228,6 +269,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     delete machine.etcdStopped;
     delete machine.agentStopped;
     delete machine.apiFault;
+    delete machine.waitsForTime;
+    stopTrialTimer(machine);
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
       enter(machine, "maintenance");
@@ -259,7 +302,9 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     // A member publishes its name when it starts. Source: github.com/etcd-io/etcd, server/etcdserver/server.go (`publishV3`).
     const member = etcd.at(machine)?.members.find(({ id }) => id === machine.etcd?.memberId);
     if (member) member.name = shortName(nodeName);
+    if (timeError(part, machine)) machine.waitsForTime = true;
     enter(machine, "running");
+    retryTime(machine);
     world.record("node.running", nodeName, { cluster: clusterName, talos: machine.installed?.talosVersion });
     etcd.considerJoins(clusterId);
   }

@@ -134,6 +134,10 @@ export interface Machine {
   etcdExits?: boolean;
   /** Quota with which etcd has started, in bytes. @default 2 GiB */
   etcdQuota?: number;
+  /** Whether it has had no time since its boot, so that etcd and the kubelet have not started. @default false */
+  waitsForTime?: boolean;
+  /** Configuration that becomes active again when a trial ends. @default none */
+  beforeTrial?: ConfigurationFacts;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
   /** Logs of its services, which only tests write. @default empty */
@@ -205,6 +209,8 @@ export interface TalosPart {
   withoutUplink?: string[];
   /** Gateways, name servers and time servers that do not exist or do not answer. @default none */
   deadServers?: string[];
+  /** Versions of Talos or Kubernetes with which no API server starts, such as `v1.13.3`. @default none */
+  badReleases?: string[];
 }
 
 declare module "../world/state.ts" {

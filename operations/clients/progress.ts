@@ -110,5 +110,5 @@ function combine(all: Shown[], group: string | undefined): string {
     if (nodes.length === 1) return `${nodes[0]} is ${words}`;
     return `${nodes.length} ${group ? `of ${group}` : "nodes"} are ${words}`;
   });
-  return parts.join("; ");
+  return parts.filter((part) => part !== "").join("; ");
 }

@@ -12,6 +12,7 @@ import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import { reporting } from "../clients/progress.ts";
+import { withCauses } from "../health/wait-causes.ts";
 import { observe } from "../picture/observation.ts";
 import { ControlPlaneSteps, isMemberOf, type RolloutSettings, type StepOptions } from "./control-plane-steps.ts";
 import {
@@ -25,6 +26,7 @@ import {
   release,
   trialAnnotation,
 } from "./control-planes.ts";
+import { diagnoseMachines } from "./machine-causes.ts";
 import { departureVerdict, type LossSettings, readDownstreamVolumes } from "./machine-loss.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine } from "./machines.ts";
 import { createControlPlane } from "./new-control-plane.ts";
@@ -226,7 +228,8 @@ class Rollout {
       const isWaiting = !machine.address || (await this.steps.withoutEtcd([machine])).length > 0;
       return isWaiting ? [`${describeMachines([machine])} has not joined etcd`] : [];
     };
-    const reasons = await tryUntil(reporting(`waiting for ${name}`, this.options.progress, check), seconds);
+    const poll = withCauses(() => diagnoseMachines(this.kubectl, this.cluster), check);
+    const reasons = await tryUntil(reporting(`waiting for ${name}`, this.options.progress, poll), seconds);
     return { reasons, ...(await read()) };
   }
 

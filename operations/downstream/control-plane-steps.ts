@@ -6,7 +6,10 @@ import { reporting } from "../clients/progress.ts";
 import type { EtcdMember } from "../clients/talosctl.ts";
 import { readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { withCauses } from "../health/wait-causes.ts";
 import { Removal } from "../nodes/removal.ts";
+import { diagnoseNodes } from "../picture/node-causes.ts";
+import { talosctlOf } from "./machine-causes.ts";
 import type { Machine } from "./machines.ts";
 import { downstreamCluster, type Management } from "./running-cluster.ts";
 import { type SnapshotPlace, snapshotOf } from "./snapshot.ts";
@@ -68,7 +71,8 @@ export class ControlPlaneSteps {
     return this.use(all, ({ talosctl, kubectl }) => {
       const check = async (): Promise<Unmet[]> =>
         node ? nodeReasons(node, undefined, false, talosctl, await kubectl()) : [`${machine.name} has no address`];
-      return tryUntil(reporting(`waiting for ${machine.name}`, progress, check), healthTimeoutSeconds);
+      const poll = withCauses(() => diagnoseNodes(nodesOf([machine]), talosctl, talosctlOf(this.name)), check);
+      return tryUntil(reporting(`waiting for ${machine.name}`, progress, poll), healthTimeoutSeconds);
     });
   }
 

@@ -1,12 +1,17 @@
-/** Shows what Cluster API says about machines. Pulumi's provider waits for them without giving a reason. */
+/** Shows what Cluster API and Talos report about machines. Pulumi's provider waits for them without giving a reason. */
 import { setTimeout } from "node:timers/promises";
 import { stoppedBy, stopSignal } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
+import { summarize } from "../clients/progress.ts";
+import { withCauses } from "../health/wait-causes.ts";
+import { describeCause, isFault, type NodeCause } from "../picture/node-causes.ts";
+import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, machinesOf } from "./machines.ts";
 
 /**
  * Reports each change of the machines that are not ready. It never fails, and sends no request if the work ends early.
  * @param work ends the reports when it succeeds or fails
+ * @param warn receives each fault once, because the provider's timeout does not name it
  */
 export async function reportMachines(
   kubeconfig: string,
@@ -14,17 +19,35 @@ export async function reportMachines(
   work: Promise<unknown>,
   report: (text: string) => void,
   intervalMs = 5000,
+  warn: (text: string) => void = () => {},
 ): Promise<void> {
   const done = new AbortController();
   const end = (): void => done.abort();
   work.then(end, end);
   const signal = AbortSignal.any([done.signal, stopSignal() ?? done.signal]);
+  const sightings = new Map<string, number>();
+  const diagnose = async (): Promise<NodeCause[]> => {
+    const causes = await withKubectl(kubeconfig, cluster, (kubectl) => diagnoseMachines(kubectl, cluster));
+    for (const cause of causes.filter(isFault)) {
+      const key = `${cause.node} ${cause.kind}`;
+      sightings.set(key, (sightings.get(key) ?? 0) + 1);
+      // A single request can also fail during a normal boot.
+      if (sightings.get(key) === 2 && !signal.aborted) warn(`${cause.node}: ${describeCause(cause)}`);
+    }
+    return causes;
+  };
+  const poll = withCauses(diagnose, async () => {
+    const machines = await withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)).catch(() => []);
+    const unready = machines.filter(({ ready }) => !ready);
+    return unready.length > 0 ? [describeMachines(unready)] : [];
+  });
   let last = "";
   while (await setTimeout(intervalMs, true, { signal, ref: false }).catch(() => false)) {
-    const reading = stoppedBy(signal, () =>
-      withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)),
-    );
-    const text = describeMachines((await reading.catch(() => [])).filter(({ ready }) => !ready));
+    const unmet = await stoppedBy(signal, poll);
+    const text = unmet
+      .filter((each) => typeof each === "string" || each.phase === undefined)
+      .map(summarize)
+      .join("; ");
     if (text === "" || text === last || signal.aborted) continue;
     report(`waiting for ${text}`);
     last = text;

@@ -11,6 +11,8 @@ import { waitUntil } from "../../machines/wait.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
+import { describeCause } from "../picture/node-causes.ts";
+import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 
@@ -64,7 +66,7 @@ async function replace(
     const state = `${ready.length} of ${goal} machines are ready after ${timeoutSeconds} seconds: ${describeMachines(now)}`;
     return [!machine.controlPlane && now.some(({ deleting }) => deleting) ? `${state}; ${drainHint}` : state];
   };
-  const [problem] = await waitUntil(poll, timeoutSeconds, watchSeconds);
+  const problem = await waitForMachines(kubectl, cluster, poll, timeoutSeconds, watchSeconds);
   if (problem) throw new Error(`${machine.name}: ${problem}; fix the cause, then run the same command again`);
 }
 
@@ -77,18 +79,30 @@ async function waitForSuccessor(
   { name, cluster, group }: Machine,
   timeoutSeconds: number,
 ): Promise<void> {
-  const [problem] = await waitUntil(async () => {
+  const poll = async (): Promise<string[]> => {
     const workers = (await machinesOf(kubectl, cluster)).filter((each) => each.group === group);
     if (workers.some(({ ready }) => ready) || !workers.some((each) => each.name === name)) return [];
     // The MachineSet can restore the label with an older copy of the machine.
     await patchMachine(kubectl, { name, cluster }, { labels: { "cluster.x-k8s.io/deployment-name": null } });
     return [describeMachines(workers.filter((each) => each.name !== name)) || "none was created"];
-  }, timeoutSeconds);
+  };
+  const problem = await waitForMachines(kubectl, cluster, poll, timeoutSeconds);
   if (!problem) return;
   const without = `to drain it without one, remove its annotation ${successorHook}`;
   throw new Error(
     `${name} has no ready successor: ${problem}; fix the cause, then run the same command again; ${without}`,
   );
+}
+
+/** Returns what is missing after the timeout, with its causes; empty if nothing is. */
+async function waitForMachines(
+  kubectl: Kubectl,
+  cluster: string,
+  ...wait: Parameters<typeof waitUntil>
+): Promise<string> {
+  const missing = await waitUntil(...wait);
+  const causes = missing.length > 0 ? await diagnoseMachines(kubectl, cluster).catch(() => []) : [];
+  return [...missing, ...causes.map((cause) => `${cause.node}: ${describeCause(cause)}`)].join("; ");
 }
 
 function setSuccessorHook(kubectl: Kubectl, machine: Machine, reason: string | null): Promise<void> {

@@ -15,6 +15,7 @@ import { withQuorum } from "../backup/take.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { reporting } from "../clients/progress.ts";
+import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { observe } from "../picture/observation.ts";
 import { Restore, type RestoreOptions } from "../restore/restore.ts";
 import { release } from "./control-planes.ts";
@@ -145,7 +146,10 @@ async function matchNodes(
         nodes.some((node) => isSame(node.name, name) && (node.ready || !snapshot));
       return running.flatMap(({ name }) => (isBack(name) ? [] : `${name} is not ready`));
     };
-    await requireWithin(healthTimeoutSeconds, reporting("waiting for the nodes", log, check));
+    await requireWithin(
+      healthTimeoutSeconds,
+      reporting("waiting for the nodes", log, withCauses(ofNodes(running, talosctl), check)),
+    );
   });
   await wait.catch((error: unknown) => {
     throw new Error(

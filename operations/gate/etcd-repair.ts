@@ -9,12 +9,12 @@ import { foldedDocumentsOf } from "../../machines/config/configuration-diff.ts";
 import { pause, tryUntil, type Unmet } from "../../machines/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import { reporting } from "../clients/progress.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { etcdSettingsOf } from "../configuration/start-settings.ts";
 import { notHealthy } from "../health/gate-errors.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
 import { rebootNode } from "./reboot-node.ts";
 
@@ -42,7 +42,7 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
 
   log(`etcd does not run on ${node.name}: \`up\` reboots it with its new settings, without a drain`);
   const waitFor = async (reasons: () => Promise<Unmet[]>) => {
-    const missing = await tryUntil(reporting(`waiting for ${node.name}`, progress, reasons), healthTimeoutSeconds);
+    const missing = await tryUntil(waitingFor(node, talosctl, progress, reasons), healthTimeoutSeconds);
     if (missing.length > 0) throw notHealthy(options, node, { reboot: true, cordoned: false }, missing);
   };
   const [before, hasData] = [await talosctl.machineStatus(node), await talosctl.hasEtcdData(node)];

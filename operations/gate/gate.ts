@@ -39,18 +39,24 @@ export class Gate extends Operation<GateOptions> {
       }
       const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
       if (isLeading) {
-        await waitForLeaders(this.options, tools, passage.formerName ?? node.name);
+        if (seen.nodes?.length !== 0) await waitForLeaders(this.options, tools, passage.formerName ?? node.name);
         // No other control plane may run yet.
         passage.leaders = new Leaders();
       }
+      await passage.trial?.();
       if (passage.reboot) {
         passage.before = await stateBefore(node, seen, tools);
         await this.drain(node, passage, seen, tools);
-      } else if (isLeading) await this.passages.waitForOthers(node, false, tools);
+      } else if (isLeading || passage.trial) await this.passages.waitForOthers(node, false, tools);
     } catch (error) {
       this.passages.passing.delete(node.name);
       throw refusal(this.options, node.name, error);
     }
+  }
+
+  /** Names the nodes that were seen to be broken, and whose next change can repair them. */
+  expectRepairs(names: string[]): void {
+    for (const name of names) this.passages.broken.add(name);
   }
 
   /** Like {@link enter}, for a change of the node's VM. @throws Error with only the reason */
@@ -157,8 +163,9 @@ export class Gate extends Operation<GateOptions> {
     const node = nodeOf(this.options.cluster, names[0] ?? "");
     await this.tools
       .use(async (tools) => {
-        await this.passages.waitForOthers(node, true, tools, undefined, names);
-        if (node.role === "controlplane") await waitForLeaders(this.options, tools, node.name);
+        const seen = await this.passages.waitForOthers(node, true, tools, undefined, names);
+        if (node.role === "controlplane" && seen.nodes?.length !== 0)
+          await waitForLeaders(this.options, tools, node.name);
       })
       .catch((error: unknown) => {
         throw refusal(this.options, node.name, error);

@@ -6,17 +6,19 @@ import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import type { EtcdHealth, GateNode } from "../clients/cluster-nodes.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import { reporting } from "../clients/progress.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
+import { changedUplinkKeys } from "../configuration/uplink-settings.ts";
 import { Lock } from "../guards/lock.ts";
 import { refusal } from "../health/gate-errors.ts";
 import { readEtcdHealth } from "../health/health.ts";
 import { changesLeaders } from "../health/leaders.ts";
 import type { GateOptions, Passage } from "../health/passages.ts";
+import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
 import {
   describeMissing,
@@ -27,6 +29,7 @@ import {
 } from "../picture/find-machine.ts";
 import { repairEtcd } from "./etcd-repair.ts";
 import { Gate } from "./gate.ts";
+import { UplinkTrial } from "./uplink-trial.ts";
 
 export interface NodeChangesOptions extends OperationOptions, GateOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
@@ -80,7 +83,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       await rejoin?.("configurations");
 
       const next = await machineConfiguration(name);
-      const running = await this.runningConfiguration(node, tools);
+      const trial = new UplinkTrial(node, this.options, tools);
+      const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
       refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
 
       // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
@@ -90,6 +94,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
 
       const passage = await this.passageOf(node, running, next, tools);
+      if (this.options.requireReady && changedUplinkKeys(running, next).length > 0)
+        passage.trial = () => trial.run(next, !passage.reboot);
       await this.gate.enter(node, tools, passage, isUpgrade || isDown ? undefined : etcd);
     });
   }
@@ -184,14 +190,15 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   private async hasCluster({ talosctl }: Tools): Promise<boolean> {
     const { isNew = false } = this.options.cluster;
     let [empty, hasAlarm] = [false, false];
+    const poll = withCauses(ofNodes(controlPlanesOf(this.options.cluster.nodes), talosctl), async () => {
+      const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
+      hasAlarm = alarmTypes(etcd).length > 0;
+      if (hasAlarm || etcd.some(({ healthy }) => healthy)) return [];
+      empty = await this.tools.notBootstrapped(talosctl);
+      return empty ? [] : ["no control plane has a healthy etcd member"];
+    });
     const reasons = await waitUntil(
-      reporting("waiting for the cluster", this.options.progress, async () => {
-        const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
-        hasAlarm = alarmTypes(etcd).length > 0;
-        if (hasAlarm || etcd.some(({ healthy }) => healthy)) return [];
-        empty = await this.tools.notBootstrapped(talosctl);
-        return empty ? [] : ["no control plane has a healthy etcd member"];
-      }),
+      reporting("waiting for the cluster", this.options.progress, poll),
       isNew ? 0 : this.options.healthTimeoutSeconds,
     );
     if (hasAlarm) await this.options.endAlarm?.();

@@ -2,9 +2,10 @@
 import { settingsPlace } from "../../config/command-name.ts";
 import { type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
-import { type Progress, reporting } from "../clients/progress.ts";
+import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { Passage } from "../health/passages.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 import { type Observation, observe } from "../picture/observation.ts";
 
 /** Time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
@@ -66,7 +67,7 @@ export function waitForBoot(
   seconds = bootSeconds,
 ): Promise<string[]> {
   const poll = async (): Promise<Unmet[]> => bootReasons(formerBoot, await observe(() => talosctl.machineStatus(node)));
-  return waitUntil(reporting(`waiting for ${node.name}`, progress, poll), seconds);
+  return waitUntil(waitingFor(node, talosctl, progress, poll), seconds);
 }
 
 /** A node keeps answering for a while after the request, so only the time of its boot shows that it has rebooted. */

@@ -1,7 +1,9 @@
 import { type Unmet, waitUntil } from "../../machines/wait.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
+import { ofNodes, withCauses } from "./wait-causes.ts";
 
 /** The states of a node. Their names are values in the JSON output. */
 const nodeStates = {
@@ -34,6 +36,7 @@ export function stateOf({ ready, cordoned, cordonedByRun }: KubernetesNode): Nod
 /**
  * Waits until all nodes of a cluster are ready. The engine finishes when a new machine has received its configuration,
  * and the machine then installs itself.
+ * @param cluster whose nodes are asked for the causes. @default no causes
  * @returns nodes that are not ready after the timeout, with their state
  * @throws the reason if the signal is aborted
  */
@@ -43,6 +46,7 @@ export function waitForNodes(
   timeoutSeconds: number,
   signal: AbortSignal,
   progress?: Progress,
+  cluster?: RunningCluster,
 ): Promise<string[]> {
   const unready = async (): Promise<Unmet[]> => {
     const states = await readNodeStates(kubeconfig);
@@ -52,7 +56,8 @@ export function waitForNodes(
       return factsOfState(state).isReady ? [] : [{ text: `${node} is ${state}`, node, phase: "becoming ready" }];
     });
   };
-  const poll = reporting("Kubernetes", progress, unready, `${nodes.length} nodes`);
+  const explained = cluster ? withCauses(ofNodes(cluster.nodes, new ClusterTools(cluster, signal)), unready) : unready;
+  const poll = reporting("Kubernetes", progress, explained, `${nodes.length} nodes`);
   return waitUntil(() => {
     signal.throwIfAborted();
     return poll();

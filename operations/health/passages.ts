@@ -1,10 +1,11 @@
 import { requireWithin, type Unmet, waitUntil } from "../../machines/wait.ts";
-import type { EtcdHealth, GateNode } from "../clients/cluster-nodes.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { reporting, unmetBy } from "../clients/progress.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
 import { Tolerance, type Verdict } from "./tolerance.ts";
+import { ofNodes, waitingFor, withCauses } from "./wait-causes.ts";
 
 export interface GateOptions extends Omit<OperationOptions, "machineConfiguration"> {
   /** Command that tries again after a failure, for messages. @default "up" */
@@ -24,6 +25,8 @@ export interface Passage {
   changesLeaders?: boolean;
   /** Leaders that must work after the change. @default not checked */
   leaders?: Leaders;
+  /** Runs when the cluster tolerates the change, before the drain, and can reject it. @default nothing */
+  trial?: () => Promise<void>;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
   /** Name of the node in Kubernetes before the change. @default its planned name */
@@ -35,6 +38,8 @@ export class Passages {
   readonly passing = new Map<string, Passage>();
   /** Changed nodes that are not known to be healthy. */
   readonly unhealthy = new Map<string, Passage>();
+  /** Broken nodes whose changes can repair them. They do not wait for each other, except for the quorum of etcd. */
+  readonly broken = new Set<string>();
   private readonly options: GateOptions;
   private readonly tolerance: Tolerance;
 
@@ -55,17 +60,21 @@ export class Passages {
     asked?: EtcdHealth[],
     wave: string[] = [],
   ): Promise<Verdict> {
-    const { requireReady, healthTimeoutSeconds, progress } = this.options;
+    const { cluster, requireReady, healthTimeoutSeconds, progress } = this.options;
     let etcd = asked;
     let verdict: Verdict = { reasons: [] };
-    const check = reporting(`waiting to change ${node.name}`, progress, async () => {
-      const change = { node, interrupts, etcd, changing: new Set([...wave, ...this.passing.keys()]) };
+    const isRepair = this.broken.has(node.name);
+    const others = cluster.nodes.filter(({ name }) => name !== node.name);
+    const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {
+      const changing = new Set([...wave, ...this.passing.keys(), ...(isRepair ? this.broken : [])]);
+      const change = { node, interrupts, etcd, changing, isRepair };
       etcd = undefined;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);
       if (verdict.alarm) return [];
       return [...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])];
     });
+    const check = reporting(`waiting to change ${node.name}`, progress, poll);
     // A node that has not recovered from its own change by now will not do so during another timeout.
     await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
     if (verdict.alarm) throw verdict.alarm;
@@ -74,9 +83,7 @@ export class Passages {
 
   /** Waits until a node is healthy, and uncordons it. Returns what it still lacks after the timeout. */
   waitForHealth(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
-    const settle = reporting(`waiting for ${node.name}`, this.options.progress, () =>
-      this.settle(node, passage, tools),
-    );
+    const settle = waitingFor(node, tools.talosctl, this.options.progress, () => this.settle(node, passage, tools));
     return waitUntil(settle, this.options.healthTimeoutSeconds);
   }
 
@@ -90,6 +97,7 @@ export class Passages {
       if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
       if (passage.before) this.tolerance.recovery.restart();
       this.unhealthy.delete(node.name);
+      this.broken.delete(node.name);
       return [];
     } catch (error) {
       return [unmetBy(error)];

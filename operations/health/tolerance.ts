@@ -6,6 +6,7 @@ import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
+import { observe } from "../picture/observation.ts";
 import { quorumReasons, readEtcdHealth, readinessReasons } from "./health.ts";
 import { kubeletReason, staticPodReasons } from "./node-health.ts";
 import { Recovery } from "./recovery.ts";
@@ -28,6 +29,8 @@ export interface Change {
   interrupts: boolean;
   /** Nodes that are changing, including this one. */
   changing: ReadonlySet<string>;
+  /** Whether the node was seen to be broken, and the change can repair it. @default false */
+  isRepair?: boolean;
   /** Recent state of etcd. @default read from the nodes */
   etcd?: EtcdHealth[];
 }
@@ -54,7 +57,7 @@ export class Tolerance {
   }
 
   private async checkNodes(
-    { node, interrupts, changing }: Change,
+    { node, interrupts, changing, isRepair }: Change,
     etcd: Promise<EtcdHealth[]>,
     { talosctl, kubectl }: Tools,
   ): Promise<Verdict> {
@@ -67,7 +70,10 @@ export class Tolerance {
     if (!requireReady) {
       const reasons = await quorum;
       // The change can repair the only control plane. Until then, no pod can move.
-      return isOnly && !(await etcd).some(({ healthy }) => healthy) ? { reasons: [], nodes: [] } : { reasons };
+      if (isOnly && !(await etcd).some(({ healthy }) => healthy)) return { reasons: [], nodes: [] };
+      if (!isOnly || !interrupts) return { reasons };
+      const isDown = !(await observe(async () => (await kubectl()).nodes())).isKnown;
+      return isDown ? { reasons, nodes: [] } : { reasons };
     }
     const others = cluster.nodes.filter(({ name }) => !changing.has(name));
     const reading = kubectl().then((api) =>
@@ -76,8 +82,9 @@ export class Tolerance {
     const kubelets = this.kubeletReasons(others, talosctl);
     const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
-    // The change can repair the only API server, and disturbs no pod.
-    if (kubernetes.status === "rejected" && isOnly && !interrupts) return { reasons: await quorum };
+    // The change can repair the only API server. Without it, no pod can move.
+    if (kubernetes.status === "rejected" && isOnly && (!interrupts || isRepair))
+      return { reasons: await quorum, nodes: [] };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
     const [nodes, pods] = await reading;
     // An earlier run can have stopped a static pod. Its node stays ready, and the same change would stop the next one.

@@ -4,8 +4,10 @@ import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { reporting } from "../clients/progress.ts";
+import { diagnoseMachines } from "../downstream/machine-causes.ts";
 import { managementOf, readCredentials } from "../downstream/running-cluster.ts";
 import { roleHint } from "../downstream/vm-roles.ts";
+import { withCauses } from "../health/wait-causes.ts";
 import { type DownstreamMachine, downstreamMachines, explainRefusal } from "./downstream-machines.ts";
 import type { HostedCluster, HostedNode } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
@@ -84,7 +86,8 @@ export class DownstreamStart {
   private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
     const { progress, healthTimeoutSeconds } = this.hosted;
     const management = managementOf(this.hosted.cluster);
-    const check = reporting(`waiting for cluster ${cluster}`, progress, async () => {
+    const diagnose = () => diagnoseMachines(management.kubectl, cluster);
+    const check = withCauses(diagnose, async () => {
       const { guests } = await this.inventory();
       const wanted = machines.filter(({ vm }) => guests.some((guest) => isSameVm(guest, vm))).length;
       const kubeconfig = await readCredentials(management.kubectl, cluster, "kubeconfig");
@@ -94,7 +97,8 @@ export class DownstreamStart {
       const ready = nodes.filter((node) => node.ready && !node.cordonedByTalos).length;
       return ready >= wanted ? [] : [`${ready} of ${wanted} nodes are ready`];
     });
-    const [problem] = await tryUntil(check, healthTimeoutSeconds);
+    const poll = reporting(`waiting for cluster ${cluster}`, progress, check);
+    const problem = (await tryUntil(poll, healthTimeoutSeconds)).join("; ");
     if (problem) throw new Error(`cluster ${cluster} is not healthy after ${healthTimeoutSeconds} seconds: ${problem}`);
   }
 }

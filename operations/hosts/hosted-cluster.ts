@@ -8,6 +8,7 @@ import { reporting } from "../clients/progress.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { Tolerance } from "../health/tolerance.ts";
+import { ofNodes, waitingFor, withCauses } from "../health/wait-causes.ts";
 
 export interface HostedNode extends AnyNode {
   /** Absent for bare metal. */
@@ -82,9 +83,10 @@ export class HostOperation extends Operation<HostedCluster> {
   /** Waits until {@link reasonsToKeep} is empty, with the lock. @throws Error if it is not */
   protected async admit(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<void> {
     const { cluster, progress, healthTimeoutSeconds } = this.options;
-    const check = reporting(`waiting to change ${node.name}`, progress, () =>
+    const poll = withCauses(ofNodes(cluster.nodes, this.tools, []), () =>
       this.reasonsToKeep(node, away, waitsForReplicas),
     );
+    const check = reporting(`waiting to change ${node.name}`, progress, poll);
     await requireWithin(healthTimeoutSeconds, check).catch(({ message }: Error) => {
       throw new Error(`cluster ${cluster.name} cannot lose ${node.name} now: ${message}`);
     });
@@ -95,7 +97,7 @@ export class HostOperation extends Operation<HostedCluster> {
   protected async waitUntilBack(node: GateNode): Promise<void> {
     const { progress, healthTimeoutSeconds } = this.options;
     await this.tools.use(async ({ talosctl, kubectl }) => {
-      const settle = reporting(`waiting for ${node.name}`, progress, async () => {
+      const settle = waitingFor(node, talosctl, progress, async () => {
         const api = await kubectl();
         const reasons = await nodeReasons(node, undefined, false, talosctl, api);
         if (reasons.length > 0) return reasons;

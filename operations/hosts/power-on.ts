@@ -9,6 +9,7 @@ import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { reporting } from "../clients/progress.ts";
 import { hostsWithQuorum } from "../conditions/conditions.ts";
+import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { DownstreamStart } from "./downstream-start.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
@@ -93,10 +94,10 @@ export class PowerOn extends HostOperation {
   /** Workers also start without it, and their health check reports the reason. */
   private async waitForApi(): Promise<void> {
     const { cluster, progress, healthTimeoutSeconds } = this.options;
-    const isReady = reporting(`waiting for cluster ${cluster.name}`, progress, () =>
+    const isReady = withCauses(ofNodes(controlPlanesOf(cluster.nodes), this.tools), () =>
       this.tools.use(async ({ kubectl }) => ((await (await kubectl()).ready()) ? [] : ["its API is not ready yet"])),
     );
-    await tryUntil(isReady, healthTimeoutSeconds);
+    await tryUntil(reporting(`waiting for cluster ${cluster.name}`, progress, isReady), healthTimeoutSeconds);
   }
 
   private async attempt({ name }: HostedNode, work: () => Promise<void>): Promise<void> {

@@ -12,7 +12,7 @@ import { kubectlFor } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { describeCause, diagnoseNode, isFault } from "../picture/node-causes.ts";
+import { ofNodes, waitingFor, withCauses } from "../health/wait-causes.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 
 /**
@@ -32,9 +32,9 @@ export async function bootstrap(
   requireTools(request.talos);
   return withPrivateFolder(async (folder) => {
     const talosctl = new Talosctl(request.talos, await folder.write("talosconfig", talosconfig));
-    const result = await ensureEtcd(request, talosctl, joining);
+    const result = await ensureEtcd(request, talosctl, joining, progress);
     progress?.("waiting for Kubernetes");
-    await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig));
+    await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig), progress);
     // Control planes that join a running cluster can get their configuration later in the run.
     if (!joining) await waitForVoters(request, talosctl, progress);
     return result;
@@ -45,6 +45,7 @@ async function ensureEtcd(
   request: BootstrapRequest,
   talosctl: Talosctl,
   joining: boolean,
+  progress?: Progress,
 ): Promise<"bootstrapped" | "exists"> {
   const first = request.controlPlanes[0];
   if (!first) throw new Error(`cluster ${request.cluster} has no control plane`);
@@ -59,7 +60,7 @@ async function ensureEtcd(
     );
   }
   if (missing.length > 0) throw new Error(notAvailable(request.cluster, missing));
-  return bootstrapFirst(first, request, talosctl);
+  return bootstrapFirst(first, request, talosctl, progress);
 }
 
 /** @param missing what each control plane lacks */
@@ -86,11 +87,13 @@ async function lookForCluster(request: BootstrapRequest, talosctl: Talosctl, joi
 }
 
 /** Talos rejects the bootstrap for a short time after boot, until its clock is synchronized. Other errors are final. */
-async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, talosctl: Talosctl) {
+async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, talosctl: Talosctl, progress?: Progress) {
   let result: "bootstrapped" | "exists" = "bootstrapped";
-  const missing = await tryUntil(async () => {
+  const poll = waitingFor(first, talosctl, progress, async () => {
     result = await talosctl.bootstrap(first);
-  }, request.timeoutSeconds);
+    return [];
+  });
+  const missing = await tryUntil(poll, request.timeoutSeconds);
   if (missing.length > 0) {
     throw new Error(
       `cluster ${request.cluster} could not be bootstrapped on ${first.name}: ${missing.join("; ")}; ` +
@@ -104,19 +107,16 @@ export async function waitForKubernetes(
   request: BootstrapRequest,
   talosctl: Talosctl,
   write: (kubeconfig: string) => Promise<string>,
+  progress?: Progress,
 ): Promise<void> {
-  const missing = await tryUntil(async () => {
+  const poll = withCauses(ofNodes(request.controlPlanes, talosctl), async () => {
     const isReady = await queryControlPlanes(request.controlPlanes, async (node) =>
       new KubernetesNodes(kubectlFor(await write(await talosctl.kubeconfig(node)))).ready(),
     );
     return isReady ? [] : ["the Kubernetes API is not ready"];
-  }, request.timeoutSeconds);
+  });
+  const missing = await tryUntil(reporting("waiting for Kubernetes", progress, poll), request.timeoutSeconds);
   if (missing.length === 0) return;
-  for (const node of request.controlPlanes) {
-    missing.push(
-      ...(await diagnoseNode(node, talosctl)).filter(isFault).map((cause) => `${node.name}: ${describeCause(cause)}`),
-    );
-  }
   throw new AdvisedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
       `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control planes`,
@@ -130,22 +130,26 @@ export async function waitForVoters(
   talosctl: Talosctl,
   progress?: Progress,
 ): Promise<void> {
-  const ask = reporting("waiting for etcd, which can take 3 minutes for each control plane", progress, async () => {
+  let nonVoters = controlPlanes.length;
+  const poll = withCauses(ofNodes(controlPlanes, talosctl), async () => {
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
-    return controlPlanes.flatMap(({ name, address }) => {
+    const reasons = controlPlanes.flatMap(({ name, address }) => {
       const member = members.find((each) => each.hostname === shortName(name) || each.address === address);
       if (!member) return [`${name} has not joined yet`];
       return member.learner ? [`${name} is still a learner`] : [];
     });
+    nonVoters = reasons.length;
+    return reasons;
   });
+  const ask = reporting("waiting for etcd, which can take 3 minutes for each control plane", progress, poll);
   // Each promotion can take minutes, so each gets the whole timeout.
   let missing: string[] = [];
   let waiting = controlPlanes.length;
   while (waiting > 0 && missing.length === 0) {
     missing = await tryUntil(async () => {
       const left = await ask();
-      if (left.length >= waiting) return left;
-      waiting = left.length;
+      if (nonVoters >= waiting) return left;
+      waiting = nonVoters;
       return [];
     }, timeoutSeconds);
   }

@@ -12,7 +12,6 @@ import { requireWithin, type Unmet } from "../../machines/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, offlineMembers, type Tools } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
-import { reporting } from "../clients/progress.ts";
 import { editedConfiguration } from "../configuration/edited-configuration.ts";
 import { AlarmError, alarmIn, disarmNoSpace, isOnlyFull } from "../etcd/alarms.ts";
 import {
@@ -31,6 +30,7 @@ import {
 import { rebootNode } from "../gate/reboot-node.ts";
 import { quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 
 interface PlannedMember extends Member {
   plannedBytes: number;
@@ -145,7 +145,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
 
   private waitFor(node: GateNode, reasons: () => Promise<Unmet[]>): Promise<void> {
     const { healthTimeoutSeconds, progress } = this.options;
-    return requireWithin(healthTimeoutSeconds, reporting(`waiting for ${node.name}`, progress, reasons));
+    return requireWithin(healthTimeoutSeconds, waitingFor(node, this.tools, progress, reasons));
   }
 }
 

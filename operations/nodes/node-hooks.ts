@@ -253,8 +253,9 @@ export class NodeHooks {
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
     const beforeChanges = once(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
-      this.step(async ({ changes, moves, newEndpoint }) => {
+      this.step(async ({ changes, moves, newEndpoint, repairFirst }) => {
         await beforeChanges();
+        await repairFirst.run(node);
         await newEndpoint?.before(node);
         await moves.move(node);
         await changes.before(node, newInputs?.endpoint);

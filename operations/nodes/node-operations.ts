@@ -30,6 +30,7 @@ import { NewEndpoint } from "./new-endpoint.ts";
 import { Rejoin } from "./rejoin.ts";
 import { Removal } from "./removal.ts";
 import { Renaming } from "./renaming.ts";
+import { RepairFirst } from "./repair-first.ts";
 import { rolloutWaves } from "./rollout.ts";
 import { stopEmptied } from "./stop-emptied.ts";
 
@@ -64,6 +65,7 @@ export class NodeOperations {
   readonly gate: Gate;
   readonly diskGate: DiskGate;
   readonly changes: NodeChanges;
+  readonly repairFirst: RepairFirst;
   readonly upgrade: Upgrade;
   readonly catchUp: CatchUp;
   readonly moves: AddressMoves;
@@ -103,21 +105,22 @@ export class NodeOperations {
     this.setAside = new SetAside(options);
     this.readmission = new Readmission({ ...options, systems: args.systems });
     this.diskGate = new DiskGate({ ...options, rejoin });
-    this.changes = new NodeChanges({
+    const changeOptions = {
       ...options,
       endAlarm: () => this.quota.run(),
       rejoin,
-      upgrade,
-      isUpgrade,
-      talosOf: (node) => talosOf(node, args),
-    });
+      talosOf: (node: GateNode) => talosOf(node, args),
+    };
+    this.changes = new NodeChanges({ ...changeOptions, upgrade, isUpgrade });
+    this.repairFirst = new RepairFirst(changeOptions);
     this.gate = this.changes.gate;
     this.upgrade = new Upgrade(this.upgradeOptions());
     this.catchUp = this.createCatchUp();
     this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
     this.arrival = new Arrival({ ...options, created, beforeRepair });
     this.bootImages = new BootImages({ ...options, api, nodes: onlineNodes(facts.nodes), fileIds: image.fileIds });
-    this.rejoin = new Rejoin({ ...options, created, beforeRepair, bootImages: this.bootImages });
+    const isStarted = (node: string): boolean => deployed.nodes.get(node)?.isOff === true;
+    this.rejoin = new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages: this.bootImages });
     const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
     this.removal = new Removal({ ...options, leaving, joining: [...created.configurations] });
     this.quota = new LargerQuota({ ...options, leaving: leaving.concat(args.emptiedNode ?? []) });

@@ -39,8 +39,10 @@ import {
   stageOf,
   type Timeouts,
 } from "../health/absence.ts";
+import { describeBroken, isDown } from "../health/broken-nodes.ts";
 import { quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 import { versionsIn, withRunningKubernetes } from "../picture/configured-versions.ts";
 import {
   describeMissing,
@@ -61,6 +63,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   created: Created;
   /** Runs before a node is changed, and can reject that. @default nothing */
   beforeRepair?: () => Promise<void>;
+  /** Returns whether this run starts the VM of a node. @default it starts none */
+  isStarted?: (node: string) => boolean;
   /** @default no node is a VM */
   bootImages?: Pick<BootImages, "findIdle" | "boot">;
 }
@@ -74,6 +78,7 @@ const idleSeconds = { update: 60, preview: 5 };
 export class Rejoin extends Operation<RejoinOptions> {
   /** Nodes in Kubernetes at the last check, so that other checks need no request. */
   seen: Membership["nodes"] = [];
+  private readonly reported = new Set<string>();
   private readonly before = new Map<string, Promise<void>>();
 
   /**
@@ -149,8 +154,9 @@ export class Rejoin extends Operation<RejoinOptions> {
         const problem = await this.machineProblem(node, tools, true).catch(() => undefined);
         if (problem) return [{ node, remedy: "configure", problem }];
         const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
-        if (!remedy) await this.reportSilence(node, tools);
-        return remedy ? [{ node, remedy }] : idle(node);
+        const absences = remedy ? [{ node, remedy }] : await idle(node);
+        if (absences.length === 0) await this.reportBroken(node, membership, tools);
+        return absences;
       });
       const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
       return [...(await Promise.all(absent)).flat(), ...owing];
@@ -174,7 +180,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       const remedy = (await find()) ?? ((await this.bootIfIdle(node, tools)) ? await find() : undefined);
       if (!remedy || remedy === "configure") await this.checkMachine(node, tools);
       if (!remedy) {
-        await this.reportSilence(node, tools);
+        await this.reportBroken(node, membership, tools);
         continue;
       }
       if (remedy === "wipe" || remedy === "wipe-etcd")
@@ -231,9 +237,17 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (problem) throw new RunError(describeAbsence({ node, remedy: "configure", problem }, cluster.name));
   }
 
-  private async reportSilence(node: GateNode, tools: Tools): Promise<void> {
-    if (this.options.cluster.isNew || !this.isRecordedMetal(node)) return;
-    if (!(await findMachine(node, tools))) this.options.log(await describeMissing(node, tools));
+  /** Reports a node that does not work, and for which this class has no remedy. */
+  private async reportBroken(node: GateNode, { nodes }: Membership, tools: Tools): Promise<void> {
+    const { cluster, created, isStarted, log } = this.options;
+    const { name } = node;
+    if (cluster.isNew || created.configurations.has(name) || isStarted?.(name) || this.reported.has(name)) return;
+    const isMissing = this.isRecordedMetal(node) && !(await findMachine(node, tools));
+    if (isMissing) log(await describeMissing(node, tools));
+    const isBroken = !created.machines.has(name) && nodes.some((seen) => seen.name === name && isDown(seen));
+    const text = isBroken && (await describeBroken(node, tools.talosctl));
+    if (text) log(text, { reason: "broken-node", nodes: [name], stableText: `${name} is not ready` });
+    if (text || isMissing) this.reported.add(name);
   }
 
   /** No node can have left a new cluster. Its kubelets have waited for the API server, and can take minutes to try again. */
@@ -398,8 +412,11 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     const before = await tools.talosctl.machineStatus(node);
     await rebootNode(node, tools, { skipsGate: "not-in-kubernetes", healthTimeoutSeconds, progress });
-    await requireWithin(healthTimeoutSeconds, async () =>
-      nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
+    await requireWithin(
+      healthTimeoutSeconds,
+      waitingFor(node, tools.talosctl, progress, async () =>
+        nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
+      ),
     );
   }
 

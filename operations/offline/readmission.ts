@@ -9,8 +9,8 @@ import { requireWithin } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
-import { reporting } from "../clients/progress.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 import { readRunning } from "../picture/running.ts";
 import { systemDifference } from "../picture/running-differences.ts";
 import { applyThroughGate } from "../upgrade/apply-through-gate.ts";
@@ -32,7 +32,7 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
         await this.complete(node, tools);
         const api = await tools.kubectl();
         const health = () => nodeReasons(node, undefined, false, tools.talosctl, api);
-        await requireWithin(healthTimeoutSeconds, reporting(`waiting for ${node.name}`, progress, health));
+        await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
         await api.unmarkOffline(seen);
       });
     } catch (error) {

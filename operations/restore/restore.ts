@@ -20,11 +20,11 @@ import { copyDatabase, transferSeconds, withQuorum } from "../backup/take.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
-import { reporting } from "../clients/progress.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { readAlarm } from "../etcd/alarms.ts";
 import { corruptIds, readEtcd } from "../etcd/members.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
+import { waitingFor } from "../health/wait-causes.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { renewLonghornDisks } from "../nodes/longhorn-disks.ts";
 import { SetAside } from "../offline/set-aside.ts";
@@ -97,7 +97,7 @@ export class Restore extends Operation<RestoreOptions> {
         log("waiting for Kubernetes");
         const timeoutSeconds = this.options.healthTimeoutSeconds;
         const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
-        await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig));
+        await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig), log);
         const { workers } = begun;
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
@@ -155,7 +155,7 @@ export class Restore extends Operation<RestoreOptions> {
     };
     const reasons = await Promise.all(
       controlPlanesOf(cluster.nodes).map((node, index) => {
-        const ask = reporting(`waiting for ${node.name}`, log, async () => {
+        const ask = waitingFor(node, talosctl, log, async () => {
           const state = await read(node);
           const configuration = state === "has-data" ? await talosctl.machineConfiguration(node) : "";
           const partition = etcdPartition(documentsOf(configuration));

@@ -16,9 +16,9 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { reporting } from "../clients/progress.ts";
 import { objectsIn, type Talosctl } from "../clients/talosctl.ts";
+import { configurationText } from "../configuration/configuration-text.ts";
 import { isPublic, type Place } from "../configuration/public-values.ts";
 import { applyThroughGate, type PendingConfiguration } from "./apply-through-gate.ts";
-import { configurationText } from "./extension-settings.ts";
 
 const urlLists = ["cluster.network.cni.urls", "cluster.externalCloudProvider.manifests", "cluster.extraManifests"];
 const namedKinds = ["KubeExternalManifestConfig", "KubeInlineManifestConfig"];

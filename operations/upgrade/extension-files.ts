@@ -8,7 +8,7 @@ import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { multipath } from "../../machines/nodes/extension-services.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { configurationText } from "./extension-settings.ts";
+import { configurationText } from "../configuration/configuration-text.ts";
 
 type Document = Record<string, unknown>;
 

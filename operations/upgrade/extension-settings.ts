@@ -2,8 +2,8 @@
  * Settings that new extensions need at their first boot. A node gets its new configuration after the upgrade, but does not
  * finish that boot while a service waits for its configuration or kernel module.
  */
-import { stringify } from "yaml";
 import { parseDocuments } from "../../machines/config/configuration-diff.ts";
+import { configurationText } from "../configuration/configuration-text.ts";
 
 interface Document {
   kind?: string;
@@ -29,11 +29,6 @@ export function withExtensionSettings(running: string, next: string): string | u
     machine.kernel = { ...machine.kernel, modules: [...(machine.kernel?.modules ?? []), ...modules] };
   }
   return configurationText([...before, ...services]);
-}
-
-/** Talos reads `on` and `no` as booleans unless they have quotes. */
-export function configurationText(documents: readonly object[]): string {
-  return documents.map((each) => stringify(each, { lineWidth: 0, compat: "yaml-1.1" })).join("---\n");
 }
 
 function modulesOf(documents: readonly Document[]): { name: string }[] {

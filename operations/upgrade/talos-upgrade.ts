@@ -8,6 +8,7 @@
  */
 
 import { cli } from "../../config/command-name.ts";
+import { minorOf } from "../../config/compatibility.ts";
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -30,7 +31,7 @@ const pullsAtOnce = 10;
 const unfinished = "unfinished";
 
 export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress" | "machineConfiguration"> {
-  gate: Pick<Gate, "admit" | "restart">;
+  gate: Pick<Gate, "admit" | "expectRepairs" | "restart">;
 }
 
 /** Pulls the installer on all nodes, so that a missing image stops the upgrade before any node is drained. */
@@ -114,8 +115,11 @@ export class TalosUpgrade {
       if (passage.hasBooted) await requireWithin(bootSeconds, () => supplyExtensionFile(node, configuration, tools));
     });
     await restart.catch(async (error: unknown) => {
-      if (!hasBegun || (await stageOf(node, talosctl, 0)) !== undefined) throw error;
-      throw new Error(`${messageOf(error)}; ${notBooting(node.name)}`);
+      if (!hasBegun) throw error;
+      if ((await stageOf(node, talosctl, 0)) === undefined)
+        throw new Error(`${messageOf(error)}; ${notBooting(node.name)}`);
+      if (running.talos === talos || minorOf(running.talos) !== minorOf(talos)) throw error;
+      throw new Error(`${messageOf(error)}; if Talos ${talos} is the cause, set ${running.talos} again`);
     });
     const after = await readRunning(node, talosctl);
     if (runsSystem({ ...after, installer: next.installer }, talos, next)) return;

@@ -11,13 +11,16 @@ import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { type SnapshotOptions, saveSnapshot } from "../backup/snapshot.ts";
-import { controlPlanesOf } from "../clients/cluster-nodes.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
-import { during } from "../clients/progress.ts";
+import { during, reporting } from "../clients/progress.ts";
+import { findBroken, findWithoutApi } from "../health/broken-nodes.ts";
 import { waitForLeaders } from "../health/leaders.ts";
+import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { observeRunning } from "../picture/running.ts";
 import { bootsSecurely } from "../picture/running-image.ts";
 import { supplyManifests } from "./bootstrap-manifests.ts";
+import { kubernetesRepairIn, repairKubernetes, repairsIn, withRepairsFirst } from "./broken-first.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
 import { replaceMaskFlags } from "./mask-flag.ts";
@@ -49,6 +52,13 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const found = await survey(this.options, tools, healthTimeoutSeconds);
     requireAllNodes(found);
     const steps = stepsOf(found);
+    const { broken, withoutApi } = await this.findBroken(tools);
+    const stopped = kubernetesRepairIn(found, withoutApi);
+    if (stopped && found.waves.length === 0 && !this.hasChanged) {
+      this.hasChanged = true;
+      await repairKubernetes(stopped, found, this.options, tools);
+      return this.upgrade(tools);
+    }
     if (this.options.requireReady) requireKnownWrites(found);
     await refuseUnsignedSystems(found, tools);
     // An interrupted run can have left a node waiting for it.
@@ -68,7 +78,9 @@ export class Upgrade extends Operation<UpgradeOptions> {
     // Talos comes first, unless its new version does not support the current Kubernetes version.
     for (const step of steps) {
       const startedMs = performance.now();
-      const count = await (step === "talos" ? this.upgradeTalos(found, tools) : this.upgradeKubernetes(found, tools));
+      const count = await (step === "talos"
+        ? this.upgradeTalos(found, broken, tools)
+        : this.upgradeKubernetes(found, tools));
       if (count > 0) times[step] = Math.ceil((performance.now() - startedMs) / 1000 / count);
     }
     measured(times);
@@ -103,15 +115,22 @@ export class Upgrade extends Operation<UpgradeOptions> {
     return this.tools.use((tools) => planUpgrade(this.options, tools));
   }
 
+  private async findBroken(tools: Tools): Promise<Record<"broken" | "withoutApi", GateNode[]>> {
+    const broken = await findBroken(existingNodes(this.options), tools).catch(() => undefined);
+    const withoutApi = broken ? [] : await findWithoutApi(this.options, tools);
+    return { broken: broken ?? withoutApi, withoutApi };
+  }
+
   /** No other node follows a canary, so no gate would notice one that an earlier run has left broken. */
-  private async requireReadyCanaries({ nodes }: Survey, { kubectl }: Tools): Promise<void> {
-    const { canaries, requireReady, healthTimeoutSeconds } = this.options;
+  private async requireReadyCanaries({ nodes }: Survey, { kubectl, talosctl }: Tools): Promise<void> {
+    const { cluster, canaries, requireReady, healthTimeoutSeconds, progress } = this.options;
     if (!canaries || !requireReady) return;
     const names = canaries.nodes.filter((name) => nodes.some(({ node }) => node.name === name));
-    const problems = await tryUntil(async () => {
+    const poll = withCauses(ofNodes(cluster.nodes, talosctl), async () => {
       const unready = (await (await kubectl()).nodes()).filter(({ name, ready }) => !ready && names.includes(name));
       return unready.map(({ name }) => `the canary ${name} is not ready`);
-    }, healthTimeoutSeconds);
+    });
+    const problems = await tryUntil(reporting("waiting for the canaries", progress, poll), healthTimeoutSeconds);
     if (problems.length === 0) return;
     throw new Error(
       `${problems.join("; ")}; set the previous release, or \`rollout.requireReady: false\` if this change repairs it`,
@@ -128,9 +147,13 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 
   /** Returns the number of waves, or 0 if it only continued an interrupted upgrade, whose duration says little. */
-  private async upgradeTalos({ nodes, waves }: Survey, tools: Tools): Promise<number> {
+  private async upgradeTalos(found: Survey, broken: GateNode[], tools: Tools): Promise<number> {
+    const { nodes, waves } = found;
     if (waves.length === 0) return 0;
-    await new TalosUpgrade(this.options, tools).run(waves);
+    const repairs = repairsIn(found, broken);
+    for (const { node } of repairs) this.options.log(`${node.name} is not healthy, so it goes first`);
+    this.options.gate.expectRepairs(repairs.map(({ node }) => node.name));
+    await new TalosUpgrade(this.options, tools).run(withRepairsFirst(waves, repairs));
     return waves.flat().length === nodes.length ? waves.length : 0;
   }
 

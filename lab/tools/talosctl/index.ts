@@ -1,3 +1,4 @@
+import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
 import { kubeletServiceOf } from "../../talos/kubelets.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
@@ -60,7 +61,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "logs":
         return session("error fetching logs").machine.logs?.[words[0] ?? ""] ?? "";
       case "containers":
-        return listContainers(api, session("error getting container list"));
+        return listContainers(talos, session("error getting container list"));
       case "copy":
         return copyDatabase(api, session("error copying").machine, words);
       case "bootstrap": {
@@ -170,12 +171,17 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       throw new ToolFailure(`failed to read configuration from "${path}": open ${path}: no such file or directory`);
     }
     const mode = lastOf(parsed, "mode") ?? "auto";
-    const isStaged = mode === "staged" && machine.phase === "running" && !parsed.switches["dry-run"];
-    if (mode !== "auto" && !isStaged) throw new ToolFailure("the lab only supports --mode auto");
+    const modes: Record<string, () => Promise<string>> = {
+      auto: () => api.apply(machine, text, parsed.switches["dry-run"]),
+      staged: () => api.stage(machine, text),
+      "no-reboot": () => api.applyNow(machine, text),
+      try: () => api.applyNow(machine, text, parseDuration(lastOf(parsed, "timeout") ?? "1m")),
+    };
+    const apply = modes[mode];
+    if (!apply || (mode !== "auto" && (machine.phase !== "running" || parsed.switches["dry-run"])))
+      throw new ToolFailure("the lab only supports --mode auto");
     try {
-      const details = await world.clock.hold(
-        isStaged ? api.stage(machine, text) : api.apply(machine, text, parsed.switches["dry-run"]),
-      );
+      const details = await world.clock.hold(apply());
       return { stdout: "", stderr: details && `${details}\n`, code: 0 };
     } catch (error) {
       if (!(error instanceof TalosError)) throw error;

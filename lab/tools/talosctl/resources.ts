@@ -48,7 +48,9 @@ const kinds: Record<string, Kind> = {
   timestatus: {
     type: "TimeStatuses.v1alpha1.talos.dev",
     namespace: "runtime",
-    items: (api, machine) => ({ node: { synced: !timeError(api.part, machine) } }),
+    items: (api, machine) => ({
+      node: { synced: machine.phase === "running" ? !machine.waitsForTime : !timeError(api.part, machine) },
+    }),
   },
   timeservers: {
     type: "TimeServerStatuses.net.talos.dev",

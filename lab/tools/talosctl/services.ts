@@ -1,6 +1,7 @@
 import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { waitsForApi } from "../../talos/api-servers.ts";
+import { isSilent } from "../../talos/kubelets.ts";
 import type { Machine } from "../../talos/state.ts";
 
 /**
@@ -8,6 +9,7 @@ import type { Machine } from "../../talos/state.ts";
  * quorum, and stops after it has left the cluster. With the data of a removed member, it restarts indefinitely.
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
+  if (machine.waitsForTime) return { state: "Waiting", health: "?", event: "Waiting for time sync" };
   if (machine.etcdStopped) return { state: "Finished", health: "?", event: "Service finished successfully" };
   if (machine.etcdExits && machine.etcd) {
     const event = 'Error running Containerd(etcd), going to restart forever: task "etcd" failed: exit code 2';
@@ -34,7 +36,10 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
     return { stage: phase, status: { ready: true, unmetConditions: [] } };
   }
   const unmetConditions: { name: string; reason: string }[] = [];
-  if (active?.role === "controlplane" && etcdServiceOf(api, machine).health !== "OK") {
+  if (machine.waitsForTime) unmetConditions.push({ name: "time", reason: "time is not synced" });
+  if (isSilent(machine, api.world.clock.nowMs)) {
+    unmetConditions.push({ name: "services", reason: "kubelet not running" });
+  } else if (active?.role === "controlplane" && etcdServiceOf(api, machine).health !== "OK") {
     unmetConditions.push({ name: "services", reason: "etcd not healthy" });
   }
   if (waitsForApi(api.machines, machine)) {

@@ -43,6 +43,8 @@ describe("bootstrap", () => {
   });
 
   it("waits until all control planes vote", async () => {
+    const status = JSON.stringify({ spec: { stage: "running", status: { ready: true } } });
+    for (const address of ["10.0.0.12", "10.0.0.13"]) tools.answer(address, "get machinestatus -o json", status);
     tools.answer(
       "10.0.0.11",
       "etcd members",

@@ -73,13 +73,16 @@ describe("nodes outside their cluster", () => {
     assert.deepEqual(logged, []);
   });
 
-  it("ignores a node that is off or that a user has cordoned", async () => {
+  it("only reports a node that is off, and ignores one that a user has cordoned", async () => {
     kubernetes({ ready: false, cordoned: true });
     tools.answer(worker.address, stage, fails("no route to host"));
     tools.answer(worker.address, `${stage} --insecure`, fails("no route to host"));
     await rejoin().run();
     assert.deepEqual(tools.calls(changes), []);
-    assert.deepEqual(logged, []);
+    assert.deepEqual(logged, [
+      "solwk01 is not ready: Talos does not answer at 10.0.0.21 (if that lasts, check its power and its network on its console); " +
+        "to continue without a machine that waits for repair, set its `offline: true`",
+    ]);
   });
 
   it("uncordons a node that an interrupted run has cordoned", async () => {

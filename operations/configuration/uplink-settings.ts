@@ -1,0 +1,46 @@
+/** The settings with which a node reaches servers outside its network. Talos applies all of them without a reboot. */
+import { isDeepStrictEqual } from "node:util";
+import { foldedDocumentsOf, mainDocumentOf, parseDocuments } from "../../machines/config/configuration-diff.ts";
+import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
+import { configurationText } from "./configuration-text.ts";
+
+interface Document {
+  kind?: string;
+  machine?: { time?: unknown; network?: Record<string, unknown>; features?: Record<string, unknown> };
+}
+
+const uplinkKinds = /^((Dummy)?Link|LinkAlias|Bond|Bridge|VLAN|DHCPv[46]|Layer2VIP|Resolver|TimeSync)Config$/;
+
+/** Returns the keys of the stack file for the gateways, name servers and time servers that differ. */
+export function changedUplinkKeys(running: string, next: string): string[] {
+  const [before, after] = [uplinkOf(running), uplinkOf(next)];
+  return Object.keys(after).filter((key) => !isDeepStrictEqual(before[key], after[key]));
+}
+
+export function synchronizesTime(configuration: string): boolean {
+  return settingAt(mainDocumentOf(configuration), "machine.time.disabled") !== true;
+}
+
+/** Returns the running configuration with the links, name servers and time servers of the next one. */
+export function withUplinkOf(running: string, next: string): string {
+  const [before = [], after = []]: Document[][] = [running, next].map(parseDocuments);
+  const [old = {}, wanted = {}] = [before, after].map((all) => all.find(({ kind }) => kind === undefined)?.machine);
+  const { interfaces, nameservers, searchDomains, disableSearchDomain } = wanted.network ?? {};
+  old.time = wanted.time;
+  old.network = { ...old.network, interfaces, nameservers, searchDomains, disableSearchDomain };
+  // A ResolverConfig can contain this setting, and Talos rejects it in both places.
+  if (old.features) old.features.hostDNS = wanted.features?.hostDNS;
+  const isUplink = ({ kind = "" }: Document): boolean => uplinkKinds.test(kind);
+  return configurationText([...before.filter((each) => !isUplink(each)), ...after.filter(isUplink)]);
+}
+
+function uplinkOf(configuration: string): Record<string, unknown> {
+  const main = mainDocumentOf(configuration);
+  const interfaces = listAt(main, "machine.network.interfaces").flatMap((link) => [link, ...listAt(link, "vlans")]);
+  const routes = [...interfaces, ...foldedDocumentsOf(configuration)].flatMap((link) => listAt(link, "routes"));
+  return {
+    "network.gateways": new Set(routes.flatMap(({ gateway }) => gateway ?? [])),
+    dnsServers: settingAt(main, "machine.network.nameservers"),
+    ntpServers: synchronizesTime(configuration) && settingAt(main, "machine.time.servers"),
+  };
+}

@@ -1,0 +1,152 @@
+/**
+ * Tries new gateways, name servers and time servers on a node before it stores them. A node without them stays healthy until
+ * its next pull or boot, so no health check would stop the rollout. In the mode `try`, Talos only keeps a configuration in
+ * memory, and returns to the previous one after a timeout, unless it gets another one.
+ * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_server.go (`ApplyConfiguration`).
+ */
+import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { messageOf } from "../../facts/message.ts";
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
+import { settingAt } from "../../machines/config/stack-patches.ts";
+import { LastingError, pause, tryUntil } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { during, reporting } from "../clients/progress.ts";
+import { changedUplinkKeys, synchronizesTime, withUplinkOf } from "../configuration/uplink-settings.ts";
+import { readableError } from "../picture/node-causes.ts";
+import { dnsProblem, registryProblem, timeProblem } from "../picture/uplink.ts";
+
+/** Seconds until the settings are active, for the probes to succeed, and until Talos undoes the trial. */
+const seconds = { settle: 5, probes: 20, trial: 120 };
+
+/** First line of a configuration on trial. Talos returns the text as it has received it. */
+const mark = "# Orrery is trying these network settings. The node has not stored them.\n";
+
+const override = "`rollout.requireReady: false`";
+
+interface Probe {
+  server: string;
+  problem: () => Promise<string | undefined>;
+}
+
+export class UplinkTrial {
+  private readonly node: GateNode;
+  private readonly options: Pick<OperationOptions, "cluster" | "log" | "progress">;
+  private readonly tools: Tools;
+
+  constructor(node: GateNode, options: UplinkTrial["options"], tools: Tools) {
+    this.node = node;
+    this.options = options;
+    this.tools = tools;
+  }
+
+  /**
+   * Checks that the node still reaches the servers that it reaches now.
+   * @param staysActive whether working settings remain, because the caller applies `next` immediately
+   * @throws LastingError if it loses one of them
+   */
+  async run(next: string, staysActive: boolean): Promise<void> {
+    const { node, options } = this;
+    const running = await this.tools.talosctl.machineConfiguration(node);
+    const keys = changedUplinkKeys(running, next)
+      .map((key) => `\`${key}\``)
+      .join(" and ");
+    const activity = `trying the new ${keys} on ${node.name}`;
+    const probes = await during(activity, options.progress, () => this.workingProbes(running, next));
+    if (probes.length === 0) {
+      return options.log(
+        `cannot check the new ${keys}: nodes of cluster ${options.cluster.name} reach no DNS server, time server or registry before the change`,
+      );
+    }
+    const lost = await during(activity, options.progress, () => this.lostWith(withUplinkOf(running, next), probes));
+    if (lost.length === 0 && staysActive) return;
+    const unrestored = await this.undo(running);
+    if (lost.length + unrestored.length === 0) return;
+    const state =
+      unrestored.length === 0
+        ? "it has its previous settings again"
+        : `restart its machine, which restores its previous settings (${unrestored.join("; ")})`;
+    throw new LastingError(
+      `the trial of the new ${keys} has failed: ${[...lost, state].join("; ")}; ` +
+        `correct the change in ${settingsPlace()}, then run \`up\` again; if the loss is intended, set ${override}`,
+    );
+  }
+
+  /**
+   * Waits until Talos has undone the trial of an interrupted run, whose settings would look as if they had been checked.
+   * @returns the configuration of the node after that
+   * @throws Error if the trial does not end. Up to Talos 1.13, the dry run of a preview stops its timer
+   */
+  async afterEarlierTrial(running: string): Promise<string> {
+    if (!running.startsWith(mark)) return running;
+    const { name } = this.node;
+    if ((await this.waitForUndo()).length === 0) return this.tools.talosctl.machineConfiguration(this.node);
+    const reboot = stackFileCommand(`reboot ${hintedStack(this.options.cluster.name)} ${name}`);
+    throw new Error(
+      `${name} was not changed: it still has the network settings that an interrupted run has tried; ` +
+        `run ${reboot}, which restores the previous ones, then run \`up\` again`,
+    );
+  }
+
+  /** A single lost packet must not disable a probe, so each one gets two attempts. */
+  private async workingProbes(running: string, next: string): Promise<Probe[]> {
+    const [node, { talosctl }] = [this.node, this.tools];
+    const image = settingAt(mainDocumentOf(running), "machine.kubelet.image");
+    const probes: Probe[] = [{ server: "DNS server", problem: () => dnsProblem(node, talosctl) }];
+    if ([running, next].every(synchronizesTime))
+      probes.push({ server: "time server", problem: () => timeProblem(node, talosctl) });
+    if (typeof image === "string")
+      probes.push({ server: "registry", problem: () => registryProblem(node, image, talosctl) });
+    const problems = await Promise.all(
+      probes.map(async ({ problem }) => (await problem().catch(messageOf)) && problem()),
+    );
+    return probes.filter((_, index) => problems[index] === undefined);
+  }
+
+  /** Applies a configuration on trial, and returns the first server that the node loses. The later ones depend on it. */
+  private async lostWith(configuration: string, probes: Probe[]): Promise<string[]> {
+    try {
+      await this.apply(mark + configuration, "try", "--timeout", `${seconds.trial}s`);
+    } catch (error) {
+      // The new route can have taken the response.
+      return [messageOf(error)];
+    }
+    await pause(seconds.settle);
+    return tryUntil(async () => {
+      const results = probes.map(async ({ server, problem }) => {
+        const error = await problem();
+        return error === undefined ? [] : `it no longer reaches a ${server} (${readableError(error)})`;
+      });
+      return (await Promise.all(results)).flat().slice(0, 1);
+    }, seconds.probes);
+  }
+
+  /** Returns why the node is not known to have its previous settings. If it has lost the route here, only Talos can undo that. */
+  private undo(running: string): Promise<string[]> {
+    return this.apply(running, "no-reboot").then(
+      () => [],
+      () => this.waitForUndo(),
+    );
+  }
+
+  private waitForUndo(): Promise<string[]> {
+    const { node, tools, options } = this;
+    const poll = reporting(
+      `waiting until ${node.name} has its previous network settings`,
+      options.progress,
+      async () => {
+        const configuration = await tools.talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+        return configuration.startsWith(mark) ? ["the trial has not ended"] : [];
+      },
+    );
+    return tryUntil(poll, seconds.trial + 30);
+  }
+
+  private async apply(configuration: string, ...mode: string[]): Promise<void> {
+    const file = await this.tools.write(`${this.node.name}-trial.yaml`, configuration);
+    await this.tools.talosctl.call(this.node, ["apply-config", "--mode", ...mode, "--file", file], {
+      timeoutSeconds: 20,
+    });
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Gives broken nodes their new configurations before any other node. The engine begins with the control planes, for which the
+ * gate would wait until the broken nodes work. The engine's order cannot follow their health, because saved plans contain it.
+ */
+import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
+import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { changedUplinkKeys, withUplinkOf } from "../configuration/uplink-settings.ts";
+import { NodeChanges, type NodeChangesOptions } from "../gate/node-changes.ts";
+import { findBroken } from "../health/broken-nodes.ts";
+import { waitingFor } from "../health/wait-causes.ts";
+import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
+
+/** Talos asks its time servers every second while it has no time. */
+const timeSeconds = 120;
+
+interface Repair {
+  node: GateNode;
+  running: string;
+  next: string;
+}
+
+export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> {
+  private started?: Promise<void>;
+
+  /**
+   * Runs once, before the first node gets another configuration.
+   * @param first the node with which the engine begins
+   * @throws Error if a new configuration does not repair its node
+   */
+  run(first: string): Promise<void> {
+    const { cluster } = this.options;
+    // A new endpoint must reach the control planes first.
+    if (cluster.isNew || cluster.hasNewEndpoint) return Promise.resolve();
+    this.started ??= this.tools.use((tools) => this.repairAll(first, tools));
+    return this.started;
+  }
+
+  private async repairAll(first: string, tools: Tools): Promise<void> {
+    const { cluster, requireReady } = this.options;
+    const broken = await findBroken(cluster.nodes, tools).catch(() => undefined);
+    const repairs = (await Promise.all((broken ?? cluster.nodes).map((node) => this.repairOf(node, tools)))).flat();
+    const left: Repair[] = [];
+    for (const repair of repairs) if (!(await this.supplyTime(repair, tools))) left.push(repair);
+    // The upgrade has its own order.
+    const due = left.filter(({ running, next }) => sameVersions(versionsIn(running), versionsIn(next)));
+    if (!broken || !requireReady || due.every(({ node }) => node.name === first)) return;
+    const changes = new NodeChanges(this.options);
+    changes.gate.expectRepairs(due.map(({ node }) => node.name));
+    for (const repair of due) await this.repair(repair, changes, tools);
+  }
+
+  /** Returns nothing for a node that does not answer, has no change, or whose change the engine must handle or refuse. */
+  private async repairOf(node: GateNode, { talosctl }: Tools): Promise<Repair[]> {
+    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => undefined);
+    if (running === undefined || node.nextAddress) return [];
+    const next = await this.options.machineConfiguration(node.name);
+    if (changedPathsOf(running, next).length === 0) return [];
+    const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl).catch(messageOf);
+    return problem ? [] : [{ node, running, next }];
+  }
+
+  /**
+   * Applies new network settings to a node whose boot waits for the time. It runs neither etcd nor a kubelet, so this needs no
+   * gate, and also works while the whole cluster waits. Returns false for other nodes.
+   */
+  private async supplyTime(repair: Repair, tools: Tools): Promise<boolean> {
+    const { node, running, next } = repair;
+    const { log, lock, progress } = this.options;
+    const lacksTime = async (): Promise<boolean> => {
+      const { stage, unmetConditions } = await tools.talosctl.machineStatus(node);
+      return stage === "booting" && unmetConditions.some(({ name }) => name === "time");
+    };
+    if (changedUplinkKeys(running, next).length === 0 || !(await lacksTime())) return false;
+    await lock?.hold();
+    log(`${node.name} has no time: it gets its new network settings before the other nodes`);
+    const poll = waitingFor(node, tools.talosctl, progress, async () =>
+      (await lacksTime()) ? [`${node.name} is booting`] : [],
+    );
+    await this.undoIfFailed(repair, tools, async () => {
+      await apply(node, withUplinkOf(running, next), "no-reboot", tools);
+      await requireWithin(timeSeconds, poll);
+    });
+    return true;
+  }
+
+  private async repair(repair: Repair, changes: NodeChanges, tools: Tools): Promise<void> {
+    const { node, next } = repair;
+    this.options.log(`${node.name} is not healthy: it gets its new configuration before the other nodes`);
+    await changes.before(node.name, node.address);
+    await this.undoIfFailed(repair, tools, async () => {
+      await apply(node, next, "auto", tools);
+      await changes.after(node.name);
+    });
+  }
+
+  /** The state does not have the change yet, so a revert of the stack file would not reach the node. */
+  private async undoIfFailed({ node, running }: Repair, tools: Tools, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      const state = await apply(node, running, "no-reboot", tools)
+        .catch(() => apply(node, running, "staged", tools))
+        .then(
+          () => "was undone",
+          () => "could not be undone",
+        );
+      throw new Error(`the change has not repaired ${node.name}, and ${state}: ${messageOf(error)}; ${offlineHint}`);
+    }
+  }
+}
+
+async function apply(node: GateNode, configuration: string, mode: string, { talosctl, write }: Tools): Promise<void> {
+  const file = await write(`${node.name}-repair.yaml`, configuration);
+  await talosctl.call(node, ["apply-config", "--mode", mode, "--file", file]);
+}

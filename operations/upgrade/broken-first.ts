@@ -1,0 +1,40 @@
+/** Lets another patch release repair the nodes that the running one has broken. */
+import { minorOf } from "../../config/compatibility.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { withRunningKubernetes } from "../picture/configured-versions.ts";
+import { applyThroughGate } from "./apply-through-gate.ts";
+import type { Survey, UpgradeNode } from "./survey.ts";
+
+/** Returns the nodes that go first, one at a time. A minor version keeps its order, and needs a healthy cluster. */
+export function repairsIn({ waves }: Survey, broken: GateNode[]): UpgradeNode[] {
+  return waves
+    .flat()
+    .filter(({ node, running, next }) => broken.includes(node) && minorOf(running.talos) === minorOf(next.talos));
+}
+
+export function withRepairsFirst(waves: UpgradeNode[][], repairs: UpgradeNode[]): UpgradeNode[][] {
+  const others = waves.map((wave) => wave.filter((node) => !repairs.includes(node)));
+  return [...repairs.map((node) => [node]), ...others.filter((wave) => wave.length > 0)];
+}
+
+/** Returns the control plane if it needs another patch release of Kubernetes. */
+export function kubernetesRepairIn({ nodes, to }: Survey, withoutApi: GateNode[]): GateNode | undefined {
+  const { node, running } = nodes.find((each) => withoutApi.includes(each.node)) ?? {};
+  const isPatch =
+    running && running.kubernetes !== to.kubernetes && minorOf(running.kubernetes) === minorOf(to.kubernetes);
+  return isPatch ? node : undefined;
+}
+
+/** Changes the images of the only control plane, because `talosctl upgrade-k8s` needs its API server. */
+export async function repairKubernetes(
+  node: GateNode,
+  { to }: Survey,
+  options: OperationOptions,
+  tools: Tools,
+): Promise<void> {
+  const running = await tools.talosctl.machineConfiguration(node);
+  const configuration = withRunningKubernetes(running, to.talos, to.kubernetes);
+  const reason = `its API server is down, so it gets Kubernetes ${to.kubernetes} first`;
+  await applyThroughGate([{ node, configuration, reason }], { ...options, requireReady: false }, tools);
+}

@@ -1,0 +1,124 @@
+import assert from "node:assert/strict";
+import { diagnoseMachines } from "../../../../operations/downstream/machine-causes.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
+import { RepairFirst } from "../../../../operations/nodes/repair-first.ts";
+import { address } from "./helpers.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("nodes that are broken before a run", () => {
+  let rig: Rig;
+  afterEach(() => rig.close());
+
+  const ownTime = { machine: { time: { servers: [address(1)] } } };
+  const crashing = { machine: { kubelet: { extraConfig: { evictionSoft: { "memory.available": "1Gi" } } } } };
+  const repair = (patch: object) => new RepairFirst(rig.optionsWith(patch)).run("node11");
+
+  async function bootWithoutTime(...names: string[]): Promise<void> {
+    rig.lab.talos.api.part.deadServers = ["time.cloudflare.com"];
+    for (const name of names) rig.lab.talos.api.machines.reboot(rig.machineOf(name), "power cut");
+    await rig.lab.world.clock.sleep(120_000);
+  }
+
+  async function crashKubelets(...names: string[]): Promise<void> {
+    for (const name of names)
+      rig.lab.talos.api.patch(rig.machineOf(name), await rig.optionsWith(crashing).machineConfiguration(name));
+    await rig.lab.world.clock.sleep(120_000);
+  }
+
+  it("names the missing time while it waits and when it fails, and the hint repairs the node", async () => {
+    rig = await openRig("v1.13.9", [11, 21]);
+    await bootWithoutTime();
+    for (const name of ["node21", "node11"]) {
+      const shown: string[] = [];
+      await assert.rejects(
+        new Gate({ ...rig.options, progress: (text) => void shown.push(text) }).reboot(name),
+        /node21: it has no time: read udp .*i\/o timeout \(.*or set `ntpServers`\)/,
+      );
+      assert.match(shown.at(-1) ?? "", /node21: it has no time \(check that the node can reach its time servers/);
+    }
+    await repair(ownTime);
+    await rig.change("node11", ownTime);
+  });
+
+  it("gives time servers to a cluster whose etcd waits for the time", async () => {
+    rig = await openRig("v1.13.9", [11, 12, 13]);
+    await bootWithoutTime("node11", "node12", "node13");
+    await assert.rejects(rig.change("node11"), /no control plane has a healthy etcd member; node11: it has no time/);
+    await repair(ownTime);
+    await rig.change("node11", ownTime);
+  });
+
+  it("names the cause for a machine of Cluster API", async () => {
+    rig = await openRig("v1.13.9", [11, 21]);
+    await bootWithoutTime("node21");
+    const status = { addresses: [{ type: "InternalIP", address: address(21) }] };
+    const answer = JSON.stringify({
+      items: [{ metadata: { name: "media-x" }, spec: {}, status }],
+      spec: { controlPlaneConfig: { controlplane: { talosVersion: "v1.13" } } },
+      data: { talosconfig: btoa(await rig.options.cluster.talosconfig()) },
+    });
+    const [cause] = await diagnoseMachines(async () => answer, "media");
+    assert.deepEqual([cause?.node, cause?.problem], ["media-x", "it has no time"]);
+  });
+
+  it("repairs several workers first, and undoes a change that does not help", async () => {
+    rig = await openRig("v1.13.9", [11, 21, 22]);
+    await crashKubelets("node21", "node22");
+    const { hash } = rig.machineOf("node21").persisted ?? assert.fail();
+    const useless = { machine: { ...crashing.machine, sysctls: { "vm.swappiness": "1" } } };
+    await assert.rejects(repair(useless), /has not repaired node21, and was undone: .*kubelet/);
+    assert.equal(rig.machineOf("node21").persisted?.hash, hash);
+    await repair({});
+    await rig.change("node11");
+  });
+
+  it("does not repair a control plane that etcd needs for its quorum", async () => {
+    rig = await openRig("v1.13.9", [11, 12, 13]);
+    rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
+    await crashKubelets("node12");
+    const before = rig.events("node.configure", "node.reboot");
+    await assert.rejects(repair({ machine: { env: { A: "b" } } }), /without node12 only 1 would be healthy/);
+    await assert.rejects(rig.upgrade({ to: "v1.13.8" }).run(), /node13 does not answer/);
+    assert.deepEqual(rig.events("node.configure", "node.reboot"), before);
+  });
+
+  for (const suffixes of [
+    [11, 21],
+    [11, 12, 13],
+  ]) {
+    it(`goes back from a patch release of Talos that stops the API server, with the nodes ${suffixes}`, async () => {
+      rig = await openRig("v1.13.8", suffixes);
+      rig.lab.talos.api.part.badReleases = ["v1.13.9"];
+      await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /API server .* is the cause, set v1.13.8 again/);
+      await rig.upgrade({}).run();
+      for (const suffix of suffixes) assert.equal(rig.machineOf(`node${suffix}`).installed?.talosVersion, "v1.13.8");
+    });
+  }
+
+  it("goes back from a patch release of Kubernetes that stops the only API server", async () => {
+    rig = await openRig("v1.13.9", [11, 21]);
+    rig.lab.talos.api.part.badReleases = ["v1.31.5"];
+    await assert.rejects(rig.upgrade({ kubernetes: "1.31.5" }).run());
+    assert.ok(!rig.lab.talos.apiServers.serves(rig.machineOf("node11")));
+    await rig.upgrade({}).run();
+    assert.ok(rig.lab.talos.apiServers.serves(rig.machineOf("node11")));
+  });
+
+  it("upgrades a broken control plane before those that would wait for it", async () => {
+    rig = await openRig("v1.13.8", [11, 12, 13]);
+    const server = rig.machineOf("node13").staticPods?.["kube-apiserver"] ?? assert.fail();
+    server.readyAtMs = Number.MAX_SAFE_INTEGER;
+    await rig.upgrade({ to: "v1.13.9" }).run();
+    assert.equal(rig.events("node.reboot")[0], "node.reboot node13");
+  });
+
+  it("skips no drain because an API server that runs cannot be reached", async () => {
+    rig = await openRig("v1.13.8", [11]);
+    const message = "Unable to connect to the server: dial tcp: i/o timeout";
+    rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error", message, times: 10_000 });
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /cannot lose it now.*`rollout.requireReady: false`/);
+    assert.deepEqual(rig.events("node.reboot", "node.upgrade"), []);
+    rig.options.requireReady = false;
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node11 was upgraded but is not healthy/);
+  });
+});
