@@ -41,6 +41,7 @@ import type { StoredObjects } from "../ownership/footprints.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
 import { entryOf } from "../versions/upgrade-rules.ts";
 import { automated, cascade, engineNamespace } from "./argocd.ts";
+import { type CauseHooksArgs, causeHooks } from "./cause-hooks.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
@@ -67,7 +68,7 @@ export type DeliveryHooks = Record<
   objects: (resource: string) => pulumi.ResourceHookBinding;
 };
 
-export interface DeliveryHooksArgs {
+export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   facts: ClusterFacts;
   /** Add-ons in the order of `planAddons`. */
   addons: readonly AddonPlan[];
@@ -93,9 +94,11 @@ export interface DeliveryHooksArgs {
  */
 export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHooks {
   const { addons, kubeconfig, deployed } = args;
+  const causes = causeHooks(name, args);
   const hook = (what: string, work: (args: pulumi.ResourceHookArgs, config: string) => Promise<void>) =>
     resourceHook(`${name}-${what}`, async (args) => {
-      if (!deployed.isDestroyed) await work(args, await whenKnown(kubeconfig));
+      if (deployed.isDestroyed) return;
+      await work(args, await whenKnown(kubeconfig)).catch((error: unknown) => causes.explain(args.urn, error));
     });
   const byName = new Map(addons.map((addon) => [addon.name, addon]));
   const deliveryOf = (addon: string): Delivery | undefined => byName.get(addon)?.delivery;
@@ -259,32 +262,35 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const keepNetwork = keepNetworkHook(`${name}-keep-network`, network, deployed);
 
   return {
-    direct: {
+    direct: causes.chart({
       beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
       afterCreate: [awaitStart],
       beforeUpdate: [...keepsData, recover, newClasses],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
-    },
-    argocd: {
+    }),
+    argocd: causes.chart({
       beforeCreate: [whole, git.bring, live.inside],
       afterCreate: [awaitArgo, awaitStart],
       beforeUpdate: keepsData,
       // Argo CD would immediately create a deleted class again, with the content that it knows.
       afterUpdate: [newClasses, awaitArgo],
       beforeDelete: [keep, git.remove, leaveArgo],
-    },
-    flux: {
+    }),
+    flux: causes.chart({
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
       afterCreate: [awaitStart],
       beforeUpdate: [...keepsData, newClasses],
       beforeDelete: [keep, git.remove, leaveFlux],
-    },
+    }),
     namespaces: { beforeCreate: [whole, live.namespace], beforeDelete: [keep, git.remove] },
     keptNamespaces: { beforeCreate: [live.inside] },
     objects: (resource) => {
       const first = network.has(resource) ? [keepNetwork] : [];
-      return { beforeCreate: [...first, live.inside, defined], beforeDelete: [...first, keep, git.remove] };
+      return causes.object(resource, {
+        beforeCreate: [...first, live.inside, defined],
+        beforeDelete: [...first, keep, git.remove],
+      });
     },
     secrets: {
       beforeCreate: [live.inside, fixedSecrets],
@@ -292,12 +298,12 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       afterUpdate: [hook("changed-secrets", restartUsers)],
       beforeDelete: [keep],
     },
-    sveltos: {
+    sveltos: causes.chart({
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
       afterCreate: [awaitSveltos, awaitStart],
       afterUpdate: [awaitSveltos],
       beforeDelete: [keep, git.remove, leaveSveltos],
-    },
+    }),
     values: { beforeUpdate: [...keepsData, newClasses] },
   };
 }

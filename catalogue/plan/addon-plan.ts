@@ -234,7 +234,7 @@ function valuesOfOthers(selected: readonly Selected[], facts: ClusterFacts): Map
 }
 
 function planAddon(
-  { addon, settings, delivery, existingSecrets, keepNamespace }: Selected,
+  { addon, settings, delivery, existingSecrets, keepNamespace, timeoutSeconds }: Selected,
   after: string[],
   facts: ClusterFacts,
   content: Content,
@@ -261,7 +261,7 @@ function planAddon(
     machine: addon.machine?.(facts, settings) ?? [],
     workloads: addon.workloads?.(content.values) ?? [],
     awaited: addon.awaited ?? true,
-    timeoutSeconds: addon.timeoutSeconds ?? 600,
+    timeoutSeconds: timeoutSeconds ?? addon.timeoutSeconds ?? 600,
   };
 }
 

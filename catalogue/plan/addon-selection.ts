@@ -18,6 +18,8 @@ export interface Selected {
   /** True if another tool creates the add-on's Secrets. @default false */
   existingSecrets?: true;
   keepNamespace?: true;
+  /** @default that of the catalogue */
+  timeoutSeconds?: number;
 }
 
 /** Popular software that the catalogue does not have, by the add-ons with the same purpose. */
@@ -55,6 +57,10 @@ export function selectAddons(config: ClusterConfig, catalogue: readonly Addon[])
   const selected = chosen.flatMap((addon): Selected[] => {
     const configured = detailsOf(config, addon.name);
     problems.push(...valueProblems(addon, configured.values ?? {}));
+    if (configured.timeoutSeconds && !addon.chart) {
+      const hint = "remove it; an object in manifests accepts the annotation pulumi.com/timeoutSeconds";
+      problems.push({ path: `addons.${addon.name}.timeoutSeconds`, message: "has no effect without a chart", hint });
+    }
     const settings = addon.settings.safeParse(configured.settings ?? {});
     if (!settings.success) {
       invalid.push(addon);
@@ -74,6 +80,7 @@ export function selectAddons(config: ClusterConfig, catalogue: readonly Addon[])
         settings: settings.data,
         values: configured.values ?? {},
         omitValues: configured.chart?.omitValues,
+        ...(configured.timeoutSeconds ? { timeoutSeconds: configured.timeoutSeconds } : {}),
         ...(configured.keepNamespace ? { keepNamespace: true as const } : {}),
         ...(configured.existingSecrets ? { existingSecrets: true as const } : {}),
       },

@@ -13,17 +13,23 @@ const waitSeconds = 600;
 
 export default defineCommand({
   names: "[stacks...]",
-  details: `Shows the named stacks, or all, with their health and the state and versions of their nodes. It warns about a failed up,
+  details: `Shows the named stacks, or all, with their health, their nodes and add-ons, and the cause of each problem.
+It warns about a failed up,
 changes that are not deployed, pending restarts, expiring certificates and unused boot images.
-The Pulumi program does not run. Only with --wait does the exit code depend on the health.`,
+The Pulumi program does not run. Only with --wait or --strict does the exit code depend on the health.`,
   examples: [
     ["Show all stacks", "status"],
     ["Show the stacks in the lab", "status --lab"],
     ["Wait up to five minutes until the cluster luna is healthy", "status luna --wait --timeout 300"],
+    ["Fail unless the nodes and all add-ons of luna work", "status luna --strict"],
   ],
   options: {
-    wait: { type: "boolean", description: "wait until the clusters are healthy; otherwise, the exit code is 1" },
+    wait: { type: "boolean", description: "wait until nodes and etcd are healthy; otherwise, the exit code is 1" },
     timeout: { type: "string", value: "seconds", description: `limit of --wait (default: ${waitSeconds})` },
+    strict: {
+      type: "boolean",
+      description: "exit with 1 unless the add-ons are healthy too; --wait then waits for them",
+    },
     yes: unusedYes,
     ...engineOptions,
   },
@@ -36,12 +42,14 @@ The Pulumi program does not run. Only with --wait does the exit code depend on t
     const request = fleetRequest("status", call);
     const project = projectFolder(request);
     const read = async (terminal: Terminal): Promise<FleetOutcome | undefined> => {
-      if (!call.options.wait) return (await import("../run/run.ts")).runFleet(request, terminal.options);
-      const [{ waitForHealth }, { interruptible }] = await Promise.all([
+      const { wait, strict } = call.options;
+      if (!wait && !strict) return (await import("../run/run.ts")).runFleet(request, terminal.options);
+      const [{ strictStatus, waitForHealth }, { interruptible }] = await Promise.all([
         import("../run/wait-for-health.ts"),
         import("../progress/result.ts"),
       ]);
-      return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal));
+      if (!wait) return strictStatus(request, terminal);
+      return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal), strict);
     };
     if (request.lab || request.json || stacksInBackend(foldersOf(project, true).state).length === 0)
       return perform(request, read);

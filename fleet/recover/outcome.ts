@@ -1,7 +1,9 @@
 /** The plan and the result of a recovery. `--json` prints the same values. */
-import { cliWithoutStack } from "../../config/command-name.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
+import { causeLines } from "../summary/platform-text.ts";
 import type { Confirmed } from "./confirm-restored.ts";
 import type { ClusterStep, StateStep } from "./decide.ts";
 import type { KeysStep } from "./new-keys/look.ts";
@@ -27,6 +29,8 @@ export type ClusterRecovery = ClusterStep &
     newKeys?: KeysStep;
     /** File that keeps an incomplete recovery open. */
     record?: string;
+    /** What was seen to run at the end. It does not affect `ok`, because Argo CD and Flux continue on their own. */
+    platform?: PlatformHealth;
     error?: string;
   };
 
@@ -135,11 +139,28 @@ function clusterResult(step: ClusterRecovery): string[] {
   // `up` warns about each restore, because it is unexpected there.
   const isListed = (text: string): boolean =>
     restored.some(({ time }) => text.endsWith(` was restored from its backup of ${time}`));
-  const done = step.newKeys ? "recovered with new keys" : step.action === "none" ? "no node was changed" : "recovered";
   return [
-    `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : done}`,
+    `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : doneText(step)}`,
     ...restored.map(({ item, time }) => `  restored ${item} from its backup of ${time}`),
     ...kept.map(({ item }) => `  kept the data of ${item}`),
+    ...platformResult(step),
     ...warnings.filter((text) => !isListed(text)).map((text) => `  warning: ${text}`),
+  ];
+}
+
+function doneText({ newKeys, action, platform }: ClusterRecovery): string {
+  if (action === "none" && !newKeys) return "no node was changed";
+  const keys = newKeys ? " with new keys" : "";
+  if (!platform || platform.state === "healthy") return `recovered${keys}`;
+  return `the nodes run${keys}, but ${platform.state === "unknown" ? "the health is unknown" : "the cluster is not healthy yet"}`;
+}
+
+function platformResult({ cluster, platform }: ClusterRecovery): string[] {
+  if (!platform) return [];
+  const groups = [...Map.groupBy(platform.addons, ({ state }) => state)];
+  return [
+    ...groups.map(([state, addons]) => `  add-ons ${state}: ${addons.map(({ name }) => name).join(", ")}`),
+    ...causeLines(platform.causes),
+    ...(platform.state === "healthy" ? [] : [`  to wait for the rest: ${orrery(`status ${cluster} --wait --strict`)}`]),
   ];
 }

@@ -45,6 +45,7 @@ import {
 } from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
+import { seenPlatform } from "./seen-platform.ts";
 import type { RecoverRequest, Session } from "./session.ts";
 import { existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
@@ -101,6 +102,10 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   for (const { cluster, newKeys, warnings } of ok ? clusters : []) {
     writeRecord(folders, cluster, "recovered");
     if (newKeys) warnings.push(...(await finishRenewal(session, cluster)));
+  }
+  for (const each of clusters) {
+    const isDeployed = each.error === undefined && ("lostNodes" in each || (ok && each.newKeys));
+    if (isDeployed) each.platform = await aboutStack({ name: each.cluster }, () => seenPlatform(session, each.cluster));
   }
   return { ...recovery, ok, clusters };
 }

@@ -1,7 +1,9 @@
 import { factsOfState } from "../../operations/health/node-states.ts";
+import { causeLine } from "../../operations/picture/platform/causes.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type ItemStatus, itemText } from "../backup/data-status.ts";
 import { etcdText } from "../summary/etcd-text.ts";
+import { addonDetails, causesOf } from "../summary/platform-text.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
@@ -50,8 +52,8 @@ function inside(cluster: ClusterView, view: FleetView): Html {
   const { name, summary, details, notes, nodes } = cluster;
   const { pending = [], certificates = [] } = details ?? {};
   const addons = (summary?.addons ?? []).map(
-    ({ name: addon, version, delivery }) =>
-      html`<li id="${idOf("addon", name, addon)}">${addon} <small>${version}${delivery !== "direct" && ` by ${delivery}`}</small></li>`,
+    (addon) =>
+      html`<li id="${idOf("addon", name, addon.name)}">${addon.name} <small>${addonDetails(addon, summary?.platform)}</small></li>`,
   );
   const expiries = certificates.map(({ name, expires }) => {
     const { level, text } = expiryOf(expires, view.nowMs);
@@ -60,6 +62,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
   const facts: [string, Content[]][] = [
     ["Release", releaseLines(cluster)],
     ["Pending changes", pending],
+    ["Applications", summary ? causesOf(summary, "applications").map(causeLine) : []],
     ["Certificates", expiries],
     ["etcd", summary?.etcd ? [etcdText(summary.etcd)] : []],
     ["Backup of etcd", summary?.backup ? [backupText(summary.backup)] : []],

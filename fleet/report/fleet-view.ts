@@ -1,10 +1,12 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
+import { causeLine, stateOf } from "../../operations/picture/platform/causes.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
 import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
 import type { FleetOutcome, StackOutcome } from "../summary/outcome.ts";
+import { causesOf, shownCauses } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { count, type Level, span } from "./html.ts";
 
@@ -161,14 +163,23 @@ function healthOf({ result, summary, conditions: [condition] = [] }: StackOutcom
   const down = nodes.filter(({ isDown }) => isDown).length;
   if (down > 0) return { level: down === nodes.length ? "bad" : "warn", text: `${down} not ready` };
   if (known) return known;
+  const platform = summary?.kind === "cluster" ? stateOf(causesOf(summary)) : "healthy";
+  if (platform !== "healthy") return { level: "warn", text: platform === "degraded" ? "Degraded" : "Unknown" };
   const cordoned = nodes.filter(({ state }) => factsOfState(state).isCordoned).length;
   return cordoned > 0 ? { level: "warn", text: `${cordoned} cordoned` } : { level: "ok", text: "Healthy" };
 }
 
-function notesOf({ failure, skipped, warnings }: StackOutcome): Note[] {
+function notesOf({ failure, skipped, warnings, summary, health }: StackOutcome): Note[] {
+  const seen = summary?.kind === "cluster" ? shownCauses(summary, health?.state) : [];
   const causes = skipped ? [`skipped, ${skipped}`] : (failure?.causes.map(({ message }) => message) ?? []);
   return [
     ...causes.map((text): Note => ({ level: "bad", text })),
+    ...seen.map(
+      (cause): Note => ({
+        level: cause.state === "failed" ? "bad" : "warn",
+        text: `${causeLine(cause)}; ${cause.next}`,
+      }),
+    ),
     ...warnings.map((text): Note => ({ level: "warn", text })),
   ];
 }

@@ -183,7 +183,10 @@ function lineOf(outcome: StackOutcome): LineResult {
   }
   if (result === "skipped") return { kind: "skipped", text: `skipped, ${skipped}` };
   if (outcome.health)
-    return { kind: outcome.health.state === "healthy" ? "done" : "failed", text: outcome.health.text };
+    return {
+      kind: (outcome.health.overall ?? outcome.health.state) === "healthy" ? "done" : "failed",
+      text: outcome.health.text,
+    };
   const texts: Partial<Record<StackOutcome["result"], string>> = {
     unchanged: outcome.upToDate ? "no changes since the last up" : "no changes",
     absent: "not deployed",

@@ -1,11 +1,12 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { coverageAt } from "../../operations/backup/data/coverage.ts";
-import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { describeCondition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { adviceText } from "../../operations/etcd/advice.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { readNodeVersions } from "../../operations/picture/node-versions.ts";
+import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus } from "../backup/backup-status.ts";
@@ -18,8 +19,9 @@ import { healthOf } from "../summary/health.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
-import { reportHandedAddons } from "./handed-addons.ts";
 import { addOverrides } from "./overrides.ts";
+import { reportPausedApplications } from "./paused-applications.ts";
+import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";
 import { undeployedWarnings } from "./undeployed.ts";
 import { unusedImageNotices } from "./unused-images.ts";
@@ -57,11 +59,15 @@ export async function status(run: StackRun): Promise<void> {
   if (picture && conditions.length === 0) warnings.push(...(await undeployedWarnings(run, picture)));
   if (picture && summary?.kind === "cluster" && !conditions.some(({ kind }) => kind === "shutdown")) {
     const cluster = await picture.running();
-    const [etcd, versions] = await Promise.all([
+    const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
+    const [etcd, versions, ofTalos] = await Promise.all([
       readEtcdSummary(cluster),
       readNodeVersions(cluster, isAvailable ? summary.kubeconfig : undefined),
+      readTalosCauses({ ...cluster, nodes: expected }, readyAmong(summary.nodes)),
+      addPlatform(run, picture.stack, picture.deployed, (run.plan?.config ?? picture.settings)?.rollout.healthChecks),
     ]);
     summary.etcd = etcd;
+    summary.platform &&= withTalosCauses(summary.platform, ofTalos);
     for (const node of summary.nodes) node.versions = versions.get(node.name) ?? {};
     if (summary.etcd?.advice) warnings.push(adviceText(summary.etcd.advice));
   }
@@ -89,9 +95,10 @@ export async function status(run: StackRun): Promise<void> {
     const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
-  await reportHandedAddons(run);
+  await reportPausedApplications(run);
   await reportDownstreamAddons(run);
   if (summary?.kind === "cluster") await addDownstreamNodes(run, summary, picture, store);
+  if (stack && summary?.kind === "cluster") await addDownstreamPlatforms(run, stack, summary);
   if (run.stack === sharedStack) {
     const prune = orrery("images --prune");
     run.outcome.warnings.push(...(await unusedImageNotices(run, outputs, prune)));

@@ -30,8 +30,9 @@ import { summaryOf } from "../summary/stack-summary.ts";
 import { excludedBeforeRestore } from "./before-restore.ts";
 import { confirmDeployment } from "./before-up.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
-import { reportHandedAddons } from "./handed-addons.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
+import { reportPausedApplications } from "./paused-applications.ts";
+import { addPlatform } from "./platform.ts";
 import { previewStack } from "./preview.ts";
 import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts";
 import { runningRelease } from "./running-versions.ts";
@@ -88,7 +89,12 @@ export async function up(run: StackRun): Promise<void> {
   const { summary, warnings, conditions = [] } = run.outcome;
   if (conditions.some(({ kind }) => kind === "shutdown")) return;
   warnings.push(...abandonRestore(restoreRecordIn(join(folders.root, run.stack))));
-  await reportHandedAddons(run);
+  // A recovery reads the add-ons at its own end.
+  if (plan && !options.recovery) {
+    const state = run.touched ? await engine.readState(run.stack) : undefined;
+    await addPlatform(run, stack, state ? deployedOf(state) : stack.deployed);
+  }
+  await reportPausedApplications(run);
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));

@@ -15,6 +15,7 @@ import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import { nodeTable } from "./node-table.ts";
 import { countChanges, describeChanges, type FleetOutcome, reported, type StackOutcome } from "./outcome.ts";
+import { addonDetails, platformLines } from "./platform-text.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
 export function renderOutcome(outcome: FleetOutcome, folder: string): string {
@@ -34,6 +35,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   // Conditions have warnings, with their ways out.
   const problems = stack.health?.problems.filter((problem) => !stack.conditions?.some(({ text }) => text === problem));
   for (const problem of problems ?? []) lines.push(`  problem: ${problem}`);
+  if (stack.summary?.kind === "cluster") lines.push(...platformLines(stack.summary, stack.health?.state));
   for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${labelOf(urn)}`);
   for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${labelOf(urn)}`);
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
@@ -127,7 +129,10 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
     ["release", `${release.name} (Talos ${release.talos}, Kubernetes ${release.kubernetes})`],
     ["purpose", cluster.purpose],
     ["owner", [cluster.owner, ...cluster.contacts].filter((text) => text !== "").join(", ")],
-    ["add-ons", cluster.addons.map(renderAddon).join(", ")],
+    [
+      "add-ons",
+      cluster.addons.map((addon) => `${addon.name} ${addonDetails(addon, cluster.platform)}`.trim()).join(", "),
+    ],
     ["downstream", cluster.downstream.flatMap(downstreamLines).join("\n")],
     ["etcd", etcdText(cluster.etcd)],
     ["backup", backupText(cluster.backup)],
@@ -169,10 +174,6 @@ function nodeLine({
   versions,
 }: NonNullable<ClusterSummary["downstream"][number]["nodes"]>[number]): string {
   return `${name} is ${state}, Talos ${versions?.talos ?? "unknown"}, Kubernetes ${versions?.kubernetes ?? "unknown"}`;
-}
-
-function renderAddon({ name, version, delivery }: ClusterSummary["addons"][number]): string {
-  return [name, version, delivery === "direct" ? "" : `by ${delivery}`].filter((word) => word !== "").join(" ");
 }
 
 function renderShared(shared: SharedSummary): string {

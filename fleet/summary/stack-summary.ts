@@ -6,6 +6,7 @@ import type { PauseCause } from "../../operations/downstream/pause.ts";
 import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import type { Progress } from "../../operations/picture/platform/sveltos-status.ts";
+import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";
@@ -52,6 +53,8 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   data?: DataStatus;
   /** Only from `status`, if a member answers. */
   etcd?: EtcdSummary;
+  /** What was seen to run; only from `up` and `status`. `addons` is what the last `up` has requested. */
+  platform?: PlatformHealth;
   downstream: {
     name: string;
     /** State of the machines: `3 of 3 machines ready`. */
@@ -69,6 +72,7 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
     data?: DataStatus;
     /** Why Cluster API is paused. @default it is not */
     paused?: PauseCause;
+    platform?: PlatformHealth;
     problems?: string[];
   }[];
   nodes: (z.output<typeof node> & {

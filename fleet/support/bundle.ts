@@ -16,19 +16,19 @@ import { requireAnyCluster, withStoredCluster } from "../context/with-cluster.ts
 import { withEngine } from "../context/with-engine.ts";
 import { examine } from "../doctor/examine.ts";
 import { renderResults } from "../doctor/findings.ts";
-import type { Terminal } from "../progress/terminal.ts";
-import { projectFolder } from "../project/folders.ts";
-import { runFleet } from "../run/run.ts";
-import { resourcesOf } from "../state/format.ts";
-import { renderOutcome } from "../summary/outcome-text.ts";
-import { clusterLogs, downstreamLogs } from "./cluster-logs.ts";
 import {
   requireCopiedSecrets,
   secretsIn,
   secretsInConfig,
   secretsInEnvironment,
   secretsInState,
-} from "./known-secrets.ts";
+} from "../picture/known-secrets.ts";
+import type { Terminal } from "../progress/terminal.ts";
+import { projectFolder } from "../project/folders.ts";
+import { runFleet } from "../run/run.ts";
+import { resourcesOf } from "../state/format.ts";
+import { renderOutcome } from "../summary/outcome-text.ts";
+import { clusterLogs, downstreamLogs } from "./cluster-logs.ts";
 import { placesOf, shareableText } from "./stack-text.ts";
 
 type Section = [title: string, text: string];
@@ -71,6 +71,11 @@ export async function collectBundle(
   await add("doctor", async () => renderResults(await examine({ ...request, stacks: [...new Set(named)] })));
   await add("status", async () => {
     const outcome = await runFleet({ ...request, verb: "status", json: false, parallel: 4 }, options);
+    // A bundle is shared with others, so it has no logs of workloads.
+    const clusters = outcome?.stacks.flatMap(({ summary }) =>
+      summary?.kind === "cluster" ? [summary, ...summary.downstream] : [],
+    );
+    for (const { platform } of clusters ?? []) for (const cause of platform?.causes ?? []) delete cause.log;
     return outcome ? renderOutcome(outcome, project) : "";
   });
   for (const name of stacks) {

@@ -6,6 +6,11 @@ export function quickKubectl(kubeconfig: string): Kubectl {
   return kubectlFor(kubeconfig, AbortSignal.timeout(15_000));
 }
 
+/** Like {@link quickKubectl}, with the timeout for each request. */
+export function quickRequests(kubeconfig: string): Kubectl {
+  return (...args) => quickKubectl(kubeconfig)(...args);
+}
+
 /** Returns the JSON of `kubectl get`; undefined if the cluster does not answer. */
 export function queryCluster(kubeconfig: string, ...args: string[]): Promise<string | undefined> {
   return quickKubectl(kubeconfig)("get", ...args, "--output", "json").catch(() => undefined);

@@ -6,7 +6,7 @@ import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, kubectlFor, readObject, withKubectl } from "../clients/kubectl.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { DataObject } from "../clients/objects.ts";
-import { quickKubectl } from "../clients/query-cluster.ts";
+import { quickRequests } from "../clients/query-cluster.ts";
 import { machinesOf } from "./machines.ts";
 
 type CredentialFile = "kubeconfig" | "talosconfig";
@@ -29,7 +29,7 @@ export function managementOf(cluster: RunningCluster, tools: ClusterTools = new 
 
 /** For a status, which must not wait long. @param kubeconfig path of the file */
 export function quickManagement(talos: string, kubeconfig: string): Management {
-  return { talos, kubectl: (...args) => quickKubectl(kubeconfig)(...args) };
+  return { talos, kubectl: quickRequests(kubeconfig) };
 }
 
 /**

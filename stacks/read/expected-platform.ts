@@ -30,7 +30,9 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
     if (!plan) return stored.fromGit && !stored.chart ? [] : stored;
     const planned = expectedAddon(plan);
     const chart = stored.chart && { ...stored.chart, name: plan.chart?.name };
-    return stored.fromGit && plan.fromGit ? { ...planned, chart } : { ...stored, chart, isBase: planned.isBase, workloads: chart && planned.workloads };
+    return stored.fromGit && plan.fromGit
+      ? { ...planned, chart }
+      : { ...stored, chart, isBase: planned.isBase, workloads: chart && planned.workloads };
   });
   const services = resources
     .filter(
@@ -58,9 +60,9 @@ function storedAddon(name: string, listed: Listed | undefined, own: Resource[], 
     chart: hasChart ? { name: entry?.chart?.name, version: listed?.version ?? "" } : undefined,
     fromGit: ["argocd", "flux"].includes(delivery) && own.length === 0,
     workloads: workloadNames(usual, namespace),
+    rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),
     objects: [
       ...(hasChart && (!handed || delivery === "sveltos") ? engineReports(name, delivery) : []),
-      ...workloadNames(renderedWorkloads(release?.resourceNames), namespace),
       ...own.flatMap(objectsOf),
     ],
   };

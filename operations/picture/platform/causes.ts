@@ -1,5 +1,5 @@
 /** Turns what was seen in a cluster into the states of its add-ons and the first causes. Pure functions. */
-import { absenceFindings, type Finding, memberFindings, nodeFindings } from "./findings.ts";
+import { absenceFindings, type Finding, memberFindings, nodeFindings, unpushed } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
 import { membersOf, versionOf } from "./members.ts";
 import type {
@@ -34,7 +34,10 @@ export function judgePlatform(
   const counts = ({ isApplication, layer, addon }: Finding): boolean =>
     !isApplication || (waitsForGit && layer === "git" && addon !== undefined);
   const own = all.filter(counts);
-  const first = all.filter((finding) => !own.some((other) => other !== finding && follows(finding, other, expected)));
+  const origins = [...own, ...all.filter(isUnpushed)];
+  const first = all.filter(
+    (finding) => !origins.some((other) => other !== finding && follows(finding, other, expected)),
+  );
   // Faults can explain each other, such as a node that is not ready and the pod of its network plugin.
   const causes = merged(first.some(counts) ? first.filter(counts) : own);
   const addons = expected.addons.map((addon): AddonState => {
@@ -67,7 +70,7 @@ function follows(finding: Finding, other: Finding, { addons }: ExpectedPlatform)
   if (layer === "missing") {
     const isEngineDown = other.addon?.name === addon?.delivery && other.isOutage === true;
     // A folder that is not in Git yet needs the same step as its add-ons.
-    const isGitDown = other.layer === "git" && other.state === "failed" && !isUnpushed(other);
+    const isGitDown = other.layer === "git" && other.state === "failed" && !isUnpushed(other) && !waitsForOther(other);
     return isAwaitedFromGit(finding) && (isGitDown || isEngineDown);
   }
   if (isUnpushed(finding)) return isAwaitedFromGit(other);
@@ -90,7 +93,7 @@ function isOfNode({ reason }: Finding): boolean {
 }
 
 function isUnpushed({ layer, reason }: Finding): boolean {
-  return layer === "git" && /repository is empty|path (does not exist|not found)/.test(reason);
+  return layer === "git" && unpushed.test(reason);
 }
 
 function waitsForOther({ reason }: Finding): boolean {
@@ -119,10 +122,10 @@ function merged(findings: readonly Finding[]): Cause[] {
 }
 
 /** Describes a cause on one line. */
-export function causeLine({ object, others = [], addons, reason }: Cause): string {
+export function causeLine({ object, others = [], addons, reason, cluster }: Cause): string {
   const more = others.length > 1 ? ` and ${others.length} more` : others.map((other) => ` and ${other}`).join("");
   const owner = addons.length === 1 && !object.startsWith("add-on ") ? `add-on ${addons[0]}: ` : "";
-  return `${owner}${object}${more}: ${reason}`;
+  return `${cluster ? `downstream cluster ${cluster}: ` : ""}${owner}${object}${more}: ${reason}`;
 }
 
 /** Describes a cause with its log and its next step, on several lines. */

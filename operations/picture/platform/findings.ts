@@ -2,7 +2,7 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import { builtInKinds, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
-import { deployAgain, lookAt, remedyOf } from "./next-steps.ts";
+import { applyChartAgain, deployAgain, lookAt, remedyOf } from "./next-steps.ts";
 import { claimReason, reasonIn } from "./pod-reasons.ts";
 import {
   conditionOf,
@@ -38,6 +38,10 @@ export interface Finding extends Omit<Cause, "addons"> {
   /** Label of the node of its pod. */
   node?: string;
 }
+
+/** The words of Argo CD and Flux for a repository that lacks the branch or the folder of the cluster. */
+export const unpushed =
+  /repository is empty|unable to resolve '|couldn't find remote ref|path (does not exist|not found)/;
 
 export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }: SeenPlatform): Finding[] {
   const nodes = objects.filter((each) => isNode(each) && !absentNodes.includes(each.metadata.name));
@@ -106,9 +110,9 @@ function layerOf(object: SeenObject): Finding["layer"] {
 
 /** Returns whether an engine can reach its repository, so that the problem is in the user's files. */
 function isAboutContent({ kind }: SeenObject, reason: string): boolean {
-  if (/repository is empty/.test(reason)) return true;
+  if (unpushed.test(reason)) return true;
   if (kind !== "Application") return kind === "Kustomization";
-  return !reason.startsWith("ComparisonError") || /app path does not exist|Manifest generation error/.test(reason);
+  return !reason.startsWith("ComparisonError") || reason.includes("Manifest generation error");
 }
 
 /** Finds what an add-on lacks. @param present its objects */
@@ -130,8 +134,14 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
   // An engine that has not finished reports the reason itself.
   if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
   const running = present.filter(isWorkload);
-  const outage = { state: "failed", isOutage: true, next: deployAgain({ ...addon, fromGit: false }, true) } as const;
+  const outage = { state: "failed", isOutage: true, next: applyChartAgain(addon) } as const;
   if (main && running.length === 0) return [lack(labelOf(main), "it does not exist", outage)];
+  const deleted = addon.rendered?.filter((each) => !seen.objects.some((one) => isSame(each, one))) ?? [];
+  if (deleted.length > 0) {
+    return deleted.map((each) =>
+      lack(labelOf(each), "it does not exist", { ...outage, isOutage: main && isSame(main, each) }),
+    );
+  }
   const stopped = main && running.find((each) => isSame(main, each) && each.spec?.replicas === 0);
   if (stopped) return [lack(labelOf(stopped), "it is scaled to 0 pods", { ...outage, next: "scale it up again" })];
   if (needsRecord(addon, present) && !seen.releases?.includes(name)) {

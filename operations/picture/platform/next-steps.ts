@@ -22,15 +22,16 @@ export function remedyOf(reason: string, object: ObjectName): string | undefined
 const remedies: [RegExp, string][] = [
   [
     /pull.*(toomanyrequests|too many requests|rate limit)/i,
-    "wait until the pull limit ends, or set `machine.registryAuth` or `registryMirrors`",
+    "wait until the pull limit ends, or set `machine.registryCredentials` or `registryMirrors`",
   ],
+  [/pull.* lookup (?!.*no such host)/i, "check that the nodes reach their DNS servers, or set `dnsServers`"],
   [
     /pull.*(dial tcp|no such host|i\/o timeout|x509)/i,
     "check the name of the registry, and that the nodes can resolve, reach and trust it",
   ],
   [
     /Failed to pull image|ErrImage|ImagePull|InvalidImageName/,
-    "correct the name and the tag of the image; for a private image, set `machine.registryAuth`",
+    "correct the name and the tag of the image; for a private image, set `machine.registryCredentials`",
   ],
   [/repository not found/i, "create the repository, or correct its URL or its credentials"],
   [/couldn't find key/, "add the key, or correct its name"],
@@ -64,10 +65,14 @@ export function lookAt(reason: string, object: ObjectName, { pod, claim }: Evide
 }
 
 /** Returns the step for an add-on that lacks objects, or has outdated ones. */
-export function deployAgain({ fromGit, delivery }: ExpectedAddon, isOfChart = false): string {
+export function deployAgain({ fromGit }: ExpectedAddon): string {
   if (fromGit) return `run ${stackFileCommand(`render ${hintedStack()}`)}, then commit and push the files`;
-  if (isOfChart && delivery !== "direct") {
-    return `check that ${delivery} runs; a change of the add-on's values makes it apply the chart again`;
-  }
   return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
+}
+
+/** A refresh only reads Helm's record, so it takes an upgrade of the release to create a deleted workload again. */
+export function applyChartAgain({ name, delivery }: ExpectedAddon): string {
+  if (delivery !== "direct")
+    return `check that ${delivery} runs; a change of the add-on's values makes it apply the chart again`;
+  return `to apply the chart again, set \`addons.${name}.timeoutSeconds\` to a new value, such as 601, and run \`${orrery(`up ${hintedStack()}`)}\``;
 }

@@ -1,7 +1,8 @@
 /** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
-import type { Kubectl } from "../../clients/kubectl.ts";
+import { type Kubectl, withKubectl } from "../../clients/kubectl.ts";
+import { quickRequests } from "../../clients/query-cluster.ts";
 import { judgePlatform } from "./causes.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
@@ -31,6 +32,24 @@ export async function observePlatform(
   } catch (error) {
     return unknownPlatform(expected, messageOf(error));
   }
+}
+
+/** Like {@link observePlatform}. @param kubeconfig text of the file */
+export function observePlatformWith(
+  kubeconfig: string,
+  expected: ExpectedPlatform,
+  secrets: () => Promise<readonly string[]>,
+): Promise<PlatformHealth> {
+  return withKubectl(kubeconfig, "cannot read the add-ons", (kubectl) => observePlatform(kubectl, expected, secrets));
+}
+
+/** Like {@link observePlatform}, with a short timeout for each request. @param kubeconfig path of the file */
+export function observePlatformAt(
+  kubeconfig: string,
+  expected: ExpectedPlatform,
+  secrets: () => Promise<readonly string[]>,
+): Promise<PlatformHealth> {
+  return observePlatform(quickRequests(kubeconfig), expected, secrets);
 }
 
 export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): PlatformHealth {

@@ -16,6 +16,8 @@ export interface ExpectedAddon {
   chart?: { name?: string; version: string };
   /** Objects that must exist. */
   objects: ObjectName[];
+  /** Workloads that its Helm release has created, which must exist too. @default unknown */
+  rendered?: ObjectName[];
   /** Objects that belong to it if they exist. */
   optional?: ObjectName[];
   /** Usual workloads of its chart, the main one first. Values can rename or disable some, but not all. */
@@ -136,6 +138,8 @@ export interface Cause {
   state: "failed" | "pending" | "unknown";
   /** Add-ons that have this cause. Empty for nodes and applications. */
   addons: string[];
+  /** Its downstream cluster, in a list for several clusters. */
+  cluster?: string;
   /** Further objects with the same reason. @default none */
   others?: string[];
   /** Last lines of a crashed container. @default none */

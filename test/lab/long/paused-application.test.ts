@@ -7,6 +7,7 @@ describe("an Application that a failed move has left paused", () => {
 
   async function reported(line: string): Promise<string> {
     const { luna } = await site.succeed(line);
+    assert.deepEqual(luna.summary?.kind === "cluster" && luna.summary.platform?.causes, []);
     return luna.warnings.filter((text) => /has not deployed|is paused/.test(text)).join("\n");
   }
 

@@ -198,6 +198,7 @@ describe("PlatformAddons", () => {
         "sol-platform-live-namespace",
         "sol-pause-argocd",
         "sol-take-over",
+        "sol-watch-causes",
       ],
       "orrery:index:PlatformAddons": [],
       "pulumi:providers:kubernetes": [],
@@ -213,8 +214,9 @@ describe("PlatformAddons", () => {
     const hooksOf = async (delivery: string, type: string) => {
       const configured = { addons: { coredns: true, ...engines, "metrics-server": { delivery } } };
       const registered = await register(planAddons(configOf(configured), factsOf("sol")).addons, {});
-      return registered.find((each) => each.type.endsWith(type) && each.name.startsWith("sol-metrics-server"))
-        ?.updateHooks;
+      return registered
+        .find((each) => each.type.endsWith(type) && each.name.startsWith("sol-metrics-server"))
+        ?.updateHooks.filter((hook) => !hook.endsWith("-causes"));
     };
     const checks = ["sol-fixed-claims", "sol-quorum", "sol-used-pools", "sol-new-classes"];
     assert.deepEqual(await hooksOf("direct", ":Release"), checks.toSpliced(3, 0, "sol-recover"));

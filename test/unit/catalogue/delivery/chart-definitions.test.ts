@@ -53,7 +53,9 @@ describe("definitions in a chart", () => {
       kubectl.commands.length = 0;
       kubectl.respond = (command) => (command.startsWith("get customresourcedefinitions ") ? found : "");
       const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
-      const takeOver = (result as DeliveryHooks).direct.beforeCreate?.at(-1) as pulumi.ResourceHook;
+      const takeOver = (result as DeliveryHooks).direct.beforeCreate?.find(({ name }) =>
+        name.endsWith("-take-over"),
+      ) as pulumi.ResourceHook;
       const newInputs = { name: "envoy-gateway", namespace: "envoy-gateway", chart: "gateway-helm-v2.tgz" };
       await takeOver.callback({ newInputs } as unknown as pulumi.ResourceHookArgs);
       return kubectl.commands.filter((command) => command.startsWith("apply ")).length;

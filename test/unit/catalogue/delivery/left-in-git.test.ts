@@ -208,7 +208,9 @@ describe("objects of an add-on in Git", () => {
       kubectl.respond = (command) => (command.startsWith("get secrets") ? "secret/sh.helm.release.v1.reloader.v1" : "");
       const args = { ...newPlatform(), addons: planned({ reloader: true }) };
       const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
-      const takeOver = (result as DeliveryHooks).direct.beforeCreate?.at(-1) as pulumi.ResourceHook;
+      const takeOver = (result as DeliveryHooks).direct.beforeCreate?.find(({ name }) =>
+        name.endsWith("-take-over"),
+      ) as pulumi.ResourceHook;
       const newInputs = { name: "reloader", namespace: "reloader", chart: "reloader.tgz" };
       await takeOver.callback({ newInputs } as unknown as pulumi.ResourceHookArgs);
       const changes = kubectl.commands.filter((command) => !command.startsWith("get "));

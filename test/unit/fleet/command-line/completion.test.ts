@@ -35,7 +35,7 @@ describe("fleet/command-line/completion", function () {
     ["status --folder = other ", "x"],
     ["status --folder nowhere ", ""],
     ["status --folder ot", "other"],
-    ["status --", "--wait --timeout --parallel --lab --json --folder --help"],
+    ["status --", "--wait --timeout --strict --parallel --lab --json --folder --help"],
     ["preview --format ", "text markdown"],
     ["preview --parallel ", ""],
     ["network sol ", "routes hosts vyos frr downstream dns host-setup gateway"],

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { checkStackFiles } from "../../../../config/load.ts";
 import { redactor } from "../../../../config/redaction.ts";
 import { readYaml } from "../../../../config/yaml-text.ts";
-import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
+import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../fleet/picture/known-secrets.ts";
 import { placesOf, shareableText } from "../../../../fleet/support/stack-text.ts";
 
 describe("secrets in a support bundle", () => {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { managementReference } from "../../../../catalogue/delivery/sveltos-cluster.ts";
-import { reportHandedAddons } from "../../../../fleet/run/handed-addons.ts";
+import { reportPausedApplications } from "../../../../fleet/run/paused-applications.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("add-ons that an engine installs in the cluster itself", () => {
@@ -12,23 +11,16 @@ describe("add-ons that an engine installs in the cluster itself", () => {
   async function warningOf(delivery: string, live?: object): Promise<string> {
     kubectl.respond = () => (live ? JSON.stringify({ items: [live] }) : new Error("forbidden"));
     const outcome = { summary: { kind: "cluster", kubeconfig: "kubeconfig" }, warnings: [] };
-    await reportHandedAddons({ plan: { addons: [{ name, delivery, chart: {}, awaited: true }] }, outcome } as never);
+    await reportPausedApplications({
+      plan: { addons: [{ name, delivery, chart: {}, awaited: true }] },
+      outcome,
+    } as never);
     return outcome.warnings.join();
   }
 
   it("cause no warning if they run or cannot be read, and no request without an engine", async () => {
     assert.deepEqual([await warningOf("direct"), kubectl.commands], ["", []]);
     assert.deepEqual([await warningOf("argocd", application), await warningOf("argocd")], ["", ""]);
-  });
-
-  it("are reported if they have failed", async () => {
-    const unknown = { ...status, sync: { status: "Unknown" }, conditions: [{ message: "no chart" }] };
-    assert.match(await warningOf("argocd", { ...application, status: unknown }), /add-on reloader: no chart/);
-    const summary = {
-      metadata: { name: `${name}-sveltos-${managementReference.name}` },
-      status: { featureSummaries: [{ status: "Failed", failureMessage: "no chart" }] },
-    };
-    assert.match(await warningOf("sveltos", summary), /add-on reloader: no chart/);
   });
 
   it("are reported if a failed move has left them paused", async () => {

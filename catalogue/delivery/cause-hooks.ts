@@ -1,0 +1,99 @@
+/** Hooks that name the causes while the resources of add-ons are awaited. They also run under plain `pulumi`. */
+import { AsyncResource } from "node:async_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { aboutThisStack } from "../../config/hint-context.ts";
+import { messageOf } from "../../facts/message.ts";
+import { WaitCauses } from "../../operations/addons/wait-causes.ts";
+import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { builtInKinds } from "../../operations/picture/platform/lists.ts";
+import { observePlatformWith } from "../../operations/picture/platform/read.ts";
+import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
+import { expectedAddon } from "./expected-addons.ts";
+import { objectResourceName } from "./object-names.ts";
+import { releaseIn } from "./release-inputs.ts";
+
+export interface CauseHooksArgs {
+  facts: ClusterFacts;
+  addons: readonly AddonPlan[];
+  kubeconfig: pulumi.Output<string>;
+  /** Values that no message may contain. @default none */
+  secrets?: Record<string, pulumi.Output<string>>;
+}
+
+export interface CauseHooks {
+  /** Adds the hooks to those of a chart. */
+  chart: (hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
+  /** The same for an object, if the provider waits for it. */
+  object: (resource: string, hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
+  /** Adds the causes to the error of a hook that waits itself. The engine calls no error hook for it. */
+  explain: (urn: string, error: unknown) => Promise<never>;
+}
+
+/** Time for the engine to receive a message. The SDK can hold it back behind one about an unfinished resource. */
+const deliveryMs = 5000;
+
+export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
+  const { addons } = args;
+  const owners = new Map(
+    addons.flatMap((addon) =>
+      [...addon.objectsBefore, ...addon.objects]
+        .filter(isAwaited)
+        .map((object) => [objectResourceName(name, addon, object), addon.name] as const),
+    ),
+  );
+  const waits = new WaitCauses((names) => readAddons(names, args), progressLog());
+  const begin = resourceHook(`${name}-watch-causes`, ({ urn, name: resource, newInputs }) =>
+    waits.begin(urn, withNeeded(owners.get(resource) ?? releaseIn(newInputs).name, addons)),
+  );
+  const end = resourceHook(`${name}-no-causes`, ({ urn }) => waits.end(urn));
+  const logError = AsyncResource.bind((text: string, urn: string) =>
+    pulumi.log.error(text, { urn: pulumi.output(urn) } as pulumi.Resource),
+  );
+  const report = endsWithEngine(
+    aboutThisStack(async (urn: string) => {
+      const messages = (await waits.fail(urn)).map((text) => logError(text, urn));
+      await Promise.race([Promise.all(messages), sleep(deliveryMs, undefined, { ref: false })]);
+    }),
+  );
+  const failed = new pulumi.ErrorHook(`${name}-name-causes`, async ({ urn }) => {
+    // After an interruption, the engine must still get the provider's own error.
+    await report(urn).catch(() => undefined);
+    return false;
+  });
+  const chart: CauseHooks["chart"] = (hooks) => ({
+    ...hooks,
+    beforeCreate: [...(hooks.beforeCreate ?? []), begin],
+    beforeUpdate: [...(hooks.beforeUpdate ?? []), begin],
+    afterCreate: [...(hooks.afterCreate ?? []), end],
+    afterUpdate: [...(hooks.afterUpdate ?? []), end],
+    onError: [...(hooks.onError ?? []), failed],
+  });
+  return {
+    chart,
+    object: (resource, hooks) => (owners.has(resource) ? chart(hooks) : hooks),
+    async explain(urn, error) {
+      const causes = await waits.fail(urn);
+      throw causes.length > 0 ? new Error([messageOf(error), ...causes].join("\n"), { cause: error }) : error;
+    },
+  };
+}
+
+function isAwaited({ kind, metadata }: KubernetesObject): boolean {
+  return (kind in builtInKinds && kind !== "CronJob") || metadata.annotations?.["pulumi.com/waitFor"] !== undefined;
+}
+
+function withNeeded(name: string, addons: readonly AddonPlan[]): string[] {
+  const names = new Set([name]);
+  for (const each of names) for (const other of addons.find((one) => one.name === each)?.after ?? []) names.add(other);
+  return [...names];
+}
+
+async function readAddons(names: ReadonlySet<string>, args: CauseHooksArgs): Promise<PlatformHealth> {
+  const addons = args.addons.filter(({ name }) => names.has(name)).map(expectedAddon);
+  const absentNodes = args.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []));
+  const secrets = (): Promise<string[]> => Promise.all(Object.values(args.secrets ?? {}).map(whenKnown));
+  return observePlatformWith(await whenKnown(args.kubeconfig), { addons, absentNodes, isInstalling: true }, secrets);
+}

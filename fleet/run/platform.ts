@@ -1,0 +1,97 @@
+/** Adds to the outcome of a stack what runs in its cluster and in its downstream clusters. */
+import { expectedDownstreamAddon } from "../../catalogue/delivery/expected-addons.ts";
+import type { HealthCheck } from "../../config/health-check.ts";
+import { aboutStack } from "../../config/hint-context.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { plannedAbsence } from "../../operations/conditions/conditions.ts";
+import { quickManagement, readDownstreamCluster } from "../../operations/downstream/running-cluster.ts";
+import { checkCauses } from "../../operations/health/check-causes.ts";
+import { factsOfState } from "../../operations/health/node-states.ts";
+import { stateOf } from "../../operations/picture/platform/causes.ts";
+import { observePlatformAt, unknownPlatform } from "../../operations/picture/platform/read.ts";
+import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
+import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import { expectedPlatform } from "../../stacks/read/expected-platform.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { secretsInConfig, secretsInEnvironment } from "../picture/known-secrets.ts";
+import { fullName } from "../project/downstream-names.ts";
+import type { ClusterSummary } from "../summary/stack-summary.ts";
+import type { StackRun } from "./stack-run.ts";
+
+const silent = "the Kubernetes API does not answer";
+
+/** Sets `summary.platform`. @param checks the user's health checks, which then count too */
+export async function addPlatform(
+  { plan, outcome: { summary, conditions = [] } }: StackRun,
+  stack: EngineStack,
+  deployed: Deployed,
+  checks: readonly HealthCheck[] = [],
+): Promise<void> {
+  if (summary?.kind !== "cluster") return;
+  const absentNodes = summary.nodes.flatMap(({ name, offline }) =>
+    offline || plannedAbsence(conditions, name) ? name : [],
+  );
+  const expected = { ...expectedPlatform(deployed, plan?.addons), absentNodes };
+  if (summary.nodes.every(({ state, offline }) => offline || state === "unknown")) {
+    summary.platform = unknownPlatform(expected, silent);
+    return;
+  }
+  const [platform, failed] = await Promise.all([
+    observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
+    checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
+  ]);
+  const causes = [...platform.causes, ...failed];
+  summary.platform = { ...platform, causes, state: stateOf(causes) };
+}
+
+/** Sets `platform` of each downstream cluster whose nodes were asked, after `reportDownstreamAddons`. */
+export async function addDownstreamPlatforms(
+  run: StackRun,
+  stack: EngineStack,
+  summary: ClusterSummary,
+): Promise<void> {
+  const { downstream, config } = run.plan ?? {};
+  const read = async ({
+    name,
+    nodes = [],
+    addons = [],
+  }: ClusterSummary["downstream"][number]): Promise<PlatformHealth> => {
+    const planned = (downstream?.addons[name] ?? []).map((plan) => ({
+      ...expectedDownstreamAddon(plan, config?.downstream?.platform ?? "sveltos"),
+      progress: addons.find((each) => each.name === plan.name),
+    }));
+    const expected = { downstream: name, addons: planned };
+    if (nodes.every(({ state }) => state === "unknown")) return unknownPlatform(expected, silent);
+    return withPrivateFolder(async ({ write }) => {
+      const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
+      const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
+      const [platform, ofTalos] = await Promise.all([
+        observePlatformAt(file, expected, () => secretsOf(stack)),
+        readTalosCauses(cluster, readyAmong(nodes)),
+      ]);
+      return withTalosCauses(platform, ofTalos);
+    }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
+  };
+  const readings = summary.downstream
+    .filter(({ machines }) => machines?.total)
+    .map(async (entry) => {
+      const name = fullName({ stack: run.stack, cluster: entry.name });
+      entry.platform = await aboutStack({ name, hasArguments: false }, () => read(entry));
+    });
+  await Promise.all(readings);
+}
+
+export function readyAmong(nodes: readonly { name: string; state: string }[]): (node: string) => boolean {
+  return (node) => nodes.some(({ name, state }) => name === node && factsOfState(state).isReady);
+}
+
+const knownSecrets = new WeakMap<EngineStack, Promise<string[]>>();
+
+function secretsOf(stack: EngineStack): Promise<string[]> {
+  const found =
+    knownSecrets.get(stack) ?? secretsInConfig(stack).then((own) => [...own, ...secretsInEnvironment(process.env)]);
+  knownSecrets.set(stack, found);
+  return found;
+}

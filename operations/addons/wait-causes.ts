@@ -1,0 +1,91 @@
+/**
+ * Names the cause while the provider waits for a chart or an object, and when that wait fails. Helm itself only reports
+ * "context deadline exceeded". All waits of a cluster share one reading.
+ */
+import { stopSignal } from "../../machines/tools/run-tool.ts";
+import { causeLine, describeCause } from "../picture/platform/causes.ts";
+import type { Cause, PlatformHealth } from "../picture/platform/types.ts";
+
+/** Time before the first reading, and between two. Most charts are ready earlier, and cause no request. */
+const intervalMs = 20_000;
+
+interface Wait {
+  /** The add-on of the resource, and then those that it needs. */
+  addons: readonly string[];
+  shown?: string;
+}
+
+type Read = (addons: ReadonlySet<string>) => Promise<PlatformHealth>;
+type Show = (text: string, urn: string) => void;
+
+export class WaitCauses {
+  private readonly read: Read;
+  private readonly show: Show;
+  private readonly waits = new Map<string, Wait>();
+  private isWatching = false;
+
+  constructor(read: Read, show: Show) {
+    this.read = read;
+    this.show = show;
+  }
+
+  begin(urn: string, addons: Wait["addons"]): void {
+    this.waits.set(urn, { addons });
+    if (!this.isWatching) void this.watch();
+  }
+
+  end(urn: string): void {
+    this.waits.delete(urn);
+  }
+
+  /** Ends a wait that has failed, and describes its causes. */
+  async fail(urn: string): Promise<string[]> {
+    const wait = this.waits.get(urn);
+    this.end(urn);
+    const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait]));
+    return health ? causesFor(wait, health).map(describeCause) : [];
+  }
+
+  private async watch(): Promise<void> {
+    this.isWatching = true;
+    while (this.waits.size > 0 && !stopSignal()?.aborted) {
+      await new Promise((resolve) => setTimeout(resolve, intervalMs).unref());
+      const waits = [...this.waits];
+      const health = waits.length > 0 && (await this.tryRead([...this.waits.values()]));
+      if (!health || stopSignal()?.aborted) continue;
+      for (const [urn, wait] of waits) if (this.waits.has(urn)) this.report(urn, wait, health);
+    }
+    this.isWatching = false;
+  }
+
+  /** Displays have one line for a resource, and Pulumi repeats every message at the end. */
+  private report(urn: string, wait: Wait, health: PlatformHealth): void {
+    const [cause] = causesFor(wait, health);
+    if (!cause && !wait.shown) return;
+    const text = cause ? progressText(cause) : `waiting for add-on ${wait.addons[0]}`;
+    if (text !== wait.shown) this.show(text, urn);
+    wait.shown = text;
+  }
+
+  /** A failed reading must not replace the error of the wait. */
+  private tryRead(waits: readonly Wait[]): Promise<PlatformHealth | undefined> {
+    return this.read(new Set(waits.flatMap(({ addons }) => addons))).catch(() => undefined);
+  }
+}
+
+/** Returns the causes in an add-on, or else the failures of the nodes and of the add-ons that it needs. */
+function causesFor({ addons: needed }: Wait, { causes, addons }: PlatformHealth): Cause[] {
+  const [name = ""] = needed;
+  if (addons.find((each) => each.name === name)?.state === "ready") return [];
+  const own = causes.filter((cause) => cause.addons.includes(name));
+  const below = causes.filter(
+    (cause) => cause.addons.length === 0 || cause.addons.some((each) => needed.includes(each)),
+  );
+  const failures = (all: Cause[]): Cause[] => all.filter(({ state }) => state === "failed");
+  return [failures(own), own, failures(below)].find(({ length }) => length > 0) ?? [];
+}
+
+function progressText(cause: Cause): string {
+  const log = cause.log ? `; last line: ${cause.log.at(-1)}` : "";
+  return `${causeLine(cause)}${log}${cause.state === "failed" ? `; ${cause.next}` : ""}`;
+}

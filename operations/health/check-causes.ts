@@ -1,0 +1,25 @@
+import type { HealthCheck } from "../../config/health-check.ts";
+import { describeUnmet } from "../../machines/wait.ts";
+import { quickRequests } from "../clients/query-cluster.ts";
+import { observe } from "../picture/observation.ts";
+import { foreignText } from "../picture/platform/foreign-text.ts";
+import type { Cause } from "../picture/platform/types.ts";
+import { Recovery } from "./recovery.ts";
+
+/** Returns the failures of the user's health checks as a cause. @param kubeconfig path of the file */
+export async function checkCauses(
+  kubeconfig: string,
+  healthChecks: readonly HealthCheck[],
+  secrets: () => Promise<readonly string[]>,
+): Promise<Cause[]> {
+  const seen = await observe(async () => {
+    const kubectl = quickRequests(kubeconfig);
+    const reasons = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
+    return reasons.length > 0 ? foreignText(await secrets()).line(reasons.join("; ")) : "";
+  });
+  const reason = seen.isKnown ? seen.value : foreignText().line(seen.reason);
+  const next = "repair these objects, or correct `rollout.healthChecks`";
+  return reason
+    ? [{ object: "health checks", reason, next, state: seen.isKnown ? "failed" : "unknown", addons: [] }]
+    : [];
+}

@@ -1,0 +1,41 @@
+/** Adds what only Talos knows to the causes of a cluster, such as a missing time or DNS. */
+import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
+import { diagnoseNodes, diagnoseUplink, isFault } from "../node-causes.ts";
+import { stateOf } from "./causes.ts";
+import { foreignText } from "./foreign-text.ts";
+import type { Cause, PlatformHealth } from "./types.ts";
+
+const answerMs = 30_000;
+
+/** Asks a few of the nodes that are not ready, and one that is. `status` already reports nodes that do not answer. */
+export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
+  const unready = cluster.nodes.filter(({ name }) => !isReady(name));
+  const ready = cluster.nodes.findLast(({ name }) => isReady(name));
+  const found = await new ClusterTools(cluster, AbortSignal.timeout(answerMs))
+    .use(({ talosctl }) =>
+      Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]),
+    )
+    .catch(() => []);
+  return found
+    .flat()
+    .filter(({ kind }) => kind !== "silent")
+    .map((cause) => ({
+      object: `Node ${cause.node}`,
+      reason: foreignText().line([cause.problem, cause.error].filter(Boolean).join(": ")),
+      next: cause.next,
+      state: isFault(cause) ? "failed" : "pending",
+      addons: [],
+    }));
+}
+
+/** Puts the causes of Talos first. They replace Kubernetes' report that the same nodes are silent. */
+export function withTalosCauses(platform: PlatformHealth, ofTalos: readonly Cause[]): PlatformHealth {
+  const rest = platform.causes.flatMap((cause): Cause[] => {
+    if (!cause.reason.startsWith("NodeStatusUnknown")) return [cause];
+    const nodes = [cause.object, ...(cause.others ?? [])];
+    const [object, ...others] = nodes.filter((node) => !ofTalos.some((each) => each.object === node));
+    return object ? [{ ...cause, object, others }] : [];
+  });
+  const causes = [...ofTalos, ...rest];
+  return { ...platform, causes, state: stateOf(causes) };
+}

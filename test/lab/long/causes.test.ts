@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { viewOf } from "../../../fleet/report/fleet-view.ts";
+import { healthProblems } from "../../../fleet/run/wait-for-health.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import type { ClusterState } from "../../../lab/kubernetes/state.ts";
+import { runCommand } from "../support/command-line.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("add-ons that do not work", () => {
+  const site = new TestSite();
+  after(() => site.remove());
+
+  const addons = {
+    "cert-manager": true,
+    coredns: true,
+    flux: { settings: { repository: { url: "https://git.example.net/clusters.git" } } },
+    reloader: { delivery: "flux" },
+  };
+  const changeCluster = (change: (cluster: ClusterState) => void): void =>
+    site.changeWorld(({ parts }) => change(Object.values(parts.kubernetes?.clusters ?? {})[0]));
+
+  it("are not reported in a new cluster", async () => {
+    site.edit("luna", (config) => Object.assign(config, { addons, controlPlanes: { count: 1 }, workers: {} }));
+    const { summary } = (await site.succeed("up luna")).luna;
+    assert.ok(summary?.kind === "cluster");
+    assert.deepEqual(summary.platform?.causes, []);
+    assert.deepEqual(
+      summary.platform?.addons.map(({ name, state }) => [name, state]),
+      summary.addons.map(({ name }) => [name, "ready"]),
+    );
+  });
+
+  it("are named with their cause when the wait for a chart fails, after the timeout of the stack file", async () => {
+    const more = {
+      openebs: { settings: { defaultClass: true } },
+      "kube-prometheus-stack": { existingSecrets: true, timeoutSeconds: 90 },
+    };
+    site.edit("luna", (config) => Object.assign(config, { addons: { ...addons, ...more } }));
+    const outcome = await site.run("up luna --only", undefined, { previewFirst: false });
+    const text = renderOutcome(outcome, site.folder);
+    assert.match(text, /error: .* monitoring\/.*secret "grafana\S*" not found\n +next: create the Secret /);
+    assert.equal(outcome.stacks.at(-1)?.failure?.causes.length, 2, text);
+    await site.withEngine("luna", async ({ opened }) => {
+      const release = opened.deployment?.resources?.find(({ urn }) => urn.endsWith("::luna-kube-prometheus-stack"));
+      assert.equal(release?.inputs?.timeout, 90);
+    });
+  });
+
+  it("make the cluster degraded, but only change the exit code with --strict", async () => {
+    changeCluster(({ workloads, objects }) => {
+      workloads["Deployment.apps/cert-manager/cert-manager"].needsSecrets.push("gone");
+      delete workloads["Deployment.apps/kube-system/coredns"];
+      delete objects["Deployment.apps/kube-system/coredns"];
+      objects["GitRepository.source.toolkit.fluxcd.io/flux-system/flux-system"].spec.secretRef = { name: "login" };
+    });
+    const outcome = await runCommand(site, 1, "status", "luna", "--strict");
+    const text = renderOutcome(outcome, site.folder);
+    assert.match(text, /^luna: degraded, 1 of 1 nodes ready, 4 of \d+ add-ons not ready$/m);
+    assert.match(text, /problem: add-on cert-manager: Deployment .* secret "gone" not found/);
+    assert.match(text, /problem: add-on flux: GitRepository flux-system\/flux-system: AuthenticationFailed/);
+    assert.match(text, /problem: add-on coredns: Deployment kube-system\/coredns: it does not exist/);
+    assert.match(text, /coredns \(failed\)/);
+    assert.deepEqual([outcome.stacks[0].health.state, healthProblems(outcome.stacks, true)], ["healthy", []]);
+    const [{ health, notes }] = viewOf(outcome, 0).clusters;
+    assert.deepEqual([health.text, notes.filter(({ level }) => level === "bad").length], ["Degraded", 4]);
+  });
+});

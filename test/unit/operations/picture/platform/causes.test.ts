@@ -1,0 +1,224 @@
+import assert from "node:assert/strict";
+import { mock } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { engineReports } from "../../../../../catalogue/delivery/expected-addons.ts";
+import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
+import { WaitCauses } from "../../../../../operations/addons/wait-causes.ts";
+import { causeLine } from "../../../../../operations/picture/platform/causes.ts";
+import { foreignText } from "../../../../../operations/picture/platform/foreign-text.ts";
+import { isCustom } from "../../../../../operations/picture/platform/lists.ts";
+import { observePlatform } from "../../../../../operations/picture/platform/read.ts";
+import { withTalosCauses } from "../../../../../operations/picture/platform/talos-causes.ts";
+import type { Cause, ExpectedAddon } from "../../../../../operations/picture/platform/types.ts";
+
+// biome-ignore lint/suspicious/noExplicitAny: Kubernetes objects
+type Open = any;
+
+const object = (apiVersion: string, kind: string, name: string, rest: Open = {}): Open => ({
+  apiVersion,
+  kind,
+  ...rest,
+  metadata: { name, namespace: "n", ...rest.metadata },
+});
+const node = (name: string, ...conditions: object[]): Open =>
+  object("v1", "Node", name, { metadata: { namespace: undefined }, status: { conditions } });
+const workload = (name: string, status: object = {}, kind = "Deployment"): Open =>
+  object("apps/v1", kind, name, { spec: { selector: { matchLabels: { app: name } } }, status });
+const pod = (app: string, status: object, spec: object = {}): Open =>
+  object("v1", "Pod", `${app}-1`, { metadata: { labels: { app } }, spec: { nodeName: "a", ...spec }, status });
+const addon = (name: string, rest: Partial<ExpectedAddon> = {}): ExpectedAddon => ({
+  ...{ name, delivery: "direct", objects: [], workloads: [workload(name)] },
+  ...rest,
+});
+const waiting = (reason: string, message?: string): object => ({
+  containerStatuses: [
+    {
+      name: "main",
+      state: { waiting: { reason, message } },
+      lastState: { terminated: { exitCode: 1, reason: "Error" } },
+    },
+  ],
+});
+const crashing = waiting("CrashLoopBackOff");
+const running = { replicas: 1, readyReplicas: 1, updatedReplicas: 1 };
+const silent = { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown" };
+
+async function observe(addons: ExpectedAddon[], objects: Open[], { absentNodes = [], fails = /^$/ }: Open = {}) {
+  const requests: string[] = [];
+  const kubectl = async (...args: string[]): Promise<string> => {
+    requests.push(args.join(" "));
+    if (fails.test(args.join(" "))) throw new Error("forbidden");
+    if (args[1] === "secrets") return JSON.stringify({ data: { a: btoa("of-the-pod") } });
+    if (args[2].includes("/log?")) return "\x1b[31mcannot use of-the-pod or of-the-stack\n";
+    const list = (type: string): Open[] => objects.filter(({ kind }) => `${kind.toLowerCase()}s` === type);
+    return rawList(args[2], list) ?? JSON.stringify({ items: objects.filter(isCustom) });
+  };
+  const health = await observePlatform(kubectl, { addons, absentNodes }, async () => ["of-the-stack"]);
+  return {
+    ...health,
+    requests,
+    lines: health.causes.map(causeLine),
+    objects: health.causes.map((each) => each.object),
+  };
+}
+
+describe("the reader of a platform", () => {
+  it("reads no pod of a healthy cluster, and as few for 5,000 broken pods as for 50", async () => {
+    const healthy = await observe([addon("a")], [workload("a", running)]);
+    assert.deepEqual([healthy.state, healthy.requests.filter((each) => each.includes("pods"))], ["healthy", []]);
+    const count = async (pods: number): Promise<number> => {
+      const names = Array.from({ length: pods }, (_, index) => `app${index % 400}`);
+      const objects = [
+        ...[...new Set(names)].map((name) => workload(name)),
+        ...names.map((name) => pod(name, crashing)),
+      ];
+      return (await observe([addon("app0")], objects)).requests.length;
+    };
+    assert.equal(await count(5000), await count(50));
+  });
+
+  it("finds an add-on on a later page", async () => {
+    const objects = Array.from({ length: 1001 }, (_, index) => workload(`app${index}`, running));
+    assert.equal((await observe([addon("app1000")], objects)).state, "healthy");
+  });
+
+  it("takes a failed request for unknown", async () => {
+    const { state, addons } = await observe([addon("a")], [], { fails: /deployments/ });
+    assert.deepEqual([state, addons[0].state], ["unknown", "unknown"]);
+  });
+
+  it("shows a log without secrets, and none if it cannot read the pod's Secrets", async () => {
+    const objects = [workload("a"), pod("a", crashing, { containers: [{ envFrom: [{ secretRef: { name: "s" } }] }] })];
+    assert.deepEqual((await observe([addon("a")], objects)).causes[0].log, ["cannot use [secret] or [secret]"]);
+    const [{ log, state }] = (await observe([addon("a")], objects, { fails: /secrets/ })).causes;
+    assert.deepEqual([log, state], [undefined, "failed"]);
+  });
+
+  it("only mentions a crashing application, and does not read its log", async () => {
+    const { state, applications, requests } = await observe([], [workload("shop"), pod("shop", crashing)]);
+    assert.deepEqual([state, applications[0].state, requests.join().includes("/log")], ["healthy", "failed", false]);
+  });
+
+  it("does not take an old pod for a finished rollout, and names a pull limit", async () => {
+    const objects = [
+      workload("a", { ...running, replicas: 2 }),
+      pod("a", waiting("ErrImagePull", "429 Too Many Requests")),
+    ];
+    assert.match((await observe([addon("a")], objects)).causes[0].next, /pull limit/);
+  });
+
+  it("reports a chart without workloads and without a record of Helm", async () => {
+    const { lines } = await observe([addon("a", { workloads: [], chart: { version: "1.0.0" } })], []);
+    assert.deepEqual(lines, ["add-on a: Helm release a: it is not deployed"]);
+  });
+
+  it("only counts the last job of a CronJob", async () => {
+    const cron = object("batch/v1", "CronJob", "backup");
+    const job = (creationTimestamp: string, type: string): Open =>
+      object("batch/v1", "Job", type, {
+        metadata: { creationTimestamp, ownerReferences: [{ kind: "CronJob", name: "backup" }] },
+        status: { conditions: [{ type, status: "True" }] },
+      });
+    const addons = [addon("a", { workloads: [], objects: [cron] })];
+    assert.equal((await observe(addons, [cron, job("1", "Failed"), job("2", "Complete")])).state, "healthy");
+    assert.deepEqual((await observe(addons, [cron, job("2", "Failed"), job("1", "Complete")])).objects, [
+      "Job n/Failed",
+    ]);
+  });
+});
+
+describe("the first cause", () => {
+  it("is a node that is down, and none if the node is offline", async () => {
+    const agent = workload("a", { desiredNumberScheduled: 2, updatedNumberScheduled: 2, numberReady: 1 }, "DaemonSet");
+    const [addons, objects] = [[addon("a", { workloads: [agent] })], [node("a", silent), agent, pod("a", {})]];
+    const down = await observe(addons, objects);
+    assert.deepEqual(down.objects, ["Node a"]);
+    assert.equal((await observe(addons, objects, { absentNodes: ["a"] })).state, "healthy");
+    const time: Cause = { object: "Node a", reason: "it has no time", next: "", state: "failed", addons: [] };
+    assert.deepEqual(withTalosCauses(down, [time]).causes, [time]);
+  });
+
+  it("is the pressure of all nodes, once", async () => {
+    const conditions = ["Ready", "DiskPressure"].map((type) => ({ type, status: "True" }));
+    const nodes = ["a", "b", "c"].map((name) => node(name, ...conditions));
+    const { lines } = await observe([addon("a")], [...nodes, workload("a"), pod("a", { reason: "Evicted" })]);
+    assert.deepEqual(lines, ["Node a and 2 more: DiskPressure"]);
+  });
+
+  it("is the network plugin, which hides no independent fault", async () => {
+    const names = ["cni", "a", "b"];
+    const { objects, addons } = await observe(
+      names.map((name) => addon(name, { isBase: name === "cni" })),
+      [
+        node("a", { type: "Ready", status: "False", message: "NetworkPluginNotReady" }),
+        ...names.flatMap((name) => [workload(name), pod(name, name === "b" ? waiting("InvalidImageName") : crashing)]),
+      ],
+    );
+    assert.deepEqual([objects, addons[1].state], [["Deployment n/cni", "Deployment n/b"], "failed"]);
+  });
+
+  const failures = {
+    argocd: { sync: { status: "Unknown" }, conditions: [{ type: "ComparisonError", message: "no chart" }] },
+    flux: { conditions: [{ type: "Ready", status: "False", message: "no chart" }] },
+    sveltos: { featureSummaries: [{ status: "Failed", failureMessage: "no chart" }] },
+  };
+  for (const [delivery, status] of Object.entries(failures)) {
+    it(`is the error of ${delivery}, unless a pod has one`, async () => {
+      const objects = engineReports("a", delivery);
+      const report = { ...objects[0], spec: { source: { chart: "a" } }, status };
+      const addons = [addon("a", { delivery, objects })];
+      assert.match((await observe(addons, [report])).lines.join("\n"), /^add-on a: .*no chart$/);
+      assert.deepEqual((await observe(addons, [report, workload("a"), pod("a", crashing)])).objects, [
+        "Deployment n/a",
+      ]);
+    });
+  }
+
+  it("is an error in the user's files only if add-ons wait for them", async () => {
+    const root = (message: string): Open =>
+      object("argoproj.io/v1alpha1", "Application", "apps", {
+        status: { conditions: [{ type: "SyncError", message }] },
+      });
+    const engine = addon("argocd", { workloads: [], objects: [root("")] });
+    const all = [
+      engine,
+      ...["a", "b"].map((name) => addon(name, { fromGit: true, objects: engineReports(name, "argocd") })),
+    ];
+    assert.equal((await observe([engine], [root("no such kind")])).state, "healthy");
+    assert.deepEqual((await observe(all, [root("no such kind")])).objects, ["Application n/apps"]);
+    assert.deepEqual((await observe(all, [root("app path does not exist")])).lines, [
+      "Application argocd/a and Application argocd/b: it has not arrived from Git",
+    ]);
+  });
+});
+
+describe("foreign text", () => {
+  it("has no commands for terminals, no secrets, and a limited length", () => {
+    const { line, log } = foreignText(["hunter2hunter2"]);
+    assert.equal(line("a\x1b[2J\r\u202e\nb hunter2\x00hunter2 <{%fg 1%}>"), "a b [secret] <{ %fg 1%}>");
+    assert.doesNotMatch(line(`${"a ".repeat(170)}hunter2hunter2${" b".repeat(900)}`), /hunter|.{710}/);
+    assert.deepEqual(log(["password: abc", "postgres://u:abc@db"]), ["password: [secret]", "postgres://u:[secret]@db"]);
+  });
+});
+
+describe("waits for add-ons", () => {
+  afterEach(() => mock.timers.reset());
+
+  it("share one reading, show each cause once, and read nothing after their end", async () => {
+    const health = await observe([addon("a"), addon("b")], [workload("a"), pod("a", crashing), workload("b", running)]);
+    const read = mock.fn(async () => health);
+    const shown: string[] = [];
+    const waits = new WaitCauses(read, (text, urn) => shown.push(`${urn}: ${text}`));
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const pass = (): Promise<void> => setImmediate(mock.timers.tick(20_000));
+    waits.begin("urn-a", ["a"]);
+    waits.begin("urn-b", ["b"]);
+    await pass();
+    await pass();
+    assert.match(shown.join("\n"), /^urn-a: add-on a: .*exit code 1 \(Error\); last line: cannot use .*$/);
+    waits.end("urn-b");
+    assert.match((await waits.fail("urn-a")).join(), /\n\| cannot use .*\nnext: /);
+    await pass();
+    assert.equal(read.mock.callCount(), 3);
+  });
+});
