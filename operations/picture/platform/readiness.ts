@@ -107,7 +107,8 @@ function ofApplication(application: ApplicationObject): Unready | undefined {
   if (health?.status === "Degraded") return failed("its health is Degraded");
   if (!sync) return pending("Argo CD has not read it yet");
   const [reason] = valueAt(application, ["spec", "source", "chart"]) ? unmetBy(application) : [];
-  return reason === undefined ? undefined : pending(reason);
+  if (reason === undefined) return undefined;
+  return pending(valueAt(application, ["spec", "syncPolicy", "automated"]) ? reason : "its automatic sync is paused");
 }
 
 function ofConditions(object: SeenObject): Unready | undefined {

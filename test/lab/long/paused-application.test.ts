@@ -7,7 +7,8 @@ describe("an Application that a failed move has left paused", () => {
 
   async function reported(line: string): Promise<string> {
     const { luna } = await site.succeed(line);
-    assert.deepEqual(luna.summary?.kind === "cluster" && luna.summary.platform?.causes, []);
+    const causes = luna.summary?.kind === "cluster" ? luna.summary.platform?.causes : undefined;
+    assert.equal(causes?.filter(({ reason }) => !reason.includes("paused")).length, 0);
     return luna.warnings.filter((text) => /has not deployed|is paused/.test(text)).join("\n");
   }
 
