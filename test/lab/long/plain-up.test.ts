@@ -1,4 +1,4 @@
-/** Runs `index.ts` with plain `pulumi` against the lab. `npm run test:pulumi` runs only this file. */
+/** Runs `index.ts` with plain `pulumi` against the lab. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdirSync } from "node:fs";

@@ -27,6 +27,12 @@ describe("the Pulumi commands of the README, in a fresh clone", function () {
   });
   after(() => rmSync(clone, { recursive: true, force: true }));
 
+  it("follow lines that the example of the components has", () => {
+    const example = readFileSync(join(clone, "examples/components/index.ts"), "utf8").replace(/^ +/gm, "");
+    const [, quoted] = /```ts\n(.+?)```/s.exec(readme) ?? assert.fail();
+    assert.ok(example.includes(quoted), quoted);
+  });
+
   it("deploy luna, in which the preview and the Automation API then find no changes", () => {
     const output = shell(commands);
     assert.match(

@@ -1,14 +1,35 @@
 /** Runs the unedited programs in `test/releases` with the current exports. */
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { copyFileSync, globSync } from "node:fs";
 import { type ModuleHooks, registerHooks } from "node:module";
 import { join } from "node:path";
-import { runMocked } from "../../support/mocks.ts";
+import { type MockedOutputs, runMocked } from "../../support/mocks.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
 const releases = join(import.meta.dirname, "../../releases");
 const filesOf = (pattern: string): string[] => globSync(pattern, { cwd: releases }).sort();
+
+const outputs: MockedOutputs = {
+  "talos:imageFactory/schematic:Schematic": ({ schematic }) => ({
+    id: createHash("sha256").update(String(schematic)).digest("hex"),
+  }),
+};
+
+/** Some resources of each component, by type and name. */
+const expected = [
+  "Schematic stable-schematic",
+  "File stable-resources",
+  "GroupLegacy sol-security-group",
+  "VmLegacy solcp01",
+  "ConfigurationApply solwk01",
+  "Command sol-bootstrap",
+  "Release sol-cilium",
+  "Release sol-cert-manager",
+  "Cluster sol-cluster-media",
+  "MachineDeployment sol-machinedeployment-media-workers",
+];
 
 describe("programs of earlier releases", () => {
   const site = new TestSite([]);
@@ -48,7 +69,10 @@ describe("programs of earlier releases", () => {
   for (const file of filesOf("*/program.ts")) {
     it(`${file} plans the cluster of a stack file, with a transform`, async () => {
       const vms = await previewVms("luna", file);
-      assert.deepEqual(vms.map(({ name, keyboardLayout }) => [name, keyboardLayout]), [["lunacp01", "de"]]);
+      assert.deepEqual(
+        vms.map(({ name, keyboardLayout }) => [name, keyboardLayout]),
+        [["lunacp01", "de"]],
+      );
     });
   }
 
@@ -61,11 +85,14 @@ describe("programs of earlier releases", () => {
 
   for (const file of filesOf("*/components.ts")) {
     it(`${file} registers the resources of each component`, async () => {
-      const { result, resources } = await runMocked(() => run(file), {}, "sol", {}, true);
+      const { result, resources } = await runMocked(() => run(file), outputs, "sol", {}, true);
       assert.equal(result.endpoint, "https://[fd00:110::10]:6443");
       assert.deepEqual(result.nodes, ["solcp01", "solwk01"]);
       const registered = resources.map(({ type, name }) => `${type.split(":").at(-1)} ${name}`);
-      console.log(registered.sort().join(", "));
+      assert.deepEqual(
+        expected.filter((each) => !registered.includes(each)),
+        [],
+      );
     });
   }
 });
