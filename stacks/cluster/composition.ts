@@ -1,4 +1,5 @@
 /** Runs the function that creates a cluster's components. Orrery's own function and a user's take the same way. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { DownstreamClusters } from "../../components/downstream-clusters.ts";
 import { addonSummaries, type StackPlan, versionsOf } from "../../components/stack-plan.ts";
@@ -39,6 +40,9 @@ export async function composeCluster(
     plan.own?.onComponents(components);
     return { ...components, canaries: wiring.canaries, outputs };
   } catch (error) {
+    // The held resources never exist. The SDK opens calls of provider functions a moment later, and would wait for them.
+    await pulumi.runtime.awaitStackRegistrations();
+    await nextTurn();
     abandonRegistrations();
     throw error;
   }

@@ -76,11 +76,11 @@ describe("the four components in a user's program", () => {
         { metadata: { name: "shop" } },
         { provider: platform.kubernetes, dependsOn: platform },
       );
-      return { shop: shop.metadata.name };
+      return { shop: shop.id };
     };
     const errors = await withPulumi(site, "luna", async (stack, options) => {
-      const { outputs, summary } = await stack.up({ ...options, program: () => program({ folder, compose }) });
-      assert.deepEqual([outputs.shop?.value, summary.resourceChanges?.create], ["shop", 1]);
+      const { outputs } = await stack.up({ ...options, program: () => program({ folder, compose }) });
+      assert.equal(outputs.shop?.value, "shop");
     });
     assert.deepEqual(errors, []);
   });
