@@ -189,7 +189,14 @@ export class Network extends pulumi.ComponentResource {
     const resources = used.map(({ hosts, suffix, provider }) => {
       const api = args.proxmox && clientOf(args.proxmox.api, hosts[0]);
       const beforeCreate = api
-        ? [refusalHook(`foreign-security-group${suffix}`, () => foreignGroup(api, group), "preflight")]
+        ? [
+            refusalHook(
+              "security-group",
+              `foreign-security-group${suffix}`,
+              () => foreignGroup(api, group),
+              "preflight",
+            ),
+          ]
         : [];
       return new GroupLegacy(`${name}-security-group${suffix}`, group, {
         parent: this,

@@ -5,7 +5,12 @@ export type Verdict = { kind: "allowed" } | Finding;
 /** A verdict that people must see. */
 export type Finding = Refused | Unknown | Overridden;
 
-export interface Refused {
+interface Named {
+  /** Name in guards.ts. @default the verdict is derived from a planned change or from an error */
+  guard?: string;
+}
+
+export interface Refused extends Named {
   kind: "refused";
   /** The reason and the way out. */
   text: string;
@@ -16,7 +21,7 @@ export interface Refused {
 }
 
 /** The guard got no answer. `up` starts, because it can be the repair, but only takes the step after an answer. */
-export interface Unknown {
+export interface Unknown extends Named {
   kind: "unknown";
   text: string;
   /** Whether a setting allows the loss of the data that the guard could not list. @default false */
@@ -24,7 +29,7 @@ export interface Unknown {
 }
 
 /** The guard would refuse, but a setting allows the step. */
-export interface Overridden {
+export interface Overridden extends Named {
   kind: "overridden";
   setting: string;
   text: string;

@@ -44,7 +44,7 @@ export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
 export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceHook {
   const early = keepGuard(args, true);
   args.deployed.preflight?.beforeDeletions(async (step) => (isAddonResource(step) ? early(step) : allowed));
-  return guardHook(name, keepGuard(args, pulumi.runtime.isDryRun()));
+  return guardHook("addon-deletion", name, keepGuard(args, pulumi.runtime.isDryRun()));
 }
 
 /**

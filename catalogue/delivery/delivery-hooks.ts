@@ -253,7 +253,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     alsoNeeded: (addon) => byName.get(addon)?.namespace.name,
   });
 
-  const whole = deployed.refuseReplacement(`${name}-keep-platform`, ({ kind, metadata }) => {
+  const whole = deployed.refuseReplacement("object-replacement", `${name}-keep-platform`, ({ kind, metadata }) => {
     const object = `${kind} ${(metadata as { name: string }).name}`;
     return `cannot replace the ${object}: Pulumi would delete the old one after the update, together with everything that belongs to it; ${ifLost}`;
   });

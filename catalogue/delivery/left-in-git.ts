@@ -88,8 +88,8 @@ export function gitHooks(
     return hasHook ? remove(step) : allowed;
   });
   return {
-    bring: guardHook(`${name}-others-in-git`, bring, "preflight"),
-    remove: guardHook(`${name}-left-in-git`, remove),
+    bring: guardHook("left-in-git", `${name}-others-in-git`, bring, "preflight"),
+    remove: guardHook("left-in-git", `${name}-left-in-git`, remove),
   };
 }
 

@@ -20,7 +20,7 @@ export function networkResources(cluster: string, addons: readonly AddonPlan[]):
 
 /** Creates a hook that rejects the replacement of these resources, which can begin with the creation or the deletion. */
 export function keepNetworkHook(name: string, kept: ReadonlySet<string>, deployed: DeployedStack): pulumi.ResourceHook {
-  return refusalHook(name, async ({ name: resource }) => {
+  return refusalHook("network-replacement", name, async ({ name: resource }) => {
     if (!kept.has(resource) || !deployed.isReplaced() || !deployed.has(resource)) return undefined;
     return `cannot replace ${resource}: Pulumi would delete a part of the running network plugin; to do it anyway, set allowNetworkPluginChange: true; ${ifLost}`;
   });

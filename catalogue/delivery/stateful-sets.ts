@@ -47,7 +47,7 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     if (!set) return undefined;
     return `${change}: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, ${pauseStep(newInputs)}run \`${cli("kubectl")} delete statefulset ${set.name} --namespace ${namespace} --cascade=orphan\`, then run \`up\` again`;
   };
-  return refusalHook(name, problemOf, "preflight");
+  return refusalHook("claim-changes", name, problemOf, "preflight");
 }
 
 /** Returns whether a claim is part of a chart, by the annotations of Helm and Argo CD. */
@@ -87,5 +87,5 @@ export function quorumHook(name: string, kubeconfig: pulumi.Output<string>): pul
     if (!set || (set.spec?.replicas ?? servers) <= wanted) return undefined;
     return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`${cli("kubectl")} scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
   };
-  return refusalHook(name, problemOf, "preflight");
+  return refusalHook("addon-quorum", name, problemOf, "preflight");
 }

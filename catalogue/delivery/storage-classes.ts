@@ -42,5 +42,5 @@ export function usedPoolsHook(name: string, kubeconfig: pulumi.Output<string>): 
     const lost = volumes.filter(({ storageClass = "" }) => removed.includes(storageClass));
     return lost.length > 0 ? `${change}: ${describeLoss(lost)}; ${partialDeletionHint}` : undefined;
   };
-  return refusalHook(name, problemOf, "preflight");
+  return refusalHook("used-pools", name, problemOf, "preflight");
 }

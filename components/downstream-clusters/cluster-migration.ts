@@ -104,5 +104,5 @@ function warnOfMachines(name: string, form: Form, args: Args): pulumi.ResourceHo
   args.deployed.preflight?.beforeDeletions(async (step) =>
     isPartOf(step.urn, types.downstreamClusters) && typeOf(step.urn) === kind ? guard(step) : allowed,
   );
-  return guardHook(name, guard);
+  return guardHook("downstream-deletion", name, guard);
 }

@@ -6,9 +6,10 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { clusterLabel } from "../../facts/downstream-names.ts";
+import { decided } from "../../facts/guards.ts";
 import { types } from "../../facts/resource-types.ts";
 import { chainOf, isPartOf, stackOf, typeOf, urnOf } from "../../facts/urn.ts";
-import { allowed, refusedIf } from "../../facts/verdict.ts";
+import { allowed, enforce, refused, refusedIf, type Verdict } from "../../facts/verdict.ts";
 import {
   endInterrupted,
   placeOfRelease,
@@ -53,7 +54,7 @@ export function removalHooks(
     const { metadata } = step.oldInputs as ObjectInputs;
     return refusedIf(await deletion.namespaceProblem(metadata.namespace ?? metadata.name, step));
   };
-  const refuseFull = guardHook(`${name}-refuse-full`, emptyNamespace);
+  const refuseFull = guardHook("downstream-namespace", `${name}-refuse-full`, emptyNamespace);
   deployed.preflight?.beforeDeletions(async (step) =>
     isPartOf(step.urn, types.downstreamClusters) && typeOf(step.urn) === "Namespace" ? emptyNamespace(step) : allowed,
   );
@@ -105,12 +106,12 @@ export function removalHooks(
 
 function keepHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.ResourceHook {
   const objects = new Set(downstream ? repositoryObjects(downstream).map(keyOf) : []);
-  return resourceHook(`${name}-keep-wanted`, async ({ urn, oldInputs }) => {
+  const verdictOn = ({ urn, oldInputs }: pulumi.ResourceHookArgs): Verdict => {
     const object = oldInputs as ObjectInputs;
-    if (!objects.has(keyOf(object))) return;
+    if (!objects.has(keyOf(object))) return allowed;
     if (downstream?.delivery === "direct") {
-      if (isRetained(object) || !deployed.isReplaced()) return;
-      throw new Error(
+      if (isRetained(object) || !deployed.isReplaced()) return allowed;
+      return refused(
         `cannot delete the ${nameOf(object)}: it is still planned, and machines of a running cluster may depend on it; remove it from the state instead: ${cli("pulumi")} state delete '${urn}'`,
       );
     }
@@ -121,15 +122,16 @@ function keepHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.
         ? urn
         : urnOf(stackOf(urn), [...chainOf(urn).slice(0, -1), types.clusterApiCluster], `${name}-cluster-${cluster}`);
     const what = `the ${nameOf(object)} would be deleted before Git has created it, and with a cluster all of its machines`;
-    throw new Error(
+    return refused(
       `${what}; remove it from the state instead: ${cli("pulumi")} state delete '${head}' --target-dependents`,
     );
-  });
+  };
+  return resourceHook(`${name}-keep-wanted`, async (step) => enforce(decided("downstream-objects", verdictOn(step))));
 }
 
 /** Rejects the replacement of objects that running clusters need. */
 function replacementHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.ResourceHook {
-  return deployed.refuseReplacement(`${name}-keep-downstream`, (inputs) => {
+  return deployed.refuseReplacement("object-replacement", `${name}-keep-downstream`, (inputs) => {
     const object = inputs as unknown as ObjectInputs;
     const cluster = downstream?.clusters.find(
       (each) => each.name === (object.metadata.namespace ?? object.metadata.name),

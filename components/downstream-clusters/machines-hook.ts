@@ -73,7 +73,7 @@ export function machinesHook(name: string, args: DeletionArgs & LossSettings, in
   args.deployed.preflight?.beforeDeletions(async (step) =>
     isPartOf(step.urn, types.downstreamClusters) ? guard(step) : allowed,
   );
-  return guardHook(`${name}-new-machines`, guard, "preflight");
+  return guardHook("downstream-machines", `${name}-new-machines`, guard, "preflight");
 }
 
 /** The preflight also asks about unchanged objects, which must cost no request. */

@@ -38,7 +38,7 @@ export function secondClusterHook(
       `to create it again, save its data and delete these VMs in Proxmox VE; to keep them without Cluster API, remove it from ${settingsPlace()}`
     );
   };
-  return refusalHook(`${name}-second-cluster`, problemOf, "preflight");
+  return refusalHook("second-cluster", `${name}-second-cluster`, problemOf, "preflight");
 }
 
 /** Returns the names of the VMs that Cluster API has finished. A host that is offline reports no names. */

@@ -36,6 +36,7 @@ export function takenBackHook(
   const engines = enginesWithGit(addons);
   const problem = readOnce(kubeconfig, (config) => problemIn(name, config, engines, objects));
   return refusalHook(
+    "taken-back",
     `${name}-still-in-git`,
     async (step) => (engines.length > 0 && objects.length > 0 ? problem(step) : undefined),
     "preflight",

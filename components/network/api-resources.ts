@@ -6,9 +6,10 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
+import { decided } from "../../facts/guards.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
-import { allowed, refused, refusedIf, unknown } from "../../facts/verdict.ts";
+import { allowed, enforce, refused, refusedIf, unknown } from "../../facts/verdict.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { verdictLog, withPreflight } from "../../operations/hooks/guard-hooks.ts";
@@ -74,7 +75,7 @@ export class ApiResources<T> {
       options,
     );
     const reason = `the resource of the ${kind} cannot be replaced, because that would delete it; \`up\` alone repairs it`;
-    const keep = context.deployed.refuseReplacement(`keep-${kind}`, () => reason, "fails");
+    const keep = context.deployed.refuseReplacement("record-replacement", `keep-${kind}`, () => reason);
     this.hooks = { beforeCreate: [keep, change], beforeUpdate: [change], beforeDelete: [remove] };
   }
 
@@ -116,7 +117,7 @@ export class ApiResources<T> {
     const warn = hookLog("warn");
     return async (_name: string, wanted: T | undefined, deployed: T | undefined) => {
       const { changes, warnings = [], refusal } = await this.plan(wanted, deployed);
-      if (refusal !== undefined) throw new Error(refusal);
+      enforce(decided("proxmox-objects", refusedIf(refusal)));
       for (const warning of warnings) warn(warning);
       for (const change of changes) await change.apply();
     };
@@ -128,7 +129,7 @@ export class ApiResources<T> {
       const plan = await observe(() => this.plan(wanted, deployed));
       if (!plan.isKnown) return judge(unknown(plan.reason));
       const { changes, warnings = [], refusal } = plan.value;
-      if (refusal !== undefined) return judge(refused(refusal));
+      if (refusal !== undefined) return judge(decided("proxmox-objects", refused(refusal)));
       for (const warning of warnings) warn(warning);
       const lines = ["settings of Proxmox VE", ...changes.map(({ text }) => text)];
       if (changes.length > 0) report({ what: lines.join("\n"), impact: "none" }, this.resources.get(name)?.resource);

@@ -33,7 +33,7 @@ export class SdnResources {
     this.context = context;
     this.objects = new ApiResources("sdn", context, (wanted, deployed) => planSdnObject(api, wanted, deployed));
     this.bridges = new ApiResources("bridge", context, (wanted, deployed) => planBridge(api, own, wanted, deployed));
-    this.guards = [refusalHook("pending-sdn-changes", () => foreignChanges(api, own))];
+    this.guards = [refusalHook("pending-sdn", "pending-sdn-changes", () => foreignChanges(api, own))];
   }
 
   /** Registers the resource that applies the SDN after the objects that depend on it were deleted. */

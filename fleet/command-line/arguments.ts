@@ -23,6 +23,8 @@ export interface FleetRequest extends EngineRequest {
   /** Whether CI ensures that no other run with this option works on the stacks. @default false */
   exclusive?: true;
   yes?: boolean;
+  /** Whether each refusal fails a preview. @default false */
+  failOnRefusal?: true;
 }
 
 export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {

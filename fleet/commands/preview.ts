@@ -23,6 +23,7 @@ for a pull request, and the exit code is 1 if up would refuse a change.`,
     ...planOptions,
     yes: unusedYes,
     format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },
+    "fail-on-refusal": { type: "boolean", description: "exit with 1 if up would refuse a change, in every format" },
     ...engineOptions,
   },
   // The comment for a pull request also reports a failed set-up.

@@ -1,5 +1,6 @@
 import { isKeptNamespaceResource } from "../../catalogue/delivery/object-names.ts";
 import { describeChange, type PlannedChange, type PlannedUpgrade, type Warning } from "../../facts/effects.ts";
+import { probePrefix } from "../../facts/guards.ts";
 import { decodeDone, decodeProgress, decodeReport, type Report } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
@@ -243,6 +244,7 @@ export class Tracker {
 type Step = NonNullable<EngineEvent["resourcePreEvent"]>["metadata"];
 
 function isCustom(step: Step): boolean {
+  if (nameOf(step.urn).startsWith(probePrefix)) return false;
   return (step.new ?? step.old)?.custom === true && !isOfFamily(step.type, "pulumi");
 }
 

@@ -1,5 +1,9 @@
 /** Decides what a recovery does with each state and each cluster. Pure functions. */
+
+import { cliWithoutStack } from "../../config/command-name.ts";
+import { decided } from "../../facts/guards.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
+import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
 import type { NodeRemains, Remains } from "../../operations/restore/remains.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import type { Journal } from "../recovery-file/records.ts";
@@ -21,6 +25,12 @@ export function stateStep(savedState: ExportedState, ownState: ExportedState = {
   }
   if (own.timeMs === saved.timeMs) return "current";
   return own.timeMs < saved.timeMs ? "replace" : "newer";
+}
+
+/** @param file location of the recovery file */
+export function backendVerdict(stack: string, step: StateStep | undefined, file: string): Verdict {
+  const problem = `the backend has another deployment of stack ${stack} than ${file}; ${removalHint(stack)}`;
+  return decided("recover-state", step === "unrelated" ? refused(problem) : allowed);
 }
 
 export type ClusterStep =
@@ -50,7 +60,22 @@ export interface Circumstances {
   isUnstarted?: boolean;
 }
 
-export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {
+/** Refuses a state that the cluster does not accept. With a quorum, only single nodes can have other keys. */
+export function keysVerdict(stack: string, { hasQuorum, nodes }: Remains): Verdict {
+  const foreign = namesOf(nodes.filter(({ state }) => state === "foreign"));
+  const problem =
+    `the keys of stack ${stack} are not accepted by ${foreign.join(", ")}: they are from another cluster, or from before a rotation; ` +
+    "choose another recovery file with --from, or add --state-only to skip this check";
+  return decided("recover-keys", foreign.length > 0 && !hasQuorum ? refused(problem) : allowed);
+}
+
+export function clusterStep(remains: Remains, given: Circumstances): ClusterStep {
+  const step = stepFor(remains, given);
+  decided("recover-remains", step.action === "blocked" ? refused(step.reason) : allowed);
+  return step;
+}
+
+function stepFor({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {
   if (alarm) return blocked(alarm);
   const { journal, isRestoring } = given;
   const those = (state: NodeRemains["state"], role?: NodeRemains["role"]) =>
@@ -124,4 +149,9 @@ export function blocked(reason: string): ClusterStep {
 
 function namesOf(nodes: NodeRemains[]): string[] {
   return nodes.map(({ name }) => name);
+}
+
+export function removalHint(stack: string): string {
+  const pulumi = cliWithoutStack("pulumi");
+  return `to use the saved state, keep the output of \`${pulumi} stack export -s ${stack}\`, and run \`${pulumi} stack rm ${stack} --force --preserve-config\``;
 }

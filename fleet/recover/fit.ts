@@ -1,6 +1,9 @@
 /** Checks whether what is left of a cluster can get its stack file. Without a node and without etcd, any valid file fits. */
 import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { decided } from "../../facts/guards.ts";
+import { messageOf } from "../../facts/message.ts";
+import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
 import { requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
@@ -13,41 +16,52 @@ import { itemsIn } from "./losses.ts";
 
 const remedy = "use the deployed stack files for the recovery, and change them afterwards";
 
-/** @throws Error with what `up` would refuse after the first change */
-export function requireFit(
+/** Refuses what `up` would only refuse after the first change. */
+export function fitVerdicts(
   picture: ClusterPicture,
   files: StackFiles,
   plan: ClusterPlan,
   { loss, nodes }: { loss: Loss; nodes: readonly NodeRemains[] },
-): void {
-  requireNoRemoval(picture, plan, nodes);
+): Verdict[] {
+  return [
+    decided("recover-removed-nodes", removalVerdict(picture, plan, nodes)),
+    decided("recover-settings", stackFileVerdict(picture, files, plan, loss)),
+  ];
+}
+
+function stackFileVerdict(picture: ClusterPicture, files: StackFiles, plan: ClusterPlan, loss: Loss): Verdict {
   const { release, ...rest } = deployedOf(withoutLost(picture.state, loss));
   // The program asks the nodes after an interrupted upgrade, and keeps the release of a cluster that waits for another one.
   const isOpen = plan.config.after || (rest.upgradingTo && dependsOnNodes({ ...rest, release }, plan.facts.release));
   const { problems } = checkCluster(picture.stack.name, files, { deployed: isOpen ? rest : { ...rest, release } });
-  if (problems.length > 0) throw new Error(`${remedy}:\n${new ConfigError(problems).message}`);
-  if (!loss.isEmpty) return;
+  if (problems.length > 0) return refused(`${remedy}:\n${new ConfigError(problems).message}`);
+  if (!loss.isEmpty) return allowed;
   const { items, downstream } = itemsIn(plan);
   for (const step of deployedSteps(picture.deployed).filter(({ clusterUid }) => clusterUid)) {
     const next = step.downstream ? downstream.find(({ name }) => name === step.downstream)?.items : items;
-    requireCurrentStartEmpty({ items: next ?? [] }, step);
+    try {
+      requireCurrentStartEmpty({ items: next ?? [] }, step);
+    } catch (error) {
+      return refused(messageOf(error));
+    }
   }
+  return allowed;
 }
 
 /** The laptop can have been ahead of Git, and `recover` has no preview. So it deletes no machine that can have data. */
-function requireNoRemoval(
+function removalVerdict(
   { stored, deployed }: ClusterPicture,
   plan: ClusterPlan,
   found: readonly NodeRemains[],
-): void {
+): Verdict {
   const removed = (deployed.isRebuilt ? [] : (stored?.nodes ?? [])).filter(({ name, isMetal }) => {
     const { state } = found.find((node) => node.name === name) ?? {};
     const isSafe = state === "lost" || state === "idle" || (isMetal && state === "unknown");
     return !isSafe && !plan.facts.nodes.some((node) => node.name === name);
   });
-  if (removed.length === 0) return;
+  if (removed.length === 0) return allowed;
   const names = removed.map(({ name }) => name).join(", ");
-  throw new Error(
+  return refused(
     `its stack file no longer has ${names}, which can still have data; add that again, and remove it afterwards`,
   );
 }

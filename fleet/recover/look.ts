@@ -3,8 +3,10 @@ import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { reasonsIn } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineNames, splitOffline } from "../../facts/offline.ts";
+import { enforce } from "../../facts/verdict.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { StoreAccess, StoredSnapshot } from "../../operations/backup/store.ts";
 import { gateNodesOf, once } from "../../operations/nodes/node-operations.ts";
@@ -19,10 +21,10 @@ import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import type { SavedStack } from "../recovery-file/archive.ts";
 import { type DataList, type Journal, readRecord } from "../recovery-file/records.ts";
 import { isSamePlace, storeFor } from "./bucket.ts";
-import { blocked, type ClusterStep, clusterStep, lossOf } from "./decide.ts";
+import { blocked, type ClusterStep, clusterStep, keysVerdict, lossOf } from "./decide.ts";
 import { downstreamRemains } from "./downstream-vms.ts";
 import { shortList } from "./file-warnings.ts";
-import { releaseWarnings, requireFit } from "./fit.ts";
+import { fitVerdicts, releaseWarnings } from "./fit.ts";
 import type { Loss } from "./forget.ts";
 import { itemsIn } from "./losses.ts";
 import { journalFor, newestSnapshot, withBackups } from "./plan-data.ts";
@@ -84,12 +86,7 @@ export async function lookAt(
   const { plan, problems = [] } = config ? checkCluster(name, files) : {};
   const { remains, offline, inventory } = await findRemains(picture, stored, files, plan);
   const foreign = remains.nodes.filter(({ state }) => state === "foreign").map((node) => node.name);
-  if (foreign.length > 0 && !remains.hasQuorum) {
-    throw new Error(
-      `the keys of stack ${name} are not accepted by ${foreign.join(", ")}: they are from another cluster, or from before a rotation; ` +
-        "choose another recovery file with --from, or add --state-only to skip this check",
-    );
-  }
+  enforce(keysVerdict(name, remains));
 
   const downstream = (picture.outputs.downstream as { clusters?: string[] } | undefined)?.clusters ?? [];
   const isManagement = downstream.length > 0 || config?.downstream?.proxmox !== undefined;
@@ -122,7 +119,8 @@ export async function lookAt(
   if (plan) warnings.push(...releaseWarnings(picture, plan, loss));
   if (loss.isEmpty) warnings.push(...emptyStartWarnings(data, plan));
   try {
-    if (plan) requireFit(picture, files, plan, { loss, nodes: remains.nodes });
+    const unfit = plan && reasonsIn(fitVerdicts(picture, files, plan, { loss, nodes: remains.nodes }));
+    if (unfit) return { step: blocked(unfit), warnings };
     const store = await storeFor(picture, plan);
     const begun = journalFor(step, {
       earlier,

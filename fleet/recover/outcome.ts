@@ -1,12 +1,13 @@
 /** The plan and the result of a recovery. `--json` prints the same values. */
-import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { orrery } from "../../config/command-name.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import { causeLines } from "../summary/platform-text.ts";
 import type { Confirmed } from "./confirm-restored.ts";
 import type { ClusterStep, StateStep } from "./decide.ts";
-import type { KeysStep } from "./new-keys/look.ts";
+import { removalHint } from "./decide.ts";
+import type { KeysStep } from "./new-keys/decide.ts";
 
 interface Aged {
   time: string;
@@ -51,11 +52,6 @@ export function writtenStates({ states }: Pick<Recovery, "states">): string[] {
 
 export function hasChanges(recovery: Recovery): boolean {
   return writtenStates(recovery).length > 0 || recovery.clusters.some((step) => "lostNodes" in step);
-}
-
-export function removalHint(stack: string): string {
-  const pulumi = cliWithoutStack("pulumi");
-  return `to use the saved state, keep the output of \`${pulumi} stack export -s ${stack}\`, and run \`${pulumi} stack rm ${stack} --force --preserve-config\``;
 }
 
 export function planLines({ file, time, backend, states, clusters, warnings }: Recovery): string[] {

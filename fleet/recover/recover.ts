@@ -6,6 +6,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { clusterStacksIn, readStackFiles, type StackFiles } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { messageOf } from "../../facts/message.ts";
+import { enforce } from "../../facts/verdict.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { once } from "../../operations/nodes/node-operations.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -27,22 +28,14 @@ import { readRecord, recordFile, writeRecord } from "../recovery-file/records.ts
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { confirmRestored } from "./confirm-restored.ts";
-import { stateStep } from "./decide.ts";
+import { backendVerdict, removalHint, stateStep } from "./decide.ts";
 import { deploy } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
 import { lookAt, type Wishes } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
 import { type KeysLook, withNewKeys } from "./new-keys/look.ts";
 import { finishRenewal, takeDown } from "./new-keys/steps.ts";
-import {
-  type ClusterRecovery,
-  clusterLines,
-  hasChanges,
-  planLines,
-  type Recovery,
-  removalHint,
-  writtenStates,
-} from "./outcome.ts";
+import { type ClusterRecovery, clusterLines, hasChanges, planLines, type Recovery, writtenStates } from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
 import { seenPlatform } from "./seen-platform.ts";
@@ -163,11 +156,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
   const names = request.clusters.length > 0 ? request.clusters : clusterStacksIn(project);
   for (const name of request.stateOnly ? [] : await inOrder(names, files)) {
     const state = stateOf(name);
-    if (states.some(({ stack, action }) => stack === name && action === "unrelated")) {
-      throw new Error(
-        `the backend has another deployment of stack ${name} than ${file.location}; ${removalHint(name)}`,
-      );
-    }
+    enforce(backendVerdict(name, states.find(({ stack }) => stack === name)?.action, file.location));
     if (deployedOf(state).clusterNames.length > 0) {
       const stack = new EngineStack(engine, name, state);
       const fromFile = written.includes(name) ? file.stacks[name] : undefined;

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { aboutStack } from "../../config/hint-context.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import type { StackFiles } from "../../config/load.ts";
+import { decided, reasonsIn } from "../../facts/guards.ts";
+import { allowed, enforce, refused, refusedIf, type Verdict } from "../../facts/verdict.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
@@ -21,6 +23,7 @@ import type { OpenedFile } from "../recovery-file/open.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
+import type { ClusterStep } from "./decide.ts";
 import { lookAt, type Wishes } from "./look.ts";
 import type { ClusterRecovery } from "./outcome.ts";
 import type { RecoverRequest } from "./session.ts";
@@ -56,8 +59,7 @@ export async function checkRehearsal(
 ): Promise<string> {
   for (const [name, saved] of Object.entries(file.stacks)) {
     if (!unchanged.includes(name)) continue;
-    requireOwnSecrets(name, saved.state);
-    await requireUnreachable(saved.state, files.shared.proxmox);
+    requireAll([secretsVerdict(name, saved.state), await hostsVerdict(saved.state, files.shared.proxmox)]);
     if (deployedOf(saved.state).clusterNames.length === 0) continue;
     const picture = new ClusterPicture(
       new EngineStack(engine, name, saved.state),
@@ -66,19 +68,31 @@ export async function checkRehearsal(
     const { step, findings } = await aboutStack({ name }, () =>
       lookAt(picture, files, { ...wishes, etcd: undefined }, saved),
     );
-    if (picture.deployed.isBootstrapped && (step.action !== "rebuild" || step.etcd !== noSnapshot)) {
-      const reason = step.action === "blocked" ? step.reason : "some of its machines exist";
-      throw new Error(
-        `cannot rehearse cluster ${name}: ${reason}; a rehearsal needs spare hosts in the stack files of its clone, ` +
-          "and a network without a route to production",
-      );
-    }
     const problem = findings?.plan && rehearsalProblem(findings.plan);
-    if (problem) throw new Error(`cluster ${name}: ${problem}`);
+    requireAll([
+      picture.deployed.isBootstrapped ? machinesVerdict(name, step) : allowed,
+      decided("rehearsal", refusedIf(problem && `cluster ${name}: ${problem}`)),
+    ]);
   }
   return (
     "this is a rehearsal: it has its own states, and takes no backups. Your own applications, alerts and backup jobs " +
     "run as in production, so keep them away from its NAS and other services"
+  );
+}
+
+function requireAll(verdicts: Verdict[]): void {
+  enforce(refusedIf(reasonsIn(verdicts)));
+}
+
+/** Refuses a cluster that is not lost completely, because its machines can be those of production. */
+export function machinesVerdict(cluster: string, step: ClusterStep): Verdict {
+  const reason = step.action === "blocked" ? step.reason : "some of its machines exist";
+  const problem =
+    `cannot rehearse cluster ${cluster}: ${reason}; a rehearsal needs spare hosts in the stack files of its clone, ` +
+    "and a network without a route to production";
+  return decided(
+    "rehearsal-machines",
+    step.action === "rebuild" && step.etcd === noSnapshot ? allowed : refused(problem),
   );
 }
 
@@ -98,29 +112,31 @@ export function keptKeysWarnings(
     );
 }
 
-/** @throws Error if only Pulumi Cloud can decrypt the secrets of a stack file */
-export function requireOwnSecrets(stack: string, { deployment }: ExportedState): void {
-  if ((deployment?.secrets_providers as { type?: string } | undefined)?.type !== "service") return;
-  throw new Error(
+/** Refuses a stack whose secrets only Pulumi Cloud can decrypt. */
+export function secretsVerdict(stack: string, { deployment }: ExportedState): Verdict {
+  const isInCloud = (deployment?.secrets_providers as { type?: string } | undefined)?.type === "service";
+  const problem =
     `Pulumi Cloud encrypts the secrets of stack ${stack}, so the backend of a rehearsal cannot open them; ` +
-      "first give production's stacks a passphrase: docs/state.md#change-the-passphrase",
-  );
+    "first give production's stacks a passphrase: docs/state.md#change-the-passphrase";
+  return decided("rehearsal-secrets", isInCloud ? refused(problem) : allowed);
 }
 
 /** `up` deletes the images and the firewall of hosts that have left the stack file, at their endpoints in the state. */
-export async function requireUnreachable(
+export async function hostsVerdict(
   state: ExportedState,
   server: ProxmoxServer,
   env: Variables = process.env,
-): Promise<void> {
+): Promise<Verdict> {
+  const problems: string[] = [];
   const stored = storedGroups(resourcesOf(state));
   const kept = nameGroups(hostGroups(server), stored).map(({ name }) => name);
   for (const old of stored.filter(({ name, endpoint }) => endpoint && !kept.includes(name))) {
     const { members } = await checkEndpoints(new ProxmoxApi({ insecure: old.insecure }, env, [old]));
     if (![...members.values()].flat().some((host) => old.hosts.includes(host))) continue;
-    throw new Error(
+    problems.push(
       `a rehearsal would change ${old.hosts.join(", ")}, because ${old.endpoint} answers; ` +
         "run it in a network without a route to production",
     );
   }
+  return decided("rehearsal-hosts", refusedIf(problems.join("\n")));
 }

@@ -3,7 +3,7 @@ import { deployedDownstream } from "../../components/downstream-clusters/deploye
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { onlyControlPlaneProblems } from "../../components/downstream-clusters/only-control-plane.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
-import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
+import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import { chartStepProblems, hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
@@ -13,13 +13,13 @@ import { objectsIn } from "./removed-files.ts";
 
 type Files = Readonly<Record<string, string>>;
 
-/** Rejects changes that `up` would refuse, but that an engine applies without it. @throws ConfigError */
-export function rejectHarmfulCommit(
+/** Returns changes that `up` would refuse, but that an engine applies without it. */
+export function harmfulCommitProblems(
   stack: string,
   { facts, config, addons, downstream }: Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">,
   before: Files,
   after: Files,
-): void {
+): Problem[] {
   const objects = (isDownstream: boolean) =>
     Object.entries(before).flatMap(([path, text]) =>
       path.includes("/downstream/") === isDownstream ? objectsIn(text) : [],
@@ -54,8 +54,7 @@ export function rejectHarmfulCommit(
     const kept = !isRendered || isSameVersion(rendered(each), chart.version) ? chart.version : undefined;
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
   });
-  const all = [...locate(problems, stackFileName(stack), clusterKey), ...steps];
-  if (all.length > 0) throw new ConfigError(all);
+  return [...locate(problems, stackFileName(stack), clusterKey), ...steps];
 }
 
 export function renderedCharts(files: Files): VersionOf {

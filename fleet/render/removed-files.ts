@@ -26,25 +26,26 @@ type Files = Readonly<Record<string, string>>;
 /**
  * Rejects the deletion of files whose add-ons only Git manages, even if another delivery takes over, because that would
  * uninstall them.
- * @throws Error that names the add-ons that would be lost
  */
-export function rejectLosses(leaving: Files, addons: readonly AddonPlan[]): void {
+export function deliveryProblem(leaving: Files, addons: readonly AddonPlan[]): string | undefined {
   const wanted = new Set(addons.map(({ name }) => name));
   const lost = Object.values(leaving)
     .flatMap(objectsIn)
     .filter((object) => wanted.has(object.metadata.name) && deletesDelivered(object))
     .map(({ metadata }) => metadata.name);
-  if (lost.length === 0) return;
-  throw new Error(
-    `cannot change the delivery of ${lost.join(", ")}, because only Git manages it and would uninstall it; first set repository.takesOver of the engine to false, render, commit and run up. Nothing was written`,
-  );
+  if (lost.length === 0) return undefined;
+  return `cannot change the delivery of ${lost.join(", ")}, because only Git manages it and would uninstall it; first set repository.takesOver of the engine to false, render, commit and run up`;
 }
 
 /**
  * Rejects the deletion of add-ons with data that only Git manages, unless the stack file allows it. The hooks that check
  * volumes do not run when Argo CD or Flux deletes an add-on.
  */
-export function rejectRemovedData(leaving: Files, { allowDataLoss }: ClusterConfig, facts: ClusterFacts): void {
+export function removedDataProblem(
+  leaving: Files,
+  { allowDataLoss }: ClusterConfig,
+  facts: ClusterFacts,
+): string | undefined {
   const removed = Object.values(leaving)
     .flatMap(objectsIn)
     .filter(deletesDelivered)
@@ -52,10 +53,8 @@ export function rejectRemovedData(leaving: Files, { allowDataLoss }: ClusterConf
   const lost = catalogue()
     .filter((addon) => removed.includes(addon.name) && !allowDataLoss.includes(addon.name) && hasData(addon, facts))
     .map(({ name }) => name);
-  if (lost.length === 0) return;
-  throw new Error(
-    `cannot remove ${lost.join(", ")}, because only Git manages it and would delete its data; enable it again, or permanently delete the data with \`allowDataLoss: [${lost.join(", ")}]\` in the stack file. Nothing was written`,
-  );
+  if (lost.length === 0) return undefined;
+  return `cannot remove ${lost.join(", ")}, because only Git manages it and would delete its data; enable it again, or permanently delete the data with \`allowDataLoss: [${lost.join(", ")}]\` in the stack file`;
 }
 
 /** Returns whether an add-on provides or uses volumes, or defines types with user data. */
@@ -69,7 +68,7 @@ function hasData({ volumeDrivers, dataTypes, after = [], needs, settings, exampl
  * Rejects changes to the kind of object that describes a cluster, or to the owner of its namespace, because Argo CD would prune the old one with all
  * machines.
  */
-export function rejectMoves(before: Files, after: Files): void {
+export function formProblem(before: Files, after: Files): string | undefined {
   const leaving = Object.entries(before).flatMap(([path, text]) => {
     if (!/\/downstream\/[^/]+\.yaml$/.test(path)) return [];
     const next = objectsIn(after[path] ?? "").map(identity);
@@ -78,40 +77,38 @@ export function rejectMoves(before: Files, after: Files): void {
   const namespaces = leaving.filter((object) => object.kind === "Namespace" && !isHandedBack(object));
   const [setting, objects] = namespaces.length > 0 ? ["takesOver", namespaces] : ["writeAs", leaving.filter(isCluster)];
   const moved = objects.map(({ metadata }) => metadata.name);
-  if (moved.length === 0) return;
-  throw new Error(
-    `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi. Nothing was written`,
-  );
+  if (moved.length === 0) return undefined;
+  return `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi`;
 }
 
 /** Rejects another namespace for an add-on, because its engine would install it again, with empty volumes. */
-export function rejectMovedAddons(before: Files, addons: readonly AddonPlan[]): void {
+export function movedAddonProblem(before: Files, addons: readonly AddonPlan[]): string | undefined {
   const own = Object.entries(before).filter(([path]) => !path.includes("/downstream/"));
   const rendered = deployedNamespaces(own.flatMap(([, text]) => objectsIn(text)) as never);
   for (const { name, namespace } of addons) {
     const old = rendered.get(name) ?? namespace.name;
     if (old === namespace.name || !catalogue().some((entry) => entry.name === name && entry.movable)) continue;
-    throw new Error(
-      `cannot move ${name} from the namespace ${old} to ${namespace.name}, because its volumes would stay behind; disable it, render and commit, then enable it with the new namespace. Nothing was written`,
-    );
+    return `cannot move ${name} from the namespace ${old} to ${namespace.name}, because its volumes would stay behind; disable it, render and commit, then enable it with the new namespace`;
   }
+  return undefined;
 }
 
 /** Rejects the deletion of downstream clusters that the stack file does not allow, because Argo CD would prune them. */
-export function rejectRemovedClusters(leaving: Files, { downstream, allowDataLoss }: ClusterConfig): void {
+export function removedClustersProblem(
+  leaving: Files,
+  { downstream, allowDataLoss }: ClusterConfig,
+): string | undefined {
   const lost = Object.values(leaving)
     .flatMap(objectsIn)
     .filter((object) => isCluster(object) && !isPruneDisabled("argocd", object))
     .map(({ metadata }) => metadata.name)
     .filter((name) => !(name in (downstream?.clusters ?? {})) && !allowDataLoss.includes(downstreamData(name)));
-  if (lost.length === 0) return;
-  throw new Error(
-    `${lost.join(", ")}: Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with \`allowDataLoss: [${lost.map(downstreamData).join(", ")}]\` in the stack file. Nothing was written`,
-  );
+  if (lost.length === 0) return undefined;
+  return `${lost.join(", ")}: Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with \`allowDataLoss: [${lost.map(downstreamData).join(", ")}]\` in the stack file`;
 }
 
 /** Rejects versions and networks that downstream clusters cannot change to, compared with the last rendering. */
-export function rejectVersions(before: Files, after: Files): void {
+export function versionsProblem(before: Files, after: Files): string | undefined {
   const [old, next] = [before, after].map((files) => {
     const texts = Object.entries(files).filter(([path]) => /\/downstream\/[^/]+\.yaml$/.test(path));
     return deployedDownstream(texts.flatMap(([, text]) => objectsIn(text)));
@@ -131,13 +128,13 @@ export function rejectVersions(before: Files, after: Files): void {
       `the machines of ${name} cannot move: restore its id, its network, its infrastructure, downstream.network and downstream.harvester.network`,
     );
   }
-  if (reasons.length > 0) throw new Error(`${reasons.join("; ")}. Nothing was written`);
+  return reasons.join("; ") || undefined;
 }
 
 /**
  * Rejects files without the digest of an installer that the current files have, because the machines would be replaced.
  */
-export function rejectLostDigests(before: Files, after: Files): void {
+export function lostDigestsProblem(before: Files, after: Files): string | undefined {
   const lost = Object.entries(before).flatMap(([path, text]) => {
     const references = [...text.matchAll(/([\w./-]+:[\w.-]+)@sha256:[0-9a-f]{64}/g)].map(
       ([, reference = ""]) => reference,
@@ -145,10 +142,8 @@ export function rejectLostDigests(before: Files, after: Files): void {
     const words = (after[path] ?? "").split(/[\s"]+/);
     return references.filter((reference) => words.includes(reference));
   });
-  if (lost.length === 0) return;
-  throw new Error(
-    `${imagesFolder}/${checksumsFile} does not have the digest of ${[...new Set(lost)].join(", ")}, so the machines of downstream clusters would be replaced; restore the file from the last rendered commit. Nothing was written`,
-  );
+  if (lost.length === 0) return undefined;
+  return `${imagesFolder}/${checksumsFile} does not have the digest of ${[...new Set(lost)].join(", ")}, so the machines of downstream clusters would be replaced; restore the file from the last rendered commit`;
 }
 
 /** Returns whether {@link filesToKeep} has written an object. */

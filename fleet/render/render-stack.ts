@@ -18,18 +18,8 @@ import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../picture/program-clusters.ts";
-import { rejectHarmfulCommit } from "./harmful-commits.ts";
-import {
-  filesToKeep,
-  objectsIn,
-  rejectLosses,
-  rejectLostDigests,
-  rejectMovedAddons,
-  rejectMoves,
-  rejectRemovedClusters,
-  rejectRemovedData,
-  rejectVersions,
-} from "./removed-files.ts";
+import { requireHarmless } from "./guards.ts";
+import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
 
 export interface Rendered extends Written {
@@ -98,18 +88,11 @@ export function renderStack(
   waiting: readonly string[] = [],
 ): Rendered {
   const { stack, to, takenBack = false } = request;
-  const { facts, addons, downstream, config, part } = plan;
+  const { addons, downstream, part } = plan;
   const folder = resolve(to);
   const before = manifestsOf(noLongerRendered(folder, part), part);
-  rejectLosses(before, addons);
-  rejectRemovedData(before, config, facts);
-  rejectRemovedClusters(before, config);
   const again = renderedAgain(folder, part);
-  rejectMoves(again, part.files);
-  rejectMovedAddons(again, addons);
-  rejectVersions(again, part.files);
-  rejectLostDigests(again, part.files);
-  rejectHarmfulCommit(stack, plan, plan.earlier, part.files);
+  requireHarmless({ stack, plan, folder, earlier: plan.earlier, leaving: before, again, next: part.files });
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");

@@ -30,18 +30,9 @@ export function manifestsOf(
   return Object.fromEntries(Object.entries(files).filter(([path]) => !isInChart(path)));
 }
 
-/**
- * Writes the rendered files, and deletes those that are no longer rendered. Files of other tools are kept.
- * @throws Error if a file of another tool has the same path; nothing is written then
- */
+/** Writes the rendered files, and deletes those that are no longer rendered. The guards must have allowed it. */
 export function writePart(repository: string, part: RepositoryPart): Written {
   const before = renderedAgain(repository, part);
-  for (const [path, text] of Object.entries(before)) {
-    if (text.startsWith(firstLine)) continue;
-    throw new Error(
-      `${join(repository, path)} was not created by this command; move it and retry. Nothing was written`,
-    );
-  }
   const written: Written = { added: [], changed: [], removed: [], unchanged: [] };
   for (const [path, text] of Object.entries(part.files)) {
     const present = before[path];

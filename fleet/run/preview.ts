@@ -18,7 +18,7 @@ import { addOverrides } from "./overrides.ts";
 import { unrefreshedUrns } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
-import { addVerdicts } from "./verdicts.ts";
+import { addVerdicts, hasRefusedPlan } from "./verdicts.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(run: StackRun): Promise<void> {
@@ -45,21 +45,26 @@ export async function preview(run: StackRun): Promise<void> {
   const { plan, outcome } = run;
   if (request.lab && plan) await setLabSecrets(run.stack, engine.folders, plan);
   await previewStack(run, stack, afterShared).catch(async (error: unknown) => {
+    if (hasRefusedPlan(run, error)) addPlan(run, stack);
     const expired = request.refresh && expiryProblem(run.stack, await stack.outputs());
     if (!expired) throw error;
     // The Kubernetes provider reports each object, and recommends deleting it from the state.
     run.tracker.clearFailures();
     throw new Error(`cannot refresh the add-ons: ${expired}`);
   });
+  addPlan(run, stack);
+  outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
+  if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
+}
+
+function addPlan({ outcome, plan, tracker }: StackRun, { opened }: EngineStack): void {
   outcome.comparison = {
     cluster: plan?.facts.name,
-    before: viewOf(plainOutputs(stack.opened)),
-    after: viewOf(run.tracker.outputs),
+    before: viewOf(plainOutputs(opened)),
+    after: viewOf(tracker.outputs),
   };
-  if (plan) outcome.leftToGit = managedByGitIn(stack.opened, plan);
-  outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
-  outcome.unchangedResources = run.tracker.unchangedResources;
-  if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
+  if (plan) outcome.leftToGit = managedByGitIn(opened, plan);
+  outcome.unchangedResources = tracker.unchangedResources;
 }
 
 /** Adds the reports of the program to the outcome of a preview, even of one that has failed. */

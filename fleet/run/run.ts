@@ -25,6 +25,7 @@ import { type FleetRun, StackRun } from "./stack-run.ts";
 import { status } from "./status.ts";
 import { addStoredClusters } from "./stored-selection.ts";
 import { up } from "./up.ts";
+import { addVerdicts } from "./verdicts.ts";
 
 const notConfirmed = "because the changes were not confirmed";
 
@@ -68,7 +69,9 @@ export async function runFleet(
         lab: request.lab,
         ...(request.folder === undefined ? {} : { folder: request.folder }),
         ...(request.only ? { only: true as const } : {}),
-        ok: stacks.every(({ result }) => result !== "failed" && result !== "skipped"),
+        ok:
+          stacks.every(({ result }) => result !== "failed" && result !== "skipped") &&
+          !(request.failOnRefusal && stacks.some(isRefused)),
         seconds: (performance.now() - startedMs) / 1000,
         stacks,
         state,
@@ -152,6 +155,7 @@ async function runStack(run: StackRun): Promise<boolean> {
   const { verb } = fleet.request;
   if (run.touched || verb === "preview") outcome.changes = run.changes;
   if (verb === "preview") addReports(run);
+  else if (run.tracker.warningsWith("refused-plan").length > 0) addVerdicts(outcome, run.tracker.reported);
   if (verb !== "destroy") {
     const own = movesOf(stack, outcome.changes, run.plan?.addons ?? []);
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];

@@ -1,5 +1,6 @@
 /** Options and output of the commands that run the engine. */
 
+import { isStrict } from "../../facts/guards.ts";
 import { type EngineRequest, type FleetRequest, UsageError, type Verb } from "../command-line/arguments.ts";
 import { commonOptions, exitCodes, verbose, yesOption } from "../command-line/command.ts";
 import type { Terminal } from "../progress/terminal.ts";
@@ -23,7 +24,7 @@ export const planOptions = {
 interface Given {
   names: string[];
   options: { lab: boolean; json: boolean; folder?: string; parallel?: string } & Partial<
-    Record<"only" | "refresh" | "yes" | "exclusive", boolean>
+    Record<"only" | "refresh" | "yes" | "exclusive" | "fail-on-refusal", boolean>
   >;
 }
 
@@ -42,7 +43,17 @@ export function engineRequest({ lab, json, folder, parallel = "2" }: Given["opti
 export function fleetRequest(verb: Verb, { names, options }: Given): FleetRequest {
   const { only = false, refresh = false, yes = false, exclusive } = options;
   const stacks = [...new Set(names)];
-  return { ...engineRequest(options), verb, stacks, only, refresh, yes, ...(exclusive ? { exclusive } : {}) };
+  const failOnRefusal = verb === "preview" && (options["fail-on-refusal"] || isStrict());
+  return {
+    ...engineRequest(options),
+    verb,
+    stacks,
+    only,
+    refresh,
+    yes,
+    ...(exclusive ? { exclusive } : {}),
+    ...(failOnRefusal && { failOnRefusal }),
+  };
 }
 
 /**

@@ -31,6 +31,8 @@ export interface Failure {
 const generic = [
   /^(update|preview|destroy|resource .*) failed$/,
   /^one or more errors occurred/,
+  // The SDK ends a program that has logged an error with this one.
+  /One or more errors occurred\. Check logs for more details/,
   // After a failure, the engine closes its providers while the program can still call their functions.
   /grpc: the client connection is closing/,
   // A program that has failed no longer answers the hooks that were still running.

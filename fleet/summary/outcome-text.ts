@@ -39,10 +39,10 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${labelOf(urn)}`);
   for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${labelOf(urn)}`);
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
-  lines.push(...renderMoves(stack.moves, stack.result === "planned"));
+  lines.push(...renderMoves(stack.moves, hasPlan(stack)));
   lines.push(...warningLines(stack, outcome.stacks), ...upgradeSteps(stack));
   for (const { text } of stack.comparison ? newChartVersions(stack.comparison) : []) lines.push(`  chart ${text}`);
-  if (stack.result === "planned") lines.push(...changeLines({ ...stack, changes: withoutRefusals(stack) }));
+  if (hasPlan(stack)) lines.push(...changeLines({ ...stack, changes: withoutRefusals(stack) }));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   lines.push(...findingLines(stack));
@@ -50,11 +50,16 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   return lines.join("\n");
 }
 
+/** A preview that has only failed for its refusals has a plan too. */
+function hasPlan({ result, comparison, changes }: StackOutcome): boolean {
+  return result === "planned" || (result === "failed" && comparison !== undefined && changes.length > 0);
+}
+
 function headline(outcome: FleetOutcome, stack: StackOutcome): string {
   const seconds = duration(stack.seconds);
   const { failure, result } = stack;
-  if (isRefused(stack) && !failure) {
-    return `${stack.stack}: the change is refused${result === "planned" ? ` (${describeChanges(stack)})` : ""}`;
+  if (isRefused(stack) && (!failure || hasPlan(stack))) {
+    return `${stack.stack}: the change is refused${hasPlan(stack) ? ` (${describeChanges(stack)})` : ""}`;
   }
   if (isRefused(stack) && failure?.state === untouched) return `${stack.stack}: the change is refused; ${untouched}`;
   switch (result) {

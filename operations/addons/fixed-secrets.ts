@@ -33,7 +33,7 @@ export function fixedSecretsHook(
     if (!isValid || isSame) return undefined;
     return `cannot change orrery:${configKey}, because it encrypts ${encrypts.data}; to restore the old value, run \`${cli("kubectl")} get secret ${secret.name} --namespace ${namespace} --output jsonpath={.data.${Object.keys(keys)[0]}} | base64 --decode | ${cli("pulumi")} config set --secret orrery:${configKey}\``;
   };
-  return refusalHook(name, problemOf, "preflight");
+  return refusalHook("encryption-keys", name, problemOf, "preflight");
 }
 
 /** Returns the values of a Secret as text. The provider stores them in `data`. */

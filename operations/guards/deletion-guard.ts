@@ -44,7 +44,11 @@ export class DeletionGuard extends pulumi.ComponentResource {
       return reason;
     };
     // A replacement also deletes the old resource, and the rest of that `up` would pass for a destroy.
-    const keep = deployed.refuseReplacement("keep-guard", () => "the deletion guard cannot be replaced", "fails");
+    const keep = deployed.refuseReplacement(
+      "record-replacement",
+      "keep-guard",
+      () => "the deletion guard cannot be replaced",
+    );
     super(
       types.deletionGuard,
       // A fixed name, so that a renamed stack keeps the resource: without its hook, the engine could not delete the old
@@ -54,7 +58,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       {
         dependsOn: before,
         protect,
-        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("may-be-destroyed", beginDestroy, "fails")] },
+        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("destroy", "may-be-destroyed", beginDestroy)] },
       },
     );
     if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
@@ -92,7 +96,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       {
         parent: this,
         deletedWith: pulumi.runtime.getStackResource(),
-        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("may-begin-destroy", check, "fails")] },
+        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("destroy", "may-begin-destroy", check)] },
       },
     );
   }

@@ -55,12 +55,12 @@ export class DeployedStack {
    * @param reasonOf returns the reason and an alternative for the resource's inputs
    */
   refuseReplacement(
+    guard: "object-replacement" | "record-replacement",
     name: string,
     reasonOf: (inputs: Record<string, unknown>) => string,
-    atPreview: "fails" | "warns" = "warns",
   ): pulumi.ResourceHook {
     const problemOf = async ({ urn, newInputs }: Step) =>
       this.urns.has(withoutCluster(urn)) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
-    return refusalHook(name, problemOf, atPreview);
+    return refusalHook(guard, name, problemOf);
   }
 }

@@ -3,8 +3,9 @@
  * deletes last. A preview does not replace this: `pulumi up` continues after warnings, and the Automation API runs none.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { reasonsIn } from "../../facts/guards.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { errorOf, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { type Guard, preflightGuardsOf, type Step, verdictOf } from "../hooks/guard-hooks.ts";
@@ -82,7 +83,7 @@ export class Preflight {
   async run(): Promise<void> {
     await Promise.all(this.needed);
     const verdicts = await endsWithEngine(() => this.verdicts())();
-    const problems = [...new Set(verdicts.filter(stopsRun).map(errorOf))].join("\n");
+    const problems = reasonsIn(verdicts.filter(stopsRun));
     if (problems && this.args.isReplacing) throw new pulumi.RunError(problems);
     if (problems) await rejectUnlessDestroyed(rejection, problems);
     await this.held.run();

@@ -1,8 +1,14 @@
 import { Command } from "@pulumi/command/local/command.js";
-import { RunError } from "@pulumi/pulumi";
-import { refusalHook } from "../hooks/guard-hooks.ts";
-import { whenKnown } from "../hooks/hooks.ts";
+import { RunError, runtime } from "@pulumi/pulumi";
+import { probePrefix } from "../../facts/guards.ts";
+import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
 import { refusalNote } from "../sdk-patches/whole-program.ts";
+
+const earlyEnd = "the preview has ended early, so further guards have not run and can refuse other changes";
+
+export function warnOfEarlyEnd(): void {
+  if (runtime.isDryRun()) hookLog("warn")(earlyEnd);
+}
 
 /**
  * Fails an `up` or a preview. Returns during a destroy with the Pulumi CLI, which the program cannot detect: a destroy
@@ -13,14 +19,30 @@ import { refusalNote } from "../sdk-patches/whole-program.ts";
 export async function rejectUnlessDestroyed(name: string, problem: string): Promise<void> {
   let isRejected = false;
   const note = refusalNote();
-  const reject = async (): Promise<string> => {
+  const warn = runtime.isDryRun() ? hookLog("warn") : undefined;
+  const reject = async (): Promise<never> => {
     isRejected = true;
     note();
-    return problem;
+    warn?.(earlyEnd);
+    throw new Error(problem);
   };
-  const hook = refusalHook(`${name}-check`, reject, "fails");
+  const hook = resourceHook(`${name}-check`, reject, { onDryRun: true });
   const { urn } = new Command(name, { addPreviousOutputInEnv: false }, { hooks: { beforeCreate: [hook] } });
   await whenKnown(urn);
   // With `--continue-on-error`, the engine lets the program continue after the failed step.
   if (isRejected) throw new RunError("a refused run cannot continue");
+}
+
+/**
+ * Returns whether {@link rejectUnlessDestroyed} would fail this preview. If so, the preview must fail, because its plan
+ * has an additional resource. A component cannot serve for this, because a destroy also creates components.
+ */
+export async function previewsWholeUpdate(name: string): Promise<boolean> {
+  let isCreated = false;
+  const note = (): void => {
+    isCreated = true;
+  };
+  const beforeCreate = [resourceHook(`${name}-check`, note, { onDryRun: true })];
+  await whenKnown(new Command(probePrefix + name, { addPreviousOutputInEnv: false }, { hooks: { beforeCreate } }).urn);
+  return isCreated;
 }

@@ -19,7 +19,7 @@ export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.R
     if ([...nodes.values()].every(({ address }) => address === undefined)) return undefined;
     return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: ${cli("pulumi")} stack import`;
   };
-  return refusalHook(`${cluster}-keep-secrets`, problemOf, "fails");
+  return refusalHook("secrets", `${cluster}-keep-secrets`, problemOf);
 }
 
 export function replacedMachine(name: string): string {
@@ -44,5 +44,5 @@ export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProt
     }
     return replacedMachine(name);
   };
-  return { hook: refusalHook(`${cluster}-keep-machine`, problemOf, "fails"), registered };
+  return { hook: refusalHook("machines", `${cluster}-keep-machine`, problemOf), registered };
 }

@@ -1,6 +1,7 @@
 /** Connects guards to the engine. A preview reports their verdicts, and `up` obeys them. */
 import * as pulumi from "@pulumi/pulumi";
 import { meaningOf } from "../../facts/effects.ts";
+import { decided, type GuardName, guards } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enforce, refusedIf, unknown, type Verdict } from "../../facts/verdict.ts";
 import { hookLog, resourceHook, valueForHook } from "./hooks.ts";
@@ -15,8 +16,8 @@ export interface Step
 /** A guard only reads. If it throws, its verdict is "unknown". */
 export type Guard = (step: Step) => Promise<Verdict>;
 
-/** `preflight` also asks the guard before the first change. With `fails`, a refusal also fails a preview. */
-export type GuardMode = "warns" | "preflight" | "fails";
+/** `preflight` also asks the guard before the first change. */
+export type GuardMode = "preflight";
 
 const earlyGuards = new WeakMap<object, Guard>();
 
@@ -48,12 +49,12 @@ export function verdictLog(): (verdict: Verdict) => void {
   };
 }
 
-/** @param name unique in the stack */
-export function guardHook(name: string, guard: Guard, mode: GuardMode = "warns"): pulumi.ResourceHook {
-  const isEnforced = !pulumi.runtime.isDryRun() || mode === "fails";
+/** @param name of the hook, unique in the stack */
+export function guardHook(guardName: GuardName, name: string, guard: Guard, mode?: GuardMode): pulumi.ResourceHook {
+  const isEnforced = !pulumi.runtime.isDryRun() || guards[guardName].preview === "ends";
   const report = verdictLog();
   const obey = async (step: Step): Promise<void> => {
-    const verdict = await verdictOf(guard, step);
+    const verdict = decided(guardName, await verdictOf(guard, step));
     if (isEnforced) enforce(verdict);
     report(verdict);
   };
@@ -63,11 +64,12 @@ export function guardHook(name: string, guard: Guard, mode: GuardMode = "warns")
 
 /** Like {@link guardHook}, for a guard that no setting overrides. @param problemOf returns why the step is refused */
 export function refusalHook(
+  guardName: GuardName,
   name: string,
   problemOf: (step: Step) => Promise<string | undefined>,
   mode?: GuardMode,
 ): pulumi.ResourceHook {
-  return guardHook(name, async (step) => refusedIf(await problemOf(step)), mode);
+  return guardHook(guardName, name, async (step) => refusedIf(await problemOf(step)), mode);
 }
 
 /** Returns a function that returns the kubeconfig for a step; undefined if the cluster is only planned. */

@@ -13,6 +13,7 @@ import {
 } from "../../facts/effects.ts";
 import { encodeProgress, encodeReport, type Report } from "../../facts/reports.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
+import { failIfStrict } from "./strict-preview.ts";
 
 /**
  * Creates a log function for hooks. The program itself must create it, because the engine ignores messages that are
@@ -29,6 +30,7 @@ export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): War
 /** Sends data to the fleet program. Hooks must use one of the log functions instead. */
 export function sendReport(report: Report, about?: pulumi.Resource): void {
   void pulumi.log.debug(encodeReport(report), about);
+  failIfStrict(report);
 }
 
 /** Like {@link hookLog}, for a text that plain Pulumi shows, and its data for the fleet program. */

@@ -1,4 +1,7 @@
 /** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
+
+import { decided } from "../../facts/guards.ts";
+import { allowed, enforce, refused, refusedIf } from "../../facts/verdict.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { pathOf, VmControl } from "../../machines/proxmox/vm-control.ts";
@@ -29,19 +32,21 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const control = new VmControl(api);
   const inventory = await control.inventory();
   const found: Vm[] = [];
+  const problems: string[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;
     const vm = vmOfNode(inventory, cluster.name, known);
     const gap = gapIn(inventory, vm?.host ?? known.host);
-    if (gap) throw new Error(`${refusal}, because ${gap}`);
-    if (!vm) continue;
+    if (gap) problems.push(`${refusal}, because ${gap}`);
+    if (gap || !vm) continue;
     if (vm.vmId === volumeOwnerId)
-      throw new Error(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
+      problems.push(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
     if (Number((await control.config(vm)).protection))
-      throw new Error(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
-    await requireDeletable(api, vm, refusal, log);
+      problems.push(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }
+  enforce(decided("new-keys-vms", refusedIf(problems.join("\n"))));
+  for (const vm of found) await requireDeletable(api, vm, `the VM of ${vm.node} was not deleted`, log);
   return found;
 }
 
@@ -50,11 +55,11 @@ export async function requireBegunDeletion(machines: Machines): Promise<void> {
   const vms = await requireDeletableVms(machines);
   if (vms.length === 0 || vms.length < machines.vms.length) return;
   const control = new VmControl(await machines.api());
-  if ((await Promise.all(vms.map((vm) => control.isRunning(vm)))).includes(false)) return;
-  throw new Error(
+  const running = await Promise.all(vms.map((vm) => control.isRunning(vm)));
+  const problem =
     "nothing was deleted, because all its VMs still run, and new backups need all nodes; make them answer, " +
-      "or to lose the changes since the last backups, stop the VMs in Proxmox VE",
-  );
+    "or to lose the changes since the last backups, stop the VMs in Proxmox VE";
+  enforce(decided("new-keys-resume", running.includes(false) ? allowed : refused(problem)));
 }
 
 /** Stops all machines before it deletes the first VM, so that no storage copies data between the remaining ones. */

@@ -293,7 +293,7 @@ export class NodeHooks {
       onError: [failed],
       beforeDelete: [
         isPreview
-          ? guardHook(`${name}-leave`, (args) => this.describeLoss(args))
+          ? guardHook("node-removal", `${name}-leave`, (args) => this.describeLoss(args))
           : resourceHook(`${name}-leave`, (args) => this.lock.step(() => this.leave(args))),
       ],
     };

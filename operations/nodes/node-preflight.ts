@@ -2,6 +2,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type PlannedChange, verdictOfChange } from "../../facts/effects.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { decided } from "../../facts/guards.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { allowed, type Verdict } from "../../facts/verdict.ts";
@@ -38,10 +39,12 @@ export function addNodeGuards(
     verdictOn(name, await (await operations()).renaming(name)?.describe()),
   );
   preflight.beforeDeletions(async ({ urn, name }) =>
-    isPartOf(urn, types.talosCluster, types.configurationApply) ? removalVerdict(name) : allowed,
+    isPartOf(urn, types.talosCluster, types.configurationApply)
+      ? decided("node-removal", await removalVerdict(name))
+      : allowed,
   );
 }
 
 function verdictOn(node: string, change: PlannedChange | undefined): Verdict {
-  return (change && verdictOfChange(node, change)) ?? allowed;
+  return decided("node-configuration", (change && verdictOfChange(node, change)) ?? allowed);
 }

@@ -6,6 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { cliWithoutStack, correctionHint, settingsPlace } from "../../config/command-name.ts";
 import { aboutThisStack } from "../../config/hint-context.ts";
+import { decided } from "../../facts/guards.ts";
 import type { ObservedNode } from "../../facts/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../facts/verdict.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -144,8 +145,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
 
 /** @param refusal beginning of the error: "lunawk01 was not changed" */
 function verdictOn(refusal: string, rejection: Rejection | undefined): Verdict {
-  if (!rejection) return allowed;
-  return (rejection.isUnknown ? unknown : refused)(`${refusal}: ${rejection.reason}`);
+  const finding = rejection && (rejection.isUnknown ? unknown : refused)(`${refusal}: ${rejection.reason}`);
+  return decided("vm-changes", finding ?? allowed);
 }
 
 /** The run that empties a VM changes nothing else, so its hook decides early enough. */

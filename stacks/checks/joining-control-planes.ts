@@ -6,9 +6,10 @@
 import { stringify } from "yaml";
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
-import { ConfigError, clusterKey, locate, type Problem, stackFileName } from "../../config/index.ts";
+import type { Problem } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { put } from "../../machines/config/forms/paths.ts";
@@ -16,6 +17,7 @@ import { printedConfiguration } from "../../machines/config/printed-configuratio
 import { isWritten, type Plain, settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
 import { askDeployed } from "../../operations/nodes/ask-deployed.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { settingsVerdict } from "./settings-verdict.ts";
 
 interface Component {
   name: string;
@@ -35,16 +37,16 @@ const components: Component[] = [
 /**
  * With Orrery's Cilium, no node is kept, and patches cannot change the plugin or kube-proxy.
  * @param replaced node that this run installs again, although it can still answer
- * @throws ConfigError if a control plane would deploy other components than the cluster has
+ * @returns a refusal if a control plane would deploy other components than the cluster has
  */
 export async function checkJoiningControlPlanes(
   stack: string,
   plan: ClusterPlan,
   deployed: Deployed,
   replaced?: string,
-): Promise<void> {
+): Promise<Verdict> {
   const { config, facts } = plan;
-  if (!deployed.isBootstrapped || !hasOtherCni(config) || config.allowNetworkPluginChange) return;
+  if (!deployed.isBootstrapped || !hasOtherCni(config) || config.allowNetworkPluginChange) return allowed;
   const roleOf = (name: string) =>
     deployed.nodes.get(name)?.role ?? facts.nodes.find((node) => node.name === name)?.role;
   const names = [...deployed.nodes.keys()].filter((name) => roleOf(name) === "controlplane");
@@ -52,7 +54,7 @@ export async function checkJoiningControlPlanes(
     talosctl.machineConfiguration(node, { timeoutSeconds: 10 }),
   );
   const problems = joiningProblems(plan, running, replaced);
-  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+  return settingsVerdict(stack, problems);
 }
 
 /** @param running configurations of the control planes that answer. `up` can install any other one */

@@ -1,12 +1,13 @@
 /** Repeats a check during `up`, if the cluster has not answered before. That run can be the one that repairs it. */
 import * as pulumi from "@pulumi/pulumi";
+import type { GuardName } from "../../facts/guards.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 
 interface LateCheck {
-  /** Part of the name of the hook. */
-  name: string;
+  /** Also a part of the name of the hook. */
+  name: GuardName;
   event: "beforeCreate" | "beforeUpdate";
   /** Selects the resources of Kubernetes that wait for the result. */
   appliesTo: (urn: string) => boolean;
@@ -17,7 +18,7 @@ interface LateCheck {
 export function checkLater(cluster: string, { name: check, event, appliesTo, problemOf }: LateCheck): void {
   let kubeconfig: pulumi.Input<string> = "";
   let problem: Promise<string | undefined> | undefined;
-  const hook = refusalHook(`${cluster}-late-${check}`, async ({ urn }) => {
+  const hook = refusalHook(check, `${cluster}-late-${check}`, async ({ urn }) => {
     if (!appliesTo(urn)) return undefined;
     problem ??= whenKnown(pulumi.output(kubeconfig)).then(problemOf);
     return problem;

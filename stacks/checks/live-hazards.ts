@@ -1,8 +1,9 @@
 /** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
 import { isNetworkObject } from "../../catalogue/plan/network-installers.ts";
 import { renameHint } from "../../components/downstream-clusters/misnamed-control-planes.ts";
-import { ConfigError, clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
+import { describe } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { releaseOf } from "../../operations/clients/persistent-volumes.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -10,6 +11,7 @@ import { schedulingWarnings } from "./fixed-settings.ts";
 import { type Hazard, splitHazards } from "./hazards.ts";
 import { possiblePlugins, runningChartProblem } from "./network-plugin.ts";
 import { podFamilyHazards } from "./pod-families.ts";
+import { settingsVerdict } from "./settings-verdict.ts";
 
 type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Hazard[] | Error>;
 
@@ -51,18 +53,15 @@ const checks: Record<string, Check> = {
   "the names of downstream control planes before they are replaced": renameHazards,
 };
 
-/**
- * Returns warnings. A preview can run without access to the cluster.
- * @throws ConfigError if the run would do harm, or if an `up` cannot check that
- */
+/** Refuses a run that would do harm, and an `up` that cannot check that. A preview can run without access to the cluster. */
 export async function checkLiveHazards(
   stack: string,
   plan: ClusterPlan,
   deployed: Deployed,
   isPreview: boolean,
   live: LiveFacts = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60),
-): Promise<string[]> {
-  if (!deployed.isBootstrapped) return [];
+): Promise<{ verdict: Verdict; warnings: string[] }> {
+  if (!deployed.isBootstrapped) return { verdict: allowed, warnings: [] };
   const found = Object.entries(checks).map(async ([subject, check]): Promise<Hazard[]> => {
     const result = await check(plan, deployed, live);
     if (!(result instanceof Error)) return result;
@@ -70,6 +69,5 @@ export async function checkLiveHazards(
     return [{ problem: { path: "", message: `cannot check ${subject}: ${result.message}`, hint }, isNew: !isPreview }];
   });
   const { refused, tolerated } = splitHazards((await Promise.all(found)).flat());
-  if (refused.length > 0) throw new ConfigError(locate(refused, stackFileName(stack), clusterKey));
-  return tolerated.map(describe);
+  return { verdict: settingsVerdict(stack, refused), warnings: tolerated.map(describe) };
 }

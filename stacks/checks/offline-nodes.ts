@@ -43,7 +43,7 @@ export async function offlineProblem(context: Context): Promise<string | undefin
   const found = await Promise.all(checks.map((check) => whileAnswering(check).catch(() => undefined)));
   // `up` repeats the checks before its first change, and then waits for a machine that boots.
   for (const problem of found.flatMap((problems) => problems ?? []))
-    warn(problem, meaningOf(refused(problem, { isProvisional: true })));
+    warn(problem, meaningOf({ ...refused(problem, { isProvisional: true }), guard: "offline-nodes" }));
   const verdict = unknown("cannot check the nodes that are or were offline; `up` does");
   if (found.includes(undefined)) warn(verdict.text, { verdict, effects: ["unknown"] });
   return undefined;

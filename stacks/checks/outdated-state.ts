@@ -1,10 +1,10 @@
 /** Detects a state that does not describe the running cluster: an old copy, or that of an earlier cluster with its name. */
 
-import { RunError } from "@pulumi/pulumi";
 import { cli, cliWithoutStack, settingsPlace } from "../../config/command-name.ts";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
 import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
@@ -14,16 +14,16 @@ import type { Guest } from "./vm-id-conflicts.ts";
 const remedy = () =>
   `\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
 
-/** @throws RunError if Pulumi would change another cluster, or create a second one next to the running one */
-export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<void> {
+/** Refuses a state with which Pulumi would change another cluster, or create a second one next to the running one */
+export async function stateVerdict({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<Verdict> {
   const { talosconfig, isBootstrapped, nodes } = deployed;
-  if (!talosconfig || !isBootstrapped) return;
+  if (!talosconfig || !isBootstrapped) return allowed;
   const cluster = { ...clusterInState(deployed, facts.name), talos: facts.release.talos };
   const answers = await ownershipOf(cluster, controlPlanesOf(cluster.nodes));
   const namesOf = (wanted: string) => [...answers].flatMap(([name, ownership]) => (ownership === wanted ? name : []));
-  if (namesOf("own").length > 0) return;
+  if (namesOf("own").length > 0) return allowed;
   if (namesOf("foreign").length > 0) {
-    throw new RunError(
+    return refused(
       `the state of this stack belongs to another cluster than the one that runs, probably an earlier ${facts.name}: ` +
         `its credentials are not accepted by ${namesOf("foreign").join(", ")}; nothing was changed; ${remedy()}`,
     );
@@ -33,14 +33,14 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
     ({ name, role, vm }) =>
       role === "controlplane" && (vm ? !guests.some(({ vmId }) => vmId === vm.vmId) : answers.get(name) === "empty"),
   );
-  if (!isLost && namesOf("empty").length === 0) return;
+  if (!isLost && namesOf("empty").length === 0) return allowed;
   const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);
   const members = await membersAt(cluster, hostOfEndpoint(facts.addresses.endpoint));
   const known = [...nodes.keys(), ...facts.nodes.map(({ name }) => name)];
   const isKnown = (name: string) => known.some((each) => each === name || shortName(each) === name);
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
-  if (others.length === 0) return;
-  throw new RunError(
+  if (others.length === 0) return allowed;
+  return refused(
     `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor ${settingsPlace()} has ` +
       `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${remedy()}, and use the current stack file`,
   );

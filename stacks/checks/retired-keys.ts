@@ -1,12 +1,13 @@
 import type { StackReference } from "@pulumi/pulumi";
 import { keysIn } from "../../config/public-keys.ts";
+import { refusedIf } from "../../facts/verdict.ts";
 import {
   type KeyHistory,
   type KeySettings,
   retiredAfter,
   retiredProblem,
 } from "../../operations/backup/retired-keys.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 
 /**
@@ -22,7 +23,7 @@ export async function checkRetiredKeys(
   const ofSite = settings && shared ? keysIn((await shared.getOutputDetails("retiredKeys")).value) : [];
   const isDeployed = (key: string): boolean => history.deployed.includes(key);
   const problem = retiredProblem([...history.retired, ...ofSite.filter((key) => !isDeployed(key))], settings);
-  if (problem) await rejectUnlessDestroyed(`${stack}-retired-key`, problem);
+  await enforceOnPlan(stack, "retired-key", refusedIf(problem));
   const warning = !problem && retiredProblem(ofSite, settings);
   if (warning) hookLog("warn")(warning);
   return retiredAfter(history, settings);

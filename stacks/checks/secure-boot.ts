@@ -1,13 +1,6 @@
 /** Asks bare-metal machines whether they use Secure Boot. The state of an imported cluster can deny it although they do. */
 import { isDeepStrictEqual } from "node:util";
-import {
-  type ClusterConfig,
-  ConfigError,
-  clusterKey,
-  locate,
-  type Release,
-  stackFileName,
-} from "../../config/index.ts";
+import type { ClusterConfig, Problem, Release } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Confirmed } from "../../facts/observed.ts";
 import { askDeployed } from "../../operations/nodes/ask-deployed.ts";
@@ -30,8 +23,8 @@ export async function withConfirmedSecureBoot<T extends Deployed>(
   return corrected(deployed, names, release);
 }
 
-/** @throws ConfigError if a machine with Secure Boot would be upgraded to an unsigned system */
-export async function refuseUnsignedUpgrade(stack: string, plan: ClusterPlan, deployed: Confirmed): Promise<void> {
+/** Returns the machines with Secure Boot that would be upgraded to an unsigned system. */
+export async function unsignedUpgradeProblems(plan: ClusterPlan, deployed: Confirmed): Promise<Problem[]> {
   const { nodes, release } = plan.facts;
   const isNewRelease = (["talos", "kernelArguments"] as const).some(
     (key) => !isDeepStrictEqual(deployed.release?.[key] ?? release[key], release[key]),
@@ -45,8 +38,7 @@ export async function refuseUnsignedUpgrade(stack: string, plan: ClusterPlan, de
     upgraded.map(({ name }) => name),
     release,
   );
-  const problems = fixedImageProblems(found, { ...plan, requirements: [] }, upgraded);
-  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+  return fixedImageProblems(found, { ...plan, requirements: [] }, upgraded);
 }
 
 async function corrected<T extends Deployed>(deployed: T, names: readonly string[], { talos }: Release): Promise<T> {

@@ -1,13 +1,13 @@
 /** A pause plans the cluster with its previous release, which only a successful `up` records. */
 import { installerOf } from "../../components/talos-image/image-plan.ts";
-import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
-import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
+import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import { runsInstaller } from "../../operations/picture/configured-versions.ts";
 import { contentOf, systemDifference } from "../../operations/picture/running-differences.ts";
 import { runningSystems } from "../../operations/picture/running-release.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { settingsVerdict } from "./settings-verdict.ts";
 
 /**
  * Refuses to upgrade other nodes than the canaries after an import, or after a first `up` that has failed.
@@ -47,5 +47,5 @@ export async function unpausedUpgradeVerdict(
     message: `cannot pause the upgrade, because no successful \`up\` has recorded the cluster's current release: ${changes.join("; ")}`,
     hint: "first run `up` with the release that these nodes run, or remove the setting to upgrade all nodes",
   };
-  return refused(new ConfigError(locate([problem], stackFileName(stack), clusterKey)).message);
+  return settingsVerdict(stack, [problem]);
 }

@@ -4,10 +4,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { type GuardName, guards } from "../../facts/guards.ts";
 import type { Confirmed, Located } from "../../facts/observed.ts";
+import { refused } from "../../facts/verdict.ts";
 import { historyIn } from "../../operations/backup/retired-keys.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
+import { rejectUnlessDestroyed, warnOfEarlyEnd } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
+import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/canaries.ts";
@@ -16,7 +20,7 @@ import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { bucketOf } from "../plan/backups/settings.ts";
-import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
+import { type ClusterPlan, checkCluster, type Existing, planCluster } from "../plan/plan.ts";
 import { expectedSecrets, inheritedKeys } from "../plan/secrets.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn } from "../read/deployed.ts";
@@ -57,6 +61,7 @@ export async function checkedPlan(
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
   if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 
+  if (!args.correctsState) watchRefusals();
   const isPreview = pulumi.runtime.isDryRun();
   const { kind, pause, confirmed }: Target = args.destroying
     ? { kind: "destroy" }
@@ -67,16 +72,17 @@ export async function checkedPlan(
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
   const known = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
-  const first = planCluster(stack, files, known);
+  const planWith = planner(stack, files, isPreview && kind === "up" && deployed.nodes.size > 0);
+  const first = await planWith(known);
   const noPlugin = kind === "up" ? await whyNoPlugin(first, deployed) : undefined;
   if (noPlugin) hookLog("warn")(noPlugin);
   const compared = { ...known, keepsBuiltInBarman: noPlugin !== undefined };
-  const wanted = noPlugin ? planCluster(stack, files, compared) : first;
+  const wanted = noPlugin ? await planWith(compared) : first;
   const changes = kind === "up" ? stagedChanges(wanted, deployed) : [];
   const releaseWait = held && { cause: "the cluster keeps its release" };
   const { heldCharts, warnings } = await holdCharts(wanted.config, changes, readCluster, releaseWait);
   for (const warning of warnings) hookLog("warn")(warning.text, warning);
-  const staged = heldCharts ? planCluster(stack, files, { ...compared, heldCharts }) : wanted;
+  const staged = heldCharts ? await planWith({ ...compared, heldCharts }) : wanted;
   const plan = await withKeptNamespaces(staged, deployed, kind);
   const found = { deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
   await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
@@ -93,6 +99,36 @@ export async function checkedPlan(
     isReleasePaused: pause?.isIdle,
     retiredKeys,
     secrets: readSecrets(expectedSecrets(plan), stack, inherited),
+  };
+}
+
+/**
+ * Returns a function that plans the cluster, and throws a ConfigError with its problems.
+ * @param showsRefusedPlan whether the run continues after refusals that leave a usable plan, and fails at its end
+ */
+function planner(
+  stack: string,
+  files: StackFiles,
+  showsRefusedPlan: boolean,
+): (existing: Existing) => Promise<ClusterPlan> {
+  const reported = new Set<GuardName>();
+  return async (existing) => {
+    if (!showsRefusedPlan) return planCluster(stack, files, existing);
+    const { plan, problems, refusedBy = [] } = checkCluster(stack, files, existing);
+    if (
+      !plan ||
+      !refusedBy.every((guard): guard is GuardName => guard !== undefined && guards[guard].preview === "fails")
+    ) {
+      warnOfEarlyEnd();
+      throw new ConfigError(problems);
+    }
+    for (const guard of refusedBy) {
+      if (reported.has(guard)) continue;
+      reported.add(guard);
+      const own = problems.filter((_, index) => refusedBy[index] === guard);
+      await enforceOnPlan(stack, guard, refused(new ConfigError(own).message));
+    }
+    return plan;
   };
 }
 

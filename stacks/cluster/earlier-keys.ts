@@ -1,8 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../config/command-name.ts";
 import { types } from "../../facts/resource-types.ts";
+import { allowed, refused } from "../../facts/verdict.ts";
 import { earlierKeysIn, earlierKeysName } from "../../operations/backup/earlier-keys.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import type { ClusterRun } from "./run.ts";
 
@@ -20,6 +21,6 @@ export async function keepEarlierKeys(stack: string, { deployed, destroying, rec
   if (!record || destroying) return;
   new EarlierKeysRecord({ ...record, passwords: pulumi.secret(record.passwords) });
   const text = `cluster ${stack} is getting new keys; to finish that, run ${orrery(`recover ${stack} --new-keys --key <file>`)}`;
-  if (record.step === "deleting") await rejectUnlessDestroyed(`${stack}-new-keys`, text);
-  else if (record.step && !recovery) hookLog("warn")(text);
+  await enforceOnPlan(stack, "unfinished-keys", record.step === "deleting" ? refused(text) : allowed);
+  if (record.step === "building" && !recovery) hookLog("warn")(text);
 }

@@ -1,15 +1,15 @@
-/** The checks of a cluster's plan against what runs, in their order. */
+/** The guards that compare a cluster's plan with what runs, in their order. */
 import { join } from "node:path";
 import type { Warning, WarningLog } from "../../facts/effects.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
+import type { GuardName } from "../../facts/guards.ts";
 import type { Confirmed, Located } from "../../facts/observed.ts";
 import { onlineNodes } from "../../facts/offline.ts";
-import { allowed, errorOf, refusedIf, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { allowed, refusedIf, type Verdict } from "../../facts/verdict.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
-import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
+import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
 import {
   definitionWarnings,
@@ -27,10 +27,11 @@ import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
 import { offlineProblem } from "../checks/offline-nodes.ts";
-import { refuseOutdatedState } from "../checks/outdated-state.ts";
+import { stateVerdict } from "../checks/outdated-state.ts";
 import { rehearsalProblem } from "../checks/rehearsal.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
-import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
+import { unsignedUpgradeProblems } from "../checks/secure-boot.ts";
+import { settingsVerdict } from "../checks/settings-verdict.ts";
 import { checkStorageFit } from "../checks/storage-fit.ts";
 import { newVmProblem, undeletableVmFindings } from "../checks/unavailable-hosts.ts";
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
@@ -61,82 +62,60 @@ export interface CheckContext {
   warn: WarningLog;
 }
 
-interface PlanCheck {
-  /** Also names the resource that fails for a refusal. */
-  name: string;
-  runs: readonly RunKind[];
-  /** Returns no verdict if it only warns, or throws the problems of a stack file. */
-  check: (context: CheckContext) => Verdict | undefined | Promise<Verdict> | Promise<void>;
-}
+type PlanGuard = (context: CheckContext) => Verdict | Promise<Verdict>;
 
-const checks: readonly PlanCheck[] = [
-  {
-    name: "state",
-    runs: ["up", "import", "destroy"],
-    check: ({ plan, deployed, guests }) => refuseOutdatedState(plan, deployed, guests),
-  },
-  { name: "rehearsal", runs: ["up", "import"], check: ({ plan }) => refusedIf(rehearsalProblem(plan)) },
-  {
-    name: "conditions",
-    runs: ["up", "import", "destroy"],
-    check: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
-  },
-  {
-    name: "canaries",
-    runs: ["up", "import"],
-    check: ({ deployed, plan, canaries }) => refusedIf(returnProblem(deployed, plan.facts, canaries)),
-  },
-  { name: "hosts", runs: ["up"], check: (context) => refusedIf(placementProblem(context)) },
-  { name: "removed-vms", runs: ["up"], check: checkRemovedVms },
-  {
-    name: "unfit-hosts",
-    runs: ["up"],
-    check: async ({ run, plan, deployed, guests }) =>
-      refusedIf(
-        await unfitHostProblem(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
-      ),
-  },
-  {
-    name: "unpaused-upgrade",
-    runs: ["up"],
-    check: ({ stack, plan, deployed, published }) =>
-      unpausedUpgradeVerdict(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
-  },
-  { name: "offline-nodes", runs: ["up"], check: async (context) => refusedIf(await offlineProblem(context)) },
-  { name: "secure-boot", runs: ["up"], check: checkSecureBoot },
-  { name: "owners", runs: ["up"], check: ({ stack, plan, deployed }) => takeoverVerdict(stack, plan, deployed) },
-  {
-    name: "joining-control-planes",
-    runs: ["up"],
-    check: ({ stack, plan, deployed, run }) => checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
-  },
-  {
-    name: "chart-versions",
-    runs: ["up"],
-    check: async ({ stack, plan, deployed, warn }) => refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
-  },
-  { name: "hazards", runs: ["up"], check: checkHazards },
-  { name: "storage", runs: ["up"], check: checkStorage },
-  { name: "unstarted", runs: ["up"], check: warnOfUnstarted },
-  { name: "disks", runs: ["up", "import"], check: async (context) => refusedIf(await diskProblem(context)) },
-  { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
-  { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
-  {
-    name: "charts",
-    runs: ["up", "import"],
-    check: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
-  },
-  { name: "untested-charts", runs: ["up", "import"], check: warnOfCharts },
-  { name: "dropped-vms", runs: ["up", "import", "destroy"], check: warnOfDroppedVms },
-];
+const planGuards = {
+  state: ({ plan, deployed, guests }) => stateVerdict(plan, deployed, guests),
+  conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
+  rehearsal: ({ plan }) => refusedIf(rehearsalProblem(plan)),
+  canaries: ({ deployed, plan, canaries }) => refusedIf(returnProblem(deployed, plan.facts, canaries)),
+  hosts: (context) => refusedIf(placementProblem(context)),
+  "removed-vms": checkRemovedVms,
+  "unfit-hosts": async ({ run, plan, deployed, guests }) =>
+    refusedIf(await unfitHostProblem(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests)),
+  "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
+    unpausedUpgradeVerdict(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
+  "offline-nodes": async (context) => refusedIf(await offlineProblem(context)),
+  "secure-boot": checkSecureBoot,
+  owners: ({ stack, plan, deployed }) => takeoverVerdict(stack, plan, deployed),
+  "joining-control-planes": ({ stack, plan, deployed, run }) =>
+    checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
+  "chart-versions": async ({ stack, plan, deployed, warn }) =>
+    refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
+  hazards: checkHazards,
+  storage: checkStorage,
+  disks: async (context) => refusedIf(await diskProblem(context)),
+  "running-nodes": findUnfinishedVms,
+  charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
+} satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
 
+type Name = keyof typeof planGuards;
+
+const guardsOf: Record<RunKind, Name[]> = {
+  up: Object.keys(planGuards) as Name[],
+  import: ["state", "conditions", "rehearsal", "canaries", "disks", "running-nodes", "charts"],
+  destroy: ["state", "conditions"],
+};
+
+/** Asks all guards, and fails the run with all refusals. */
 export async function checkPlan(kind: RunKind, context: CheckContext): Promise<void> {
-  const report = verdictLog();
-  for (const { name, check } of checks.filter(({ runs }) => runs.includes(kind))) {
-    const verdict = (await check(context)) ?? allowed;
-    if (stopsRun(verdict)) await rejectUnlessDestroyed(`${context.stack}-${name}`, errorOf(verdict));
-    else report(verdict);
+  const verdicts = new PlanVerdicts(context.stack);
+  for (const name of guardsOf[kind]) {
+    // This guard starts VMs, and the next one downloads charts. A refused update must do neither.
+    if (name === "running-nodes") await verdicts.enforce();
+    await verdicts.ask(name, () => planGuards[name](context));
+    // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
+    if (name === "state" || name === "conditions")
+      await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
   }
+  if (kind === "up") await warnOfUnstarted(context);
+  await verdicts.enforce();
+  context.run.conditions.guardResources(context.deployed);
+  if (kind !== "destroy") {
+    await warnOfSettings(context);
+    await warnOfCharts(context);
+  }
+  warnOfDroppedVms(context);
 }
 
 function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {
@@ -151,14 +130,17 @@ function checkRemovedVms({ plan, deployed, warn }: CheckContext): Verdict {
   return refusedIf(problems.join("\n"));
 }
 
-async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<void> {
-  if (!confirmed) return;
-  await refuseUnsignedUpgrade(stack, plan, confirmed);
-  if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
+async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<Verdict> {
+  if (!confirmed) return allowed;
+  const problems = await unsignedUpgradeProblems(plan, confirmed);
+  if (canaries) problems.push(...(await unsignedUpgradeProblems({ ...plan, facts: canaries.facts }, confirmed)));
+  return settingsVerdict(stack, problems);
 }
 
-async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
-  for (const warning of await checkLiveHazards(stack, plan, deployed, isPreview)) warn(warning);
+async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<Verdict> {
+  const { verdict, warnings } = await checkLiveHazards(stack, plan, deployed, isPreview);
+  for (const warning of warnings) warn(warning);
+  return verdict;
 }
 
 async function checkStorage({ plan, deployed, published, isPreview, warn }: CheckContext): Promise<Verdict> {
@@ -179,9 +161,11 @@ async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise
 }
 
 /** Later checks read the result from `leftovers`. */
-async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<void> {
+async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<Verdict> {
   const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
-  run.leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
+  const { verdict, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
+  run.leftovers.vms = unfinished;
+  return verdict;
 }
 
 async function warnOfSettings(context: CheckContext): Promise<void> {

@@ -8,11 +8,11 @@ import type { MaybeObserved, Observed } from "../../facts/observed.ts";
 import { onlineNodes } from "../../facts/offline.ts";
 import { failureMessage } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { refusedIf, type Verdict } from "../../facts/verdict.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHeld } from "../../machines/proxmox/vm-holds.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
 import type { Purpose } from "../options.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -66,18 +66,12 @@ export class ConditionGuard {
     return this.problemOf(["upgrade"]);
   }
 
-  /**
-   * Refuses what the plan shows, and adds hooks for the changes that only the engine finds. They also fail a preview.
-   */
-  async check(plan: Plan, deployed: Observed): Promise<void> {
+  /** Returns the verdict on what the plan shows. */
+  check(plan: Plan, deployed: Observed): Verdict {
     this.read(deployed);
-    if (this.purpose.destroying) return this.require(["destroy"]);
-    const problem = this.intentsOf(plan, deployed)
-      .map((intent) => this.problemOf(intent))
-      .find(Boolean);
-    if (problem && this.destroyProblem) throw new pulumi.RunError(problem);
-    if (problem) await rejectUnlessDestroyed(`${this.stack}-condition`, problem);
-    if (this.conditions.some(({ stopped }) => stopped)) this.guardResources(deployed);
+    const intents: Intent[] = this.purpose.destroying ? [["destroy"]] : this.intentsOf(plan, deployed);
+    const problem = intents.map((intent) => this.problemOf(intent)).find(Boolean);
+    return refusedIf(problem);
   }
 
   private read(deployed: MaybeObserved): void {
@@ -116,7 +110,9 @@ export class ConditionGuard {
     return intents;
   }
 
-  private guardResources({ nodes }: Observed): void {
+  /** Adds hooks for the changes that only the engine finds. Must follow {@link check}. */
+  guardResources({ nodes }: Observed): void {
+    if (this.purpose.destroying || !this.conditions.some(({ stopped }) => stopped)) return;
     const intentOf = (type: string, name: string): Intent => {
       const node = nodes.get(name);
       if (type === types.configurationApply) return ["up that changes nodes"];
@@ -129,7 +125,7 @@ export class ConditionGuard {
         const problem = this.problemOf(intent(type, name));
         return problem && `${name} was not ${operation}: ${problem}`;
       };
-      return refusalHook(`${this.stack}-may-be-${operation}`, problemOf, "fails");
+      return refusalHook("conditions", `${this.stack}-may-be-${operation}`, problemOf);
     };
     const [create, update] = [hook("created", () => ["up with changes"]), hook("changed", intentOf)];
     pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {

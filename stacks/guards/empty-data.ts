@@ -35,7 +35,7 @@ export function guardEmptyData(plan: CheckedPlan, kubeconfig: pulumi.Output<stri
   if (checks.length === 0) return;
   const hooks = checks.map(({ when, objects, run }, index) => {
     let verdict: Promise<Verdict> | undefined;
-    const hook = guardHook(`${plan.facts.name}-empty-data-${index}`, (step) => {
+    const hook = guardHook("empty-data", `${plan.facts.name}-empty-data-${index}`, (step) => {
       verdict ??= run(step).then((creation) => {
         if (creation.warning) warn(creation.warning);
         return verdictOn(creation);

@@ -21,16 +21,9 @@ import { connectGroups } from "../proxmox-groups.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { writtenConfig } from "../read/stack-config.ts";
-import {
-  keepUnknownImages,
-  neededFiles,
-  problemOfUsers,
-  refuseForeignVms,
-  refuseLostResources,
-  refuseUsedGroups,
-} from "../shared/dependent-clusters.ts";
-import { refuseForeignController } from "../shared/foreign-controller.ts";
+import { keepUnknownImages, neededFiles, problemOfUsers } from "../shared/dependent-clusters.ts";
 import { keyOutputs } from "../shared/key-outputs.ts";
+import { checkSharedPlan } from "../shared/plan-checks.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
 import { ConditionGuard } from "./condition-guard.ts";
@@ -89,11 +82,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   let outputs: Outputs;
   if (stack === sharedStack) {
     const stacks = clusterStacksIn(folder);
-    if (isEmpty(state)) await refuseForeignVms(files.clusters, stacks, proxmox);
+    await checkSharedPlan(files, stacks, proxmox, apiContext, options);
     if (!destroying) {
-      await refuseUsedGroups(files, proxmox, stacks);
-      await refuseLostResources(state, files, proxmox, stacks);
-      if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
       const refused = await refusedReleases(state, files);
       if (refused) pulumi.log.warn(refused);

@@ -23,6 +23,7 @@ import { secretReferences } from "../../config/plain-secrets.ts";
 import { ConfigError, describe, type Problem, problemIf } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
+import type { GuardName } from "../../facts/guards.ts";
 import type { MaybeObserved } from "../../facts/observed.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -46,6 +47,7 @@ import { hazardsOf, splitHazards } from "../checks/hazards.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
 import { networkPluginProblems, uninstalledPluginProblems } from "../checks/network-plugin.ts";
 import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
+import { SettingsGuards } from "../checks/settings-verdict.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
@@ -170,6 +172,8 @@ export function problemsOfOthers(stacks: readonly string[], { shared, clusters }
 interface Checked {
   plan?: ClusterPlan;
   problems: Problem[];
+  /** The guard that has found each problem; undefined for an invalid setting. @default there is no plan */
+  refusedBy?: (GuardName | undefined)[];
 }
 
 /**
@@ -202,18 +206,22 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     return { problems: problems.map((problem) => ({ file, ...problem })) };
   }
   const shared = published ? withPublished(site.shared, published) : site.shared;
+  const { by, guardOf } = new SettingsGuards(stack);
   const addresses = planAddresses(config, shared, stack);
   const { nodes, problems: nodeProblems } = planNodes(config, shared, addresses.plan, deployed?.nodes);
-  const fixed = deployed ? fixedSettingProblems(deployed, config, addresses.plan, nodes) : [];
+  const fixed = deployed ? by("fixed-settings", fixedSettingProblems(deployed, config, addresses.plan, nodes)) : [];
   const keepsItsId = deployed !== undefined && deployed.nodes.size > 0 && fixed.length === 0;
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
-  const moves = deployed ? moveProblems(nodes, shared.proxmox, deployed, existing.groups) : [];
+  const moves = deployed ? by("fixed-settings", moveProblems(nodes, shared.proxmox, deployed, existing.groups)) : [];
   // During an import, the state does not show yet which settings the cluster already has.
   const known = deployed?.urns?.some((urn) => fullTypeOf(urn) === types.unfinishedImport) ? undefined : deployed;
   let problems = [
     ...releaseProblems(config, site.shared, published),
     ...(deployed
-      ? versionProblems(deployed, config, addresses.plan.clusterName, isHeld ? shared : site.shared, published)
+      ? by(
+          "versions",
+          versionProblems(deployed, config, addresses.plan.clusterName, isHeld ? shared : site.shared, published),
+        )
       : []),
     ...addresses.problems,
     ...routerProblems(config, site.shared, addresses.plan),
@@ -223,15 +231,15 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(nodeProblems.length === 0 ? canaryProblems(config, nodes) : []),
     ...fixed,
     ...moves,
-    ...(deployed && moves.length === 0 ? fixedDiskProblems(deployed, config, nodes) : []),
+    ...(deployed && moves.length === 0 ? by("fixed-disks", fixedDiskProblems(deployed, config, nodes)) : []),
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
-    ...(deployed ? removedClusterProblems(deployed, config) : []),
-    ...(deployed ? removedRouterProblems(deployed, config, addresses.plan.clusterName) : []),
-    ...(deployed ? networkPluginProblems(deployed, config, nodes) : []),
+    ...(deployed ? by("removed-clusters", removedClusterProblems(deployed, config)) : []),
+    ...(deployed ? by("removed-router", removedRouterProblems(deployed, config, addresses.plan.clusterName)) : []),
+    ...(deployed ? by("network-plugin", networkPluginProblems(deployed, config, nodes)) : []),
     // If another stack has the same ID, all VM IDs conflict too.
     ...(hasOwnId && guests && !existing.destroying
-      ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed, shared.proxmox)
+      ? by("vm-ids", takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed, shared.proxmox))
       : []),
     // Workers stay on their hosts, which must be known.
     ...(guests ? memoryProblems(stack, { ...site, guests }, nodes) : []),
@@ -243,8 +251,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (!release) return { problems: locate(problems, file, clusterKey) };
   if (deployed) {
     problems.push(
-      ...replacementProblems(deployed, release, nodes),
-      ...interfaceProblems(deployed, config, release, nodes),
+      ...by("versions", replacementProblems(deployed, release, nodes)),
+      ...by("versions", interfaceProblems(deployed, config, release, nodes)),
     );
   }
   const form = formOf(release.talos, deployed?.firstTalos ?? config.kept?.format);
@@ -270,7 +278,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const facts = withOverrides(ofRelease, config);
   // Another ID or suffix, or an invalid network, also changes addresses.
   if (deployed && [...fixed, ...addresses.problems].length === 0)
-    problems.push(...addressChangeProblems(deployed, config, facts));
+    problems.push(...by("addresses", addressChangeProblems(deployed, config, facts)));
   const { addons: chosen, problems: addonProblems } = planWithBarman(
     config,
     (each) => planAddons(each, facts, undefined, target),
@@ -288,9 +296,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       planned.map(({ name }) => name),
     ),
   );
-  if (deployed) problems.push(...dataProblems(deployed, planned));
+  if (deployed) problems.push(...by("addon-data", dataProblems(deployed, planned)));
   // The plan lacks invalid add-ons.
-  if (deployed && addonProblems.length === 0) problems.push(...uninstalledPluginProblems(deployed, config, planned));
+  if (deployed && addonProblems.length === 0)
+    problems.push(...by("network-plugin", uninstalledPluginProblems(deployed, config, planned)));
   const context = { facts, config, shared, requirements: machineRequirements(planned), deployed };
   // Add-ons can load the kernel modules that extensions need.
   const images = planNodeImages(context, deployed);
@@ -339,12 +348,14 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (isNew) problems.push(...unresolved);
   const names = isNew || unresolved.length === 0 ? {} : { nameWarnings: unresolved.map(describe) };
   const { refused, tolerated } = splitHazards(hazardsOf(plan, known, routerAsnProblems(stack, site)));
-  problems.push(...refused);
+  problems.push(...by("harmful-settings", refused));
   // Without the published digests of installers, all machines would seem to change.
-  if (known && published) problems.push(...downstreamMachineProblems(known, plan));
+  if (known && published) problems.push(...by("downstream-settings", downstreamMachineProblems(known, plan)));
+  const reported = withoutRangeEffects(problems, addresses.problems, config);
   return {
     plan: { ...plan, ...names, ...(backups ? { backups } : {}), ...(tolerated.length > 0 ? { tolerated } : {}) },
-    problems: locate(withoutRangeEffects(problems, addresses.problems, config), file, clusterKey),
+    problems: locate(reported, file, clusterKey),
+    refusedBy: reported.map((problem) => guardOf.get(problem)),
   };
 }
 

@@ -7,6 +7,7 @@ import { deployCommand } from "../../config/command-name.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
+import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { filesInDrivesOf } from "../../machines/proxmox/vm-drive.ts";
 import { type Guest, nodesWithVms, vmsOf, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
@@ -32,16 +33,20 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
  * state. Destroying this one later would delete both.
  * @param stacks all cluster stacks with a file. If a program defines a cluster, its VMs are found by the stack's name
  */
-export async function refuseForeignVms(clusters: Clusters, stacks: readonly string[], proxmox: Proxmox): Promise<void> {
-  if (stacks.length === 0) return;
+export async function foreignVmsVerdict(
+  clusters: Clusters,
+  stacks: readonly string[],
+  proxmox: Proxmox,
+): Promise<Verdict> {
+  if (stacks.length === 0) return allowed;
   const guests = await listGuests(proxmox.groups);
   const others = guests.filter(({ tags = [] }) => tags.some((tag) => stacks.includes(tag) && !(tag in clusters)));
   const names = [
     ...Object.entries(clusters).flatMap(([stack, config]) => nodesWithVms(config, config.name ?? stack, guests)),
     ...(await ownVmsIn(others, proxmox.api)),
   ];
-  if (names.length === 0) return;
-  throw new pulumi.RunError(
+  if (names.length === 0) return allowed;
+  return refused(
     `VMs of clusters exist (${names.join(", ")}), but the state of stack "${sharedStack}" is empty: wrong backend? ${wrongBackendHint()}`,
   );
 }
@@ -51,12 +56,12 @@ export async function refuseForeignVms(clusters: Clusters, stacks: readonly stri
  * Sources: github.com/proxmox/pve-network, src/PVE/Network/SDN/Zones.pm (`generate_etc_network_config`): other hosts
  * have no bridges of the zone. github.com/proxmox/qemu-server: a VM does not start without the image in its drive.
  */
-export async function refuseLostResources(
+export async function lostResourcesVerdict(
   state: State,
   { clusters, shared }: StackFiles,
   proxmox: Proxmox,
   stacks: readonly string[],
-): Promise<void> {
+): Promise<Verdict> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
   const zone = deployedZone(state);
@@ -90,28 +95,28 @@ export async function refuseLostResources(
       what === "network" && isRenamed
         ? `restore \`sdn.zone: ${zone.resourceId}\``
         : `deploy their clusters first, which moves them: ${commands}`;
-    throw new pulumi.RunError(
-      `VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${remedy}`,
-    );
+    return refused(`VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${remedy}`);
   }
+  return allowed;
 }
 
 /** Keeps the images and the firewall of a group that has left the stack file while clusters have VMs there. */
-export async function refuseUsedGroups(
+export async function usedGroupsVerdict(
   { clusters, shared }: StackFiles,
   { former }: ProxmoxGroups,
   stacks: readonly string[],
-): Promise<void> {
+): Promise<Verdict> {
   const removed = former.flatMap(({ api }) => api.hosts).filter((host) => !shared.proxmox.hosts[host]);
-  if (removed.length === 0) return;
+  if (removed.length === 0) return allowed;
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   for (const state of [...states, ...(await statesOfPrograms(clusters, stacks))]) {
     const vms = vmsOf(deployedIn(state)).filter(({ host }) => removed.includes(host));
     if (vms.length === 0) continue;
-    throw new pulumi.RunError(
+    return refused(
       `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
+  return allowed;
 }
 
 /**

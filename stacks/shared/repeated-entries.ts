@@ -3,8 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { ConfigError, describe, locate, type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import type { Release } from "../../config/shared.ts";
+import { refusedIf } from "../../facts/verdict.ts";
 import { isSameDevice } from "../../machines/nodes/node-devices.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { type Hazard, splitHazards } from "../checks/hazards.ts";
 import { sharedStack } from "../names.ts";
 
@@ -15,7 +16,8 @@ export async function checkRepeatedEntries(config: SharedConfig, published: Rele
   const located = (problems: Problem[]) => locate(problems, stackFileName(sharedStack), sharedKey);
   const { refused, tolerated } = splitHazards(extensionHazards(config.releases, published));
   for (const problem of located([...tolerated, ...repeatedDevices(config)])) pulumi.log.warn(describe(problem));
-  if (refused.length > 0) await rejectUnlessDestroyed("extensions", new ConfigError(located(refused)).message);
+  const problem = refused.length > 0 ? new ConfigError(located(refused)).message : undefined;
+  await enforceOnPlan(sharedStack, "extensions", refusedIf(problem));
 }
 
 /** Two names for a device can be intended, and the plans of clusters refuse two nodes that use it. */

@@ -9,10 +9,13 @@ type Start = (program: string, args: readonly string[], options: SpawnOptions) =
 
 const { spawn } = childProcess;
 
-/** Starts both tools with a function. Returns a function that restores them. */
-export function replaceTools(start: Start): () => void {
+/**
+ * Starts both tools with a function. Returns a function that restores them.
+ * @param tools pattern for the programs. @default only those on the PATH
+ */
+export function replaceTools(start: Start, tools = /^(talosctl|kubectl)$/): () => void {
   const replacement: Start = (program, args, options) =>
-    ["talosctl", "kubectl"].includes(program) ? start(program, args, options) : spawn(program, args, options);
+    tools.test(program) ? start(program, args, options) : spawn(program, args, options);
   const previous = childProcess.spawn as Start;
   const set = (current: Start) => {
     childProcess.spawn = current as typeof spawn;

@@ -1,5 +1,8 @@
 /** Proves that the data of a running cluster returns from the bucket, before its machines are deleted. */
+
+import { decided } from "../../../facts/guards.ts";
 import { messageOf } from "../../../facts/message.ts";
+import { allowed, enforce, refused, type Verdict } from "../../../facts/verdict.ts";
 import { latestOf, unrelatedWarning } from "../../../operations/backup/data/folders.ts";
 import { methodOf } from "../../../operations/backup/data/methods.ts";
 import { itemId } from "../../../operations/backup/data/record.ts";
@@ -36,10 +39,14 @@ export async function verifyBackups(
     if ("error" in item) failures.push({ item, text: drilledText(item) });
     else found.log(`tested ${drilledText(item)}`);
   }
-  if (failures.length === 0) return;
+  enforce(backupsVerdict(failures));
+}
+
+export function backupsVerdict(failures: readonly Failure[]): Verdict {
   const discard = discardHint(failures.map(({ item }) => item));
   const hint = `nothing was deleted; fix the cause, or to continue without a tested backup, add ${discard}`;
-  throw new Error([...failures.map(({ text }) => text), hint].join("\n"));
+  const problem = [...failures.map(({ text }) => text), hint].join("\n");
+  return decided("new-keys-backups", failures.length > 0 ? refused(problem) : allowed);
 }
 
 /**

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 const openebs = { settings: { defaultClass: true } };
@@ -56,6 +58,47 @@ describe("verdicts of guards in the lab", () => {
       /xcp01.*Talos encrypts only empty partitions/,
       /cannot delete add-on seaweedfs: 1 claim/,
     );
+  });
+
+  it("show the plan and a refused loss of data beside a smaller disk, which fails the preview", async () => {
+    edit({ ...harmless, addons: { openebs }, nodes: { diskGiB: 20 } });
+    const outcome = await site.run("preview x --only");
+    const text = renderOutcome(outcome, site.folder);
+    assert.equal(outcome.ok, false);
+    assert.match(text, /^x: the change is refused \(.*create +VM xwk02/s);
+    assert.deepEqual(
+      outcome.stacks[0].verdicts.flatMap(({ guard = [] }) => guard),
+      ["fixed-disks", "addon-deletion"],
+    );
+    const plain = await pulumiCli(site, ["preview", "--stack", "x"]);
+    assert.notEqual(plain.code, 0);
+    assert.match(plain.output, /xwk02 +create.*x-namespace-seaweedfs +delete/s);
+    for (const each of [text, previewMarkdown(outcome).text, plain.diagnostics]) {
+      for (const reason of ["cannot shrink the disk", "cannot delete add-on seaweedfs"])
+        assert.equal(each.split(reason).length, 2, each);
+    }
+  });
+
+  it("fail a preview for a refused deletion only on request", async () => {
+    edit({ addons: { openebs } });
+    assert.equal((await site.run("preview x --only --fail-on-refusal")).ok, false);
+    for (const value of ["0", "1"]) {
+      const env = (lab) => ({ ...lab, ORRERY_FAIL_ON_REFUSAL: value });
+      const { code, diagnostics } = await pulumiCli(site, ["preview", "--stack", "x"], { env });
+      assert.match(diagnostics, /cannot delete add-on seaweedfs/);
+      assert.equal(code !== 0, value === "1", diagnostics);
+    }
+  });
+
+  it("show a refusal of the plan beside one of a step, and do not stop a destroy", async () => {
+    edit({ workers: { wk: { suffixes: [23] } } });
+    const mark = site.mark();
+    const [up] = (await site.run("up x --only")).stacks;
+    assert.deepEqual(up.verdicts.map(({ guard }) => guard).sort(), ["disks", "node-removal"]);
+    assert.match((await runPulumi(site.folder, "x", "up")).failure, /which was attached by hand/);
+    const { code, output } = await pulumiCli(site, ["destroy", "--stack", "x", "--run-program", "--preview-only"]);
+    assert.equal(code, 0, output);
+    assert.deepEqual(changesSince(mark), []);
   });
 
   it("stop it for the only copy of a volume, and do not record that an upgrade has begun", async () => {

@@ -5,7 +5,7 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../../../catalogue/plan/fixed-settings.ts";
 import { namespacesOf } from "../../../../catalogue/plan/namespaces.ts";
 import { leavesOf } from "../../../../config/leaves.ts";
-import { rejectMovedAddons } from "../../../../fleet/render/removed-files.ts";
+import { movedAddonProblem } from "../../../../fleet/render/removed-files.ts";
 import { addonWarnings } from "../../../../stacks/checks/version-changes.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { variations } from "../../../../tools/charts/variations.ts";
@@ -143,9 +143,9 @@ describe("namespaces of add-ons", () => {
       spec: { destination: { namespace: "tools" } },
     };
     const before = { "clusters/sol/platform/reloader.yaml": JSON.stringify(application) };
-    rejectMovedAddons(before, [planned("sol", "reloader", { namespace: "tools" })]);
-    assert.throws(
-      () => rejectMovedAddons(before, [planned("sol", "reloader")]),
+    assert.equal(movedAddonProblem(before, [planned("sol", "reloader", { namespace: "tools" })]), undefined);
+    assert.match(
+      movedAddonProblem(before, [planned("sol", "reloader")]),
       /cannot move reloader from the namespace tools to reloader/,
     );
   });

@@ -1,34 +1,46 @@
 import assert from "node:assert/strict";
 import { siteBackup } from "../../../../config/backup.ts";
 import { types } from "../../../../facts/resource-types.ts";
-import { requireOwnSecrets, requireUnreachable } from "../../../../fleet/recover/rehearsal.ts";
+import { hostsVerdict, secretsVerdict } from "../../../../fleet/recover/rehearsal.ts";
 import type { ExportedState } from "../../../../fleet/state/format.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
+import { volumeOwnerId } from "../../../../machines/proxmox/pod-volumes.ts";
 import { hostList } from "../../../../machines/proxmox/stored-groups.ts";
 import { rehearsalVariable } from "../../../../operations/backup/rehearsal.ts";
-import { type Machines, requireBegunDeletion } from "../../../../operations/nodes/delete-machines.ts";
+import {
+  deleteMachines,
+  type Machines,
+  requireBegunDeletion,
+  requireDeletableVms,
+} from "../../../../operations/nodes/delete-machines.ts";
 import { rehearsalProblem } from "../../../../stacks/checks/rehearsal.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
+import { apiWith, testGuard } from "../../../support/guards.ts";
 import { freePort } from "../../../support/ports.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("the guards of recover", () => {
   const env = { PROXMOX_VE_API_TOKEN: "token" };
   let host: { url: string; close: () => void };
-  let status: string;
+  let replies: Record<string, object>;
+  let changes: string[];
 
   beforeEach(async () => {
-    status = "running";
+    changes = [];
+    replies = {
+      nodes: [{ node: "a", status: "online" }],
+      resources: [{ type: "qemu", vmid: 102_011, node: "a", name: "lunacp01" }],
+      current: { status: "running" },
+      status: { status: "stopped", exitstatus: "OK" },
+    };
     host = await serveHttp(
-      ({ url = "" }, response) => {
-        const replies: Record<string, object> = {
-          nodes: [{ node: "a", status: "online" }],
-          resources: [{ type: "qemu", vmid: 102_011, node: "a", name: "lunacp01" }],
-          current: { status },
-        };
-        response.end(JSON.stringify({ data: replies[url.replace(/.*\/|\?.*/g, "")] ?? {} }));
+      ({ url = "", method }, response) => {
+        const last = url.replace(/.*\/|\?.*/g, "");
+        if (method !== "GET") changes.push(`${method} ${last}`);
+        if (last === "stop") replies.current = { status: "stopped" };
+        response.end(JSON.stringify({ data: method === "GET" ? (replies[last] ?? {}) : "UPID:a:1" }));
       },
       await freePort(),
     );
@@ -38,23 +50,20 @@ describe("the guards of recover", () => {
     delete process.env[rehearsalVariable];
   });
 
-  it("keep a rehearsal from cleaning up a host of production that answers", async () => {
+  testGuard("rehearsal-hosts", /would change a, because/, async (isHarmful) => {
     const stateWith = (name: string): ExportedState => {
       const urn = `urn:pulumi:shared::orrery::${types.proxmoxProvider}::proxmox-${name}`;
       const outputs = { endpoint: host.url, ssh: hostList([name]) };
       return { deployment: { resources: [{ urn, type: types.proxmoxProvider, custom: true, outputs }] } };
     };
     const serverWith = (name: string) => ({ insecure: false, hosts: { [name]: { endpoint: host.url } } });
-    await assert.rejects(requireUnreachable(stateWith("a"), serverWith("spare"), env), /would change a, because/);
-    await requireUnreachable(stateWith("a"), serverWith("a"), env);
-    await requireUnreachable(stateWith("other"), serverWith("a"), env);
+    if (isHarmful) return hostsVerdict(stateWith("a"), serverWith("spare"), env);
+    return Promise.all(["a", "other"].map((name) => hostsVerdict(stateWith(name), serverWith("a"), env)));
   });
 
-  it("refuse a rehearsal with secrets that only Pulumi Cloud opens", () => {
-    const check = (type: string) => requireOwnSecrets("luna", { deployment: { secrets_providers: { type } } });
-    assert.throws(() => check("service"), /give production's stacks a passphrase/);
-    check("passphrase");
-  });
+  testGuard("rehearsal-secrets", /give production's stacks a passphrase/, (isHarmful) =>
+    secretsVerdict("luna", { deployment: { secrets_providers: { type: isHarmful ? "service" : "passphrase" } } }),
+  );
 
   it("refuse a rehearsal whose job for etcd would get the key of the bucket", () => {
     const shared = { ...testShared(), backup: siteBackup.parse(ownBackupSettings) };
@@ -68,15 +77,43 @@ describe("the guards of recover", () => {
     assert.deepEqual([problemWith(true), problemWith(false)], [undefined, undefined]);
   });
 
-  it("only continue a deletion for new keys without new backups if a VM has stopped", async () => {
-    const machines = {
-      cluster: { name: "luna" },
-      vms: [{ name: "lunacp01", vmId: 102_011, host: "a" }],
+  const machinesWith = (vmId = 102_011) =>
+    ({
+      cluster: { name: "luna", talos: "v1.13.9", nodes: [], talosconfig: async () => "" },
+      vms: [{ name: "lunacp01", vmId, host: "a" }],
       api: async () => new ProxmoxApi({ insecure: false, hosts: { a: { endpoint: host.url } } }, env),
       log() {},
-    } as unknown as Machines;
-    await assert.rejects(requireBegunDeletion(machines), /all its VMs still run/);
-    status = "stopped";
-    await requireBegunDeletion(machines);
+    }) as unknown as Machines;
+
+  testGuard("new-keys-resume", /all its VMs still run/, (isHarmful) => {
+    if (!isHarmful) replies.current = { status: "stopped" };
+    return requireBegunDeletion(machinesWith());
+  });
+
+  /** Checks that a refusal changes nothing, and that the VM is otherwise stopped and deleted. */
+  async function remove(isRefused: boolean, vmId = 102_011): Promise<void> {
+    await deleteMachines(machinesWith(vmId)).finally(() =>
+      assert.deepEqual(changes, isRefused ? [] : ["POST stop", `DELETE ${vmId}`]),
+    );
+  }
+  testGuard("new-keys-vms", /it is protected/, (isHarmful) => {
+    replies.config = { protection: Number(isHarmful) };
+    return remove(isHarmful);
+  });
+  testGuard("new-keys-vms", /owns the volumes of proxmox-csi/, (isHarmful) => {
+    const vmid = isHarmful ? volumeOwnerId : 100;
+    replies.resources = [{ type: "qemu", vmid, node: "a", name: "lunacp01" }];
+    return remove(isHarmful, vmid);
+  });
+  testGuard("new-keys-vms", /host a cannot be read/, (isHarmful) => {
+    const silent = { hosts: [isHarmful ? "a" : "b"], call: () => Promise.reject(new Error("no route to host")) };
+    const api = { groups: [silent, apiWith({ nodes: [{ node: "pve", status: "online" }] })] };
+    return requireDeletableVms({ ...machinesWith(), api: async () => api });
+  });
+
+  it("delete no other VM that has got the ID of a node", async () => {
+    replies.resources = [{ type: "qemu", vmid: 102_011, node: "a", name: "web" }];
+    await deleteMachines(machinesWith());
+    assert.deepEqual(changes, []);
   });
 });

@@ -14,7 +14,8 @@ import { describe as describeProblem } from "../../../../config/problems.ts";
 import { validPart } from "../../../../config/valid-part.ts";
 import type { Deployed, KubernetesObject } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
-import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
+import { requireHarmless } from "../../../../fleet/render/guards.ts";
+import { renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { chartsOfStep } from "../../../../fleet/run/upgrade-charts.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
@@ -77,6 +78,10 @@ function stateOf({ facts, addons }: ClusterPlan): Deployed {
     release: { ...facts.release, name: "stable", since: "2026-01-01T00:00:00Z" },
     outputs: () => ({ addons }),
   };
+}
+
+function rejectHarmfulCommit(stack, plan, earlier, next): void {
+  requireHarmless({ stack, plan, earlier, next, folder: "", leaving: {}, again: {} });
 }
 
 describe("named versions of charts", () => {

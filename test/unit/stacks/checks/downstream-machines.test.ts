@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { rejectHarmfulCommit } from "../../../../fleet/render/harmful-commits.ts";
+import { harmfulCommitProblems } from "../../../../fleet/render/harmful-commits.ts";
 import { downstreamMachineProblems } from "../../../../stacks/checks/downstream-machines.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, checkCluster } from "../../../../stacks/plan/plan.ts";
@@ -56,10 +56,10 @@ describe("new machines of downstream clusters", () => {
     const filesOf = ({ facts, addons, downstream }: ClusterPlan) => repositoryPart(facts, addons, downstream).files;
     const render = (media: object) => {
       const next = planned(media, { delivery: "git" });
-      rejectHarmfulCommit("sol", next, filesOf(planned({}, { delivery: "git" })), filesOf(next));
+      return harmfulCommitProblems("sol", next, filesOf(planned({}, { delivery: "git" })), filesOf(next));
     };
-    render({ workers: 5 });
-    assert.throws(() => render({ controlPlanes: 3 }), /Rename control planes/);
+    assert.deepEqual(render({ workers: 5 }), []);
+    assert.match(JSON.stringify(render({ controlPlanes: 3 })), /Rename control planes/);
   });
 
   it("have the platform nocloud, unless the cluster already has another", () => {

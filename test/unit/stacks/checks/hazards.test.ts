@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
+import { enforce } from "../../../../facts/verdict.ts";
 import { type Access, checkClusters } from "../../../../fleet/doctor/clusters.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../operations/guards/live-facts.ts";
 import { hazardsOf } from "../../../../stacks/checks/hazards.ts";
@@ -11,6 +12,11 @@ import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { check, deploy } from "../plan/images/site.ts";
 
 type Values = Record<string, unknown>;
+
+function obey({ verdict, warnings }): string[] {
+  enforce(verdict);
+  return warnings;
+}
 
 function running(changes: Values): Deployed {
   const { addons } = check(changes).plan;
@@ -172,7 +178,7 @@ describe("harmful settings", () => {
 
 describe("changes that depend on the running cluster", () => {
   const up = (before: Values, next: Values, live: Partial<LiveFacts>, isPreview = false) =>
-    checkLiveHazards("x", check(next).plan, running(before), isPreview, live as LiveFacts);
+    checkLiveHazards("x", check(next).plan, running(before), isPreview, live as LiveFacts).then(obey);
   const lists = {
     ipv4: ["192.168.7.0/24", "192.168.7.1", "10.244.0.0/16", "10.96.0.0/16"],
     ipv6: ["fd00:7::/64", "fd00:7::1", "fd00:244::/56", "fd00:96::/112"],
@@ -246,7 +252,7 @@ describe("changes that depend on the running cluster", () => {
         status: { nodeRef: { name: "one" }, addresses: [{ type: "Hostname", address }] },
       });
       const live = { misnamedMachines: async () => (isMisnamed ? ["one"] : []) } as LiveFacts;
-      return checkLiveHazards("x", check({ ...single, downstream }).plan, deployed, false, live);
+      return checkLiveHazards("x", check({ ...single, downstream }).plan, deployed, false, live).then(obey);
     };
     await assert.rejects(rename("vm"), /remove one from etcd too early/);
     assert.deepEqual(await rename("one"), []);

@@ -4,6 +4,7 @@ import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.t
 import { objectResourceName } from "../../../../catalogue/delivery/object-names.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
+import { enforce } from "../../../../facts/verdict.ts";
 import type { LiveFacts } from "../../../../operations/guards/live-facts.ts";
 import { checkLiveHazards } from "../../../../stacks/checks/live-hazards.ts";
 import { check, deploy } from "../plan/images/site.ts";
@@ -91,7 +92,12 @@ describe("the running network plugin", () => {
     const up = (next: Record<string, unknown>, release: string) => {
       const metadata = { name: "agent", annotations: { "meta.helm.sh/release-name": release } };
       const found: KubernetesObject[] = [{ apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec }];
-      return checkLiveHazards("x", check(next).plan, deployed, false, { workloads: async () => found } as LiveFacts);
+      return checkLiveHazards("x", check(next).plan, deployed, false, {
+        workloads: async () => found,
+      } as LiveFacts).then(({ verdict, warnings }) => {
+        enforce(verdict);
+        return warnings;
+      });
     };
     await assert.rejects(up(withOwn({}), "net"), /addons\.net: is the network plugin/);
     assert.deepEqual(await up(withOwn({}), "other"), []);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "mocha";
-import { ConfigError } from "../../../../config/problems.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { checkRunningNodes } from "../../../../stacks/checks/running-nodes.ts";
 import type { Guest } from "../../../../stacks/checks/vm-id-conflicts.ts";
@@ -31,13 +30,9 @@ describe("checkRunningNodes", () => {
     wanted = plan,
   ): Promise<string[]> {
     const state = { nodes: new Map(), clusterNames: ["luna"], hasSecrets: true, urns: [], ...deployed };
-    try {
-      unfinished = (await checkRunningNodes("luna", wanted, state, guests, start, groups)).map(({ name }) => name);
-    } catch (error) {
-      assert.ok(error instanceof ConfigError, String(error));
-      return error.message.split("\n").slice(1);
-    }
-    return [];
+    const { verdict, unfinished: vms } = await checkRunningNodes("luna", wanted, state, guests, start, groups);
+    unfinished = vms.map(({ name }) => name);
+    return verdict.kind === "refused" ? verdict.text.split("\n").slice(1) : [];
   }
 
   describe("for VMs that are not in the state", () => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { describe, it } from "mocha";
 import { packChart } from "../../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../../config/load.ts";
+import { enforce } from "../../../../facts/verdict.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { provideCharts, releasedCharts } from "../../../../stacks/plan/charts.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
@@ -39,7 +40,7 @@ describe("charts of a cluster's releases", () => {
     const folder = mkdtempSync(join(tmpdir(), "orrery-vendor-"));
     const plan = planCluster("luna", files);
     const addons = plan.addons.filter(({ name }) => name === "cert-manager");
-    const provide = () => provideCharts({ ...plan, addons }, folder, () => "v1.21.1");
+    const provide = () => provideCharts({ ...plan, addons }, folder, () => "v1.21.1").then(enforce);
     replyTo({});
     try {
       await assert.rejects(provide(), /or copy the archive to \S+\.tgz$/);

@@ -4,15 +4,18 @@ import { describe, it } from "mocha";
 import { messageOf } from "../../../../facts/message.ts";
 import { types } from "../../../../facts/resource-types.ts";
 import { urnOf } from "../../../../facts/urn.ts";
+import { enforce } from "../../../../facts/verdict.ts";
 import {
+  foreignVmsVerdict,
   keepUnknownImages,
+  lostResourcesVerdict,
   neededFiles,
   type Proxmox,
   problemOfUsers,
-  refuseForeignVms,
-  refuseLostResources,
-  refuseUsedGroups,
+  usedGroupsVerdict,
 } from "../../../../stacks/shared/dependent-clusters.ts";
+import { checkSharedPlan } from "../../../../stacks/shared/plan-checks.ts";
+import { apiWith, testGuard } from "../../../support/guards.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
@@ -115,7 +118,7 @@ describe("clusters that use the stack shared", () => {
 
   it("keep a host with its own endpoint if a program defines them", async () => {
     const groups = { former: [{ api: { hosts: ["attic"] } }] };
-    const check = () => refuseUsedGroups({ shared: testShared(), clusters }, groups, ["app"]);
+    const check = () => usedGroupsVerdict({ shared: testShared(), clusters }, groups, ["app"]).then(enforce);
     await assert.rejects(
       checked(check, [], ["app"]),
       /attic is no longer in proxmox.hosts, but still has the VMs of terracp01/,
@@ -129,7 +132,7 @@ describe("clusters that use the stack shared", () => {
   it("prevent the creation of a second shared stack from an empty state", async () => {
     const refusal = (vms: object[]) =>
       checked(async (proxmox) => {
-        await refuseForeignVms(clusters, ["luna", "sol", "terra", "home"], proxmox);
+        await foreignVmsVerdict(clusters, ["luna", "sol", "terra", "home"], proxmox).then(enforce);
         return "accepted";
       }, vms);
     assert.equal(await refusal([vm(102_011, "web"), foreign]), "accepted");
@@ -161,7 +164,9 @@ describe("clusters that use the stack shared", () => {
       const { pve01: _, ...hosts } = shared.proxmox.hosts;
       const files = { shared: { ...shared, proxmox: { ...shared.proxmox, hosts } }, clusters: {} };
       const refusal = (proxmox: Proxmox) =>
-        refuseLostResources({ zone }, files, proxmox, []).then(() => undefined, messageOf);
+        lostResourcesVerdict({ zone }, files, proxmox, [])
+          .then(enforce)
+          .then(() => undefined, messageOf);
       const message = `VMs on pve01 would lose their network (${guest.name}); deploy their clusters first, which moves them: pulumi up -s <stack>`;
       assert.equal(await checked(refusal, [guest]), isKept ? message : undefined);
     });
@@ -182,7 +187,9 @@ describe("clusters that use the stack shared", () => {
       [[], live],
     ]) {
       const refusal = (proxmox: Proxmox) =>
-        refuseLostResources(state, files, { ...proxmox, api: client }, stacks).then(() => "accepted", messageOf);
+        lostResourcesVerdict(state, files, { ...proxmox, api: client }, stacks)
+          .then(enforce)
+          .then(() => "accepted", messageOf);
       assert.match(await checked(refusal, [terracp01], stacks), /would lose their boot image \(terracp01\)/);
     }
   });
@@ -209,7 +216,9 @@ describe("clusters that use the stack shared", () => {
       file.datastoreId = storage;
       return checked(
         async (proxmox) => {
-          await refuseLostResources(state, files, proxmox, []).catch(({ message }) => assert.fail(message));
+          await lostResourcesVerdict(state, files, proxmox, [])
+            .then(enforce)
+            .catch(({ message }) => assert.fail(message));
           return "accepted";
         },
         [lunacp01],
@@ -230,4 +239,29 @@ describe("clusters that use the stack shared", () => {
     assert.equal(await refusal("vlan", { storage: "files", zone: "prod" }, "pve02"), "accepted");
     assert.equal(await refusal("vlan", { storage: "disks" }, "pve02"), "accepted", "in no drive");
   });
+});
+
+describe("the guards of the stack shared", () => {
+  const zone = { type: types.sdnZone, outputs: { resourceId: "evpnz1", nodes: ["pve01"] } };
+  function up({ state = { zone }, sdn = {}, vms = [], former = [], controllers = [] }) {
+    const files = {
+      shared: testShared({ sdn }),
+      clusters: { luna: testCluster({ id: 102, network: { mode: "sdn" } }, "luna") },
+    };
+    const context = { state, api: apiWith({ controllers }) };
+    return checked((proxmox) => checkSharedPlan(files, ["luna", "app"], { ...proxmox, former }, context, {}), vms, [
+      "app",
+    ]);
+  }
+
+  testGuard("foreign-vms", /wrong backend/, (isHarmful) => up({ state: {}, vms: [isHarmful ? lunacp01 : foreign] }));
+  testGuard("used-hosts", /still has the VMs of terracp01/, (isHarmful) =>
+    up({ former: [{ api: { hosts: [isHarmful ? "attic" : "cellar"] } }] }),
+  );
+  testGuard("used-resources", /would lose their network/, (isHarmful) =>
+    up({ sdn: { zone: "prod" }, vms: [isHarmful ? lunacp01 : foreign] }),
+  );
+  testGuard("foreign-controller", /Orrery did not create it/, (isHarmful) =>
+    up({ controllers: [{ controller: isHarmful ? testShared().sdn.controller : "bgp" }] }),
+  );
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { describe as sentence } from "../../../../../config/problems.ts";
-import { rejectMoves } from "../../../../../fleet/render/removed-files.ts";
+import { formProblem } from "../../../../../fleet/render/removed-files.ts";
 import { repositoryPart } from "../../../../../stacks/plan/git-repository.ts";
 import { checkCluster, planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
@@ -161,10 +161,11 @@ describe("services of downstream clusters", () => {
       const { facts, addons, downstream } = planned({ delivery: "git", takesOver });
       return repositoryPart(facts, addons, downstream).files;
     };
-    rejectMoves(rendered(false), rendered(true));
-    assert.throws(() => rejectMoves(rendered(true), rendered(false)), {
-      message: /^cannot change takesOver of media while Git applies it, because Argo CD would delete all machines/,
-    });
+    assert.equal(formProblem(rendered(false), rendered(true)), undefined);
+    assert.match(
+      formProblem(rendered(true), rendered(false)),
+      /^cannot change takesOver of media while Git applies it, because Argo CD would delete all machines/,
+    );
   });
 });
 

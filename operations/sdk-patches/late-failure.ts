@@ -1,0 +1,19 @@
+/**
+ * Fails a preview after the engine has planned all steps. A program that throws would hide the deletions, because the
+ * engine only plans them for a program that succeeds. But it waits for the program's end, and also fails for a late error.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`resmon.Cancel`);
+ * sdk/nodejs/automation/server.ts (`hasErrors`); sdk/nodejs/cmd/run/index.ts (`beforeExitHandler`).
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { errorWasReported, isProgramProcess } from "./program-process.ts";
+
+/** Must not be called in an update, which would make all its changes first. */
+export function failAfterPlan(error: string): void {
+  void pulumi.log.error(error);
+  // In its own process, the SDK ignores logged errors. It skips the deletions if the exit code is set any earlier.
+  if (isProgramProcess()) process.off("exit", setExitCode).on("exit", setExitCode);
+}
+
+function setExitCode(): void {
+  process.exitCode ||= errorWasReported;
+}

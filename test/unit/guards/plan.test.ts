@@ -1,0 +1,293 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CustomResource } from "@pulumi/pulumi";
+import { archivePath, packChart } from "../../../catalogue/charts/archive.ts";
+import { types } from "../../../facts/resource-types.ts";
+import { urnOf } from "../../../facts/urn.ts";
+import { refused } from "../../../facts/verdict.ts";
+import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
+import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
+import { checkRetiredKeys } from "../../../stacks/checks/retired-keys.ts";
+import { keepEarlierKeys } from "../../../stacks/cluster/earlier-keys.ts";
+import { checkPlan } from "../../../stacks/cluster/plan-checks.ts";
+import { ConditionGuard } from "../../../stacks/guards/condition-guard.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { checkRepeatedEntries } from "../../../stacks/shared/repeated-entries.ts";
+import { apiWith, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
+import { runMocked } from "../../support/mocks.ts";
+import { replyTo, restoreNetwork } from "../catalogue/charts/server.ts";
+import { check, deploy, machine, sharedWith } from "../stacks/plan/images/site.ts";
+
+describe("the guards of a cluster's plan", () => {
+  const replies = toolReplies();
+  const worker = { workers: { wk: { count: 1 } } };
+  const rook = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, types.helmRelease], "x-rook-ceph");
+  let folder: string;
+  let started: string[];
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-guards-"));
+    started = [];
+    replyTo({});
+  });
+  afterEach(() => {
+    restoreNetwork();
+    rmSync(folder, { recursive: true });
+    delete process.env[rehearsalVariable];
+  });
+
+  /** Checks an `up` from the settings `before` to `next`. The plan only has the named add-on. */
+  function up({
+    before = {},
+    next = before,
+    release = {},
+    state = {},
+    nodes = {},
+    api = {},
+    guests = [],
+    addon = "",
+    hasChart = true,
+    isPreview = false,
+    updatesChart = false,
+  }): Promise<void> {
+    const deployed = { ...deploy(before), ...state };
+    for (const [name, changes] of Object.entries(nodes)) Object.assign(deployed.nodes.get(name), changes);
+    const { plan } = check(next, release);
+    plan.addons = plan.addons.filter(({ name }) => name === addon);
+    for (const { chart } of hasChart ? plan.addons : [])
+      writeAtomically(join(folder, archivePath(chart)), packChart(chart.name, chart.version));
+    const leftovers = { vms: [], start: async ({ name }) => started.push(name) };
+    const run = {
+      folder,
+      leftovers,
+      groups: [],
+      apiContext: { api: apiWith(api) },
+      conditions: new ConditionGuard("x", {}, {}),
+    };
+    const published = { releases: plan.shared.releases, images: {} };
+    const context = { stack: "x", plan, run, deployed, confirmed: deployed, guests, published, warn() {} };
+    if (!updatesChart) return withHooks(() => checkPlan("up", { ...context, isPreview }));
+    const program = async (watch: () => void): Promise<void> => {
+      await checkPlan("up", context);
+      watch();
+      new CustomResource(types.helmRelease, "x-rook-ceph", {});
+      // Kubernetes only answers from now on.
+      replies.set(/get namespaces/, {
+        kind: "List",
+        items: [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } }],
+      });
+    };
+    return withHooks(program, "beforeUpdate", { urn: rook });
+  }
+
+  function answerStatus(isForeign: boolean): void {
+    replies.set(/--insecure/, new Error("tls: certificate required"));
+    replies.set(
+      /machinestatus/,
+      isForeign ? new Error("x509: certificate signed by unknown authority") : { spec: { stage: "running" } },
+    );
+  }
+  const credentials = { talosconfig: () => "credentials" };
+  const hostDown = (host: string) => ({ unavailableHosts: new Map([[host, "is offline"]]) });
+  const onSecondHost = { ...worker, overrides: { xwk01: { host: "pve2" } } };
+  const unknownVm = { kind: "VM", vmId: 50_021, name: "xwk01", host: "pve2" };
+
+  testGuard("state", /belongs to another cluster/, (isHarmful) => {
+    answerStatus(isHarmful);
+    return up({ state: credentials });
+  });
+
+  testGuard("conditions", /resume pve/, (isHarmful) =>
+    up({
+      before: worker,
+      release: isHarmful ? { kubernetes: "1.35.13" } : {},
+      nodes: { xwk01: { live: { host: "pve", maintainedHost: "pve" } } },
+    }),
+  );
+
+  testGuard("rehearsal", /would disturb production/, (isHarmful) => {
+    process.env[rehearsalVariable] = "1";
+    const addons = { "external-dns-pihole": { settings: { url: "http://pihole.example.net" } }, reloader: true };
+    return up({ before: { addons }, addon: isHarmful ? "external-dns-pihole" : "reloader" });
+  });
+
+  testGuard("canaries", /cannot return from Talos v1.14.1/, (isHarmful) =>
+    up({
+      before: worker,
+      state: { canaries: { nodes: [isHarmful ? "xcp01" : "xwk01"], release: { talos: "v1.14.1" } } },
+    }),
+  );
+
+  testGuard("hosts", /cannot create the VM of xwk01/, (isHarmful) =>
+    up({ next: onSecondHost, state: hostDown(isHarmful ? "pve2" : "pve") }),
+  );
+
+  testGuard("removed-vms", /cannot delete the VM of xwk01/, (isOffline) =>
+    up({ before: worker, next: {}, nodes: { xwk01: { live: { host: "pve", isOffline } } } }),
+  );
+
+  testGuard("unfit-hosts", /a leftover volume blocks/, (isHarmful) =>
+    up({ next: worker, api: { content: [{ volid: `lvm:vm-${isHarmful ? 50_021 : 100}-cloudinit` }] } }),
+  );
+
+  testGuard("unpaused-upgrade", /cannot pause the upgrade/, (isHarmful) =>
+    up({
+      before: { ...worker, rollout: { canaries: isHarmful ? ["xwk01"] : ["xwk01", "xcp01"] } },
+      release: { talos: "v1.13.10" },
+    }),
+  );
+
+  testGuard("offline-nodes", /etcd loses its quorum/, (isHarmful) =>
+    up({
+      before: { controlPlanes: { count: isHarmful ? 3 : 5 }, overrides: { xcp03: { offline: true } } },
+      release: { talos: "v1.13.10" },
+    }),
+  );
+
+  testGuard("secure-boot", /secureBoot/, (secureBoot) => {
+    replies.set(/securitystate/, { metadata: { id: "securitystate" }, spec: { secureBoot } });
+    return up({
+      before: { metal: [machine] },
+      nodes: { box: { image: { extensions: [] } } },
+      release: { talos: "v1.13.10" },
+      state: credentials,
+    });
+  });
+
+  testGuard("owners", /a tool that this stack has installed/, (isHarmful) =>
+    up({
+      next: { provided: ["delivery:flux"] },
+      state: { chartOf: (name) => (isHarmful && name === "flux" ? {} : undefined) },
+    }),
+  );
+
+  const otherPlugin = { provided: ["cni"], addons: { cilium: false } };
+  const joining = { before: otherPlugin, next: { ...otherPlugin, controlPlanes: { count: 3 } } };
+  function runsPlugin(name: string): void {
+    const spec = JSON.stringify({ version: "v1alpha1", machine: {}, cluster: { network: { cni: { name } } } });
+    replies.set(/get machineconfig/, { metadata: { id: "v1alpha1" }, spec });
+  }
+
+  testGuard("joining-control-planes", /would join with other settings/, (isHarmful) => {
+    runsPlugin(isHarmful ? "custom" : "flannel");
+    return up({ ...joining, state: credentials });
+  });
+
+  function rookFrom(version: string): object {
+    const outputs = { name: "rook-ceph", namespace: "rook-ceph", version };
+    const { resources, chartOf } = deployedIn({ [rook]: { type: types.helmRelease, outputs } });
+    return {
+      next: { addons: { "rook-ceph": { chart: { version: "v1.19.0" } } } },
+      addon: "rook-ceph",
+      state: { resources, chartOf },
+    };
+  }
+  testGuard("chart-versions", /has rook-ceph v1.17.0/, (isHarmful) => up(rookFrom(isHarmful ? "v1.17.0" : "v1.18.0")));
+  testGuard("chart-versions", /again when Kubernetes answers/, (isHarmful) => {
+    if (isHarmful) replies.set(/get secrets/, new Error("forbidden"));
+    return up({ ...rookFrom("v1.18.0"), updatesChart: true });
+  });
+
+  testGuard("disks", /cannot read which disks are deleted/, (isHarmful) =>
+    up({
+      before: worker,
+      next: {},
+      nodes: { xwk01: { live: { host: "pve" } } },
+      api: { config: isHarmful ? new Error("forbidden") : {} },
+    }),
+  );
+
+  testGuard("hazards", /cannot check the volumes on control planes/, (isHarmful) => {
+    if (isHarmful) replies.set(/persistentvolumes/, new Error("forbidden"));
+    return up({ next: worker, state: credentials });
+  });
+
+  testGuard("storage", /Longhorn has nodes for only 1 of 2/, (isHarmful) => {
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    const names = ["xwk01", "xwk02"];
+    const lists = {
+      nodes: names.map((name) => ({ metadata: { name }, spec: {}, status })),
+      persistentvolumes: [
+        { metadata: { name: "pv" }, spec: { csi: { driver: "driver.longhorn.io", volumeHandle: "pv" } } },
+      ],
+      persistentvolumeclaims: [{ metadata: { name: "db", namespace: "shop" }, spec: { volumeName: "pv" } }],
+      "volumes.longhorn.io": [
+        { metadata: { name: "pv" }, spec: { numberOfReplicas: 2 }, status: { robustness: "healthy" } },
+      ],
+      "nodes.longhorn.io": names.map((name) => ({
+        metadata: { name },
+        status: { diskStatus: { disk: { diskUUID: name, ...status } } },
+      })),
+      "replicas.longhorn.io": names.map((name) => ({
+        metadata: { namespace: "storage" },
+        spec: { volumeName: "pv", nodeID: name, diskID: name, active: true, healthyAt: "1" },
+      })),
+      daemonsets: [{ metadata: { name: "longhorn-manager" }, spec: { template: { spec: {} } } }],
+    };
+    for (const [type, items] of Object.entries(lists)) replies.set(new RegExp(`get ${type} `), items);
+    const [before, next] = [3, isHarmful ? 1 : 2].map((count) => ({ workers: { wk: { count } } }));
+    return up({ before, next, release: { talos: "v1.13.10" }, state: credentials });
+  });
+
+  testGuard("disks", /scsi5 .* attached by hand/, (isHarmful) =>
+    up({
+      before: worker,
+      next: {},
+      nodes: { xwk01: { live: { host: "pve" } } },
+      api: { config: { [isHarmful ? "scsi5" : "unused0"]: "lvm:vm-50021-disk-5,size=10G" } },
+    }),
+  );
+
+  testGuard("running-nodes", /do not accept its credentials/, (isHarmful) => {
+    if (isHarmful) replies.set(/192\.168\.1\.21 .*machinestatus/, new Error("tls: certificate required"));
+    answerStatus(false);
+    return up({ next: onSecondHost, guests: [unknownVm], state: credentials, isPreview: true });
+  });
+
+  testGuard("charts", /add-on reloader: /, (isHarmful) =>
+    up({ next: { addons: { reloader: true } }, addon: "reloader", hasChart: !isHarmful }),
+  );
+
+  it("name all refusals together, and start no VM after one", async () => {
+    runsPlugin("custom");
+    const next = { ...joining.next, ...onSecondHost };
+    const refusal = up({
+      ...joining,
+      next,
+      state: { ...credentials, ...hostDown("pve2") },
+      guests: [{ ...unknownVm, isOff: true }],
+    });
+    await assert.rejects(refusal, /cannot create the VM of xwk01.*would join with other settings/s);
+    assert.deepEqual(started, []);
+  });
+
+  it("do not let the error of one hide the refusal of another", async () => {
+    const program = async (): Promise<void> => {
+      const verdicts = new PlanVerdicts("x");
+      await verdicts.ask("storage", () => Promise.reject(new Error("no answer")));
+      await verdicts.ask("disks", () => refused("a disk"));
+      await verdicts.enforce();
+    };
+    await assert.rejects(runMocked(program), { message: "a disk\nno answer" });
+  });
+
+  testGuard("unfinished-keys", /is getting new keys/, (isHarmful) => {
+    const record = { type: types.earlierKeys, outputs: { step: isHarmful ? "deleting" : undefined, passwords: [] } };
+    return withHooks(() => keepEarlierKeys("x", { deployed: { resources: () => [record] } }));
+  });
+
+  testGuard("retired-key", /has the retired key age1old/, (isHarmful) =>
+    withHooks(() =>
+      checkRetiredKeys("x", { deployed: [], retired: ["age1old"] }, { publicKey: isHarmful ? "age1old" : "age1new" }),
+    ),
+  );
+
+  testGuard("extensions", /lists the extension .* again/, (isHarmful) => {
+    const config = sharedWith({
+      extensions: ["siderolabs/nonfree-kmod-nvidia-lts", "siderolabs/nonfree-kmod-nvidia-lts"],
+    });
+    return withHooks(() => checkRepeatedEntries(config, isHarmful ? {} : config.releases));
+  });
+});

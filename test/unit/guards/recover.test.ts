@@ -1,0 +1,184 @@
+import assert from "node:assert/strict";
+import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
+import { types } from "../../../facts/resource-types.ts";
+import { urnOf } from "../../../facts/urn.ts";
+import { noSnapshot } from "../../../fleet/backup/commands.ts";
+import { backendVerdict, clusterStep, keysVerdict } from "../../../fleet/recover/decide.ts";
+import { fitVerdicts } from "../../../fleet/recover/fit.ts";
+import { firstStep, withoutBackup } from "../../../fleet/recover/new-keys/decide.ts";
+import { withNewKeys } from "../../../fleet/recover/new-keys/look.ts";
+import { backupsVerdict } from "../../../fleet/recover/new-keys/verify.ts";
+import { machinesVerdict } from "../../../fleet/recover/rehearsal.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { testGuard, toolReplies } from "../../support/guards.ts";
+import { check, clusterWith, machine, sharedWith } from "../stacks/plan/images/site.ts";
+
+describe("the decisions of recover", () => {
+  const replies = toolReplies();
+  const siteWith = (settings: object) => ({ shared: sharedWith(), clusters: { x: clusterWith(settings) } });
+  const remains = (state: string) => ({ hasQuorum: false, nodes: [{ name: "xcp01", role: "controlplane", state }] });
+  const rebuild = { action: "rebuild", etcd: noSnapshot, lostNodes: ["xcp01"] };
+  const pictureWith = (changes: object = {}) => ({
+    stack: { name: "x", engine: { settings: {} } },
+    state: {},
+    outputs: {},
+    deployed: deployedIn({}),
+    stored: { nodes: [{ name: "xcp01", vmId: 50_011 }] },
+    running: async () => ({}),
+    kubeconfig: async () => "kubeconfig",
+    ...changes,
+  });
+
+  testGuard("recover-state", /another deployment/, (isHarmful) =>
+    backendVerdict("x", isHarmful ? "unrelated" : "newer", "file"),
+  );
+  testGuard("recover-keys", /not accepted by xcp01/, (isHarmful) =>
+    keysVerdict("x", { ...remains("foreign"), hasQuorum: !isHarmful }),
+  );
+  testGuard("recover-remains", /data can still be on xcp01/, (isHarmful) =>
+    clusterStep(remains(isHarmful ? "alive" : "lost"), {}),
+  );
+  testGuard("rehearsal-machines", /some of its machines exist/, (isHarmful) =>
+    machinesVerdict("x", isHarmful ? { action: "none" } : rebuild),
+  );
+
+  const fitOf = (picture: object, settings: object, nodes = []) =>
+    fitVerdicts(pictureWith(picture), siteWith(settings), check(settings).plan, {
+      loss: { vms: [], nodes: [] },
+      nodes,
+    });
+  testGuard("recover-removed-nodes", /no longer has xwk01/, (isHarmful) =>
+    fitOf({ stored: { nodes: [{ name: "xwk01" }] } }, {}, [{ name: "xwk01", state: isHarmful ? "alive" : "lost" }]),
+  );
+  testGuard("recover-settings", /use the deployed stack files/, (isHarmful) => {
+    const urn = urnOf(
+      { project: "orrery", stack: "x" },
+      [types.downstreamClusters, types.clusterApiCluster],
+      "x-cluster-media",
+    );
+    const resources = [{ urn, type: types.clusterApiCluster, custom: true, outputs: { metadata: { name: "media" } } }];
+    return fitOf(
+      { state: { deployment: { resources } } },
+      { allowDataLoss: isHarmful ? [] : [downstreamData("media")] },
+    );
+  });
+
+  describe("with --new-keys", () => {
+    const runs = { step: { action: "none" }, warnings: [] };
+    /** @throws Error unless the running cluster would be deleted */
+    async function renew({ settings = {}, picture = {}, request = {}, look = runs }): Promise<string[]> {
+      const session = { request: { newKeys: true, ...request }, files: siteWith(settings) };
+      const { step, newKeys, running, warnings } = await withNewKeys(look, pictureWith(picture), session);
+      if (step.action === "blocked" && !running) throw new Error(step.reason);
+      assert.equal(newKeys, "verify");
+      return warnings;
+    }
+    const management = { outputs: { downstream: { clusters: ["media"] } } };
+    const withTenants = { stored: { nodes: [], hasDownstream: true } };
+
+    testGuard("new-keys-start", /all of its nodes, or none/, (isHarmful) =>
+      renew({ look: isHarmful ? { ...runs, step: { action: "deploy" } } : runs }),
+    );
+    testGuard("new-keys-protected", /it is protected/, (protect) => renew({ settings: { protect } }));
+    testGuard("new-keys-offline", /xwk01 would keep the old keys/, (isHarmful) =>
+      renew({ picture: { running: async () => ({ [isHarmful ? "offline" : "nodes"]: [{ name: "xwk01" }] }) } }),
+    );
+    testGuard("new-keys-bucket", /another bucket/, (isHarmful) => {
+      const backupStore = { ...ownBackupSettings, ...(isHarmful && { bucket: "former" }) };
+      return renew({
+        settings: { addons: { "talos-backup": { settings: ownBackupSettings } } },
+        picture: { outputs: { backupStore } },
+      });
+    });
+
+    testGuard("new-keys-downstream", /lose its downstream clusters media/, (isHarmful) =>
+      renew({ picture: isHarmful ? management : {} }),
+    );
+    testGuard("new-keys-downstream", /lose its downstream clusters shop/, (isHarmful) => {
+      const spec = { controlPlaneRef: { kind: "TalosControlPlane" } };
+      if (isHarmful) replies.set(/get clusters\.cluster/, [{ metadata: { name: "shop", namespace: "shop" }, spec }]);
+      return renew({ picture: withTenants });
+    });
+    testGuard("new-keys-downstream", /cannot list its downstream clusters/, (isHarmful) => {
+      if (isHarmful) replies.set(/get clusters\.cluster/, new Error("forbidden"));
+      return renew({ picture: withTenants });
+    });
+
+    const box = { ...machine, macAddress: "02:00:00:00:00:51", maintenanceAddress: "192.168.1.151" };
+    testGuard("new-keys-metal", /no longer has box/, (isHarmful) =>
+      renew({ settings: { metal: isHarmful ? [] : [box] }, picture: { stored: { nodes: [{ name: "box" }] } } }),
+    );
+    testGuard("new-keys-metal", /box cannot be reset/, (isHarmful) =>
+      renew({ settings: { metal: [isHarmful ? machine : box] } }),
+    );
+    testGuard("new-keys-metal", /Ceph cluster ignores disks/, (isHarmful) =>
+      renew({ settings: { metal: isHarmful ? [box] : [], addons: { "rook-ceph": true } } }),
+    );
+    testGuard("new-keys-metal", /box boots from this cluster/, (isHarmful) =>
+      renew({ settings: { metal: [isHarmful ? { ...machine, macAddress: box.macAddress, netboot: "x" } : box] } }),
+    );
+
+    testGuard("new-keys-data", /--discard shop\/db/, async (isHarmful) => {
+      replies.set(/persistentvolumes /, [{ metadata: { name: "pv" }, spec: {} }]);
+      replies.set(/persistentvolumeclaims/, [
+        { metadata: { name: "db", namespace: "shop" }, spec: { volumeName: "pv" }, status: { phase: "Bound" } },
+      ]);
+      const [warning] = await renew({ request: { discard: [isHarmful ? "shop/other" : "shop/db"] } });
+      assert.match(warning, /shop\/db is deleted without a backup/);
+    });
+    testGuard("new-keys-data", /cannot list its PVCs/, (isHarmful) => {
+      if (isHarmful) replies.set(/persistentvolumeclaims/, new Error("forbidden"));
+      return renew({});
+    });
+
+    const item = { kind: "volume", namespace: "shop", name: "db" };
+    testGuard("new-keys-backups", /nothing was deleted/, (isHarmful) =>
+      backupsVerdict(isHarmful ? [{ item, text: "the bucket is full" }] : []),
+    );
+
+    it("only count a backup that is deployed, and that the new cluster restores", () => {
+      const lost = (planned: object[], deployed: object[]): number =>
+        withoutBackup([item], { plan: { backups: { items: planned } }, outputs: { backups: { items: deployed } } })
+          .length;
+      assert.deepEqual(
+        [lost([item], [item]), lost([item], []), lost([], [item]), lost([{ ...item, startEmpty: true }], [item])],
+        [0, 1, 1, 1],
+      );
+    });
+
+    it("name all refusals together", () =>
+      assert.rejects(
+        renew({ settings: { protect: true }, picture: management }),
+        /is protected.*\nit would lose its downstream/,
+      ));
+
+    const lost = { step: rebuild, warnings: [], findings: { loss: { nodes: ["xcp01"] } } };
+    const blocked = { step: { action: "blocked", reason: "silent" }, warnings: [] };
+    for (const [what, changes, expected] of [
+      ["keep the keys without the option", { request: {} }, "allowed"],
+      ["drop the keys of a lost cluster", { look: lost }, "drop"],
+      ["drop them in each rehearsal", { look: lost, request: {}, isRehearsal: true }, "drop"],
+      ["refuse while one node is left", { look: lost, nodes: ["xcp01", "xwk01"] }, "refused"],
+      ["delete nothing in a rehearsal", { isRehearsal: true }, "refused"],
+      ["delete nothing while a node is in doubt", { look: { ...runs, warnings: ["silent"] } }, "refused"],
+      ["delete nothing with --at", { request: { newKeys: true, at: "1h" } }, "refused"],
+      ["leave a blocked recovery blocked", { look: blocked }, "allowed"],
+      ["continue a deletion", { look: blocked, begun: "deleting" }, "delete"],
+      ["continue no deletion without the option", { look: blocked, begun: "deleting", request: {} }, "refused"],
+      ["test the backups again if the cluster still runs", { begun: "deleting" }, "verify"],
+      ["do not delete the new cluster", { begun: "building" }, "build"],
+    ]) {
+      it(what, () => {
+        const { step, verdict } = firstStep({
+          name: "x",
+          look: runs,
+          nodes: ["xcp01"],
+          request: { newKeys: true },
+          ...changes,
+        });
+        assert.equal(step ?? verdict.kind, expected);
+      });
+    }
+  });
+});

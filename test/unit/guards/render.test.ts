@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { cascade } from "../../../catalogue/delivery/argocd.ts";
+import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
+import { ConfigError } from "../../../config/problems.ts";
+import { requireHarmless } from "../../../fleet/render/guards.ts";
+import { firstLine, repositoryPart } from "../../../stacks/plan/git-repository.ts";
+import { checkCluster } from "../../../stacks/plan/plan.ts";
+import { testGuard } from "../../support/guards.ts";
+import { managementSite } from "./management-site.ts";
+
+describe("the guards of render", () => {
+  const planOf = (changes = {}, media = {}, settings = {}) =>
+    checkCluster("sol", managementSite({ delivery: "git", ...changes }, media, settings)).plan;
+  const filesOf = ({ facts, addons, downstream }) => repositoryPart(facts, addons, downstream).files;
+  const render = (files: object, plan = planOf()) =>
+    requireHarmless({ stack: "sol", plan, folder: "git", earlier: {}, leaving: {}, again: {}, next: {}, ...files });
+  const edit = (media: object, changes = {}) => {
+    const [again, plan] = [filesOf(planOf(changes)), planOf(changes, media)];
+    return render({ again, earlier: again, next: filesOf(plan) }, plan);
+  };
+  const application = (name: string, finalizers = [cascade], namespace = name) => ({
+    [`${name}.yaml`]:
+      firstLine +
+      JSON.stringify({
+        apiVersion: "argoproj.io/v1alpha1",
+        kind: "Application",
+        metadata: { name, finalizers },
+        spec: { destination: { namespace } },
+      }),
+  });
+
+  testGuard("render-delivery", /cannot change the delivery of cert-manager/, (isHarmful) =>
+    render({ leaving: application("cert-manager", isHarmful ? [cascade] : []) }),
+  );
+
+  testGuard("render-data", /cannot remove longhorn/, (isHarmful) =>
+    render({ leaving: application(isHarmful ? "longhorn" : "reloader") }),
+  );
+
+  testGuard("render-clusters", /media: Argo CD would delete all machines/, (isHarmful) =>
+    render(
+      { leaving: filesOf(planOf()) },
+      planOf({ clusters: {} }, {}, { allowDataLoss: isHarmful ? [] : [downstreamData("media")] }),
+    ),
+  );
+
+  testGuard("render-form", /cannot change writeAs of media/, (isHarmful) =>
+    edit(isHarmful ? { writeAs: "tenant-cluster" } : { workers: 5 }),
+  );
+
+  testGuard("render-namespaces", /cannot move reloader/, (isHarmful) =>
+    render(
+      { again: application("reloader", [], isHarmful ? "tools" : "reloader") },
+      planOf({}, {}, { downstream: undefined, addons: { reloader: true } }),
+    ),
+  );
+
+  testGuard("render-versions", /the machines of media cannot move/, (isHarmful) =>
+    edit(isHarmful ? { id: 2 } : { workers: 5 }),
+  );
+
+  testGuard("render-digests", /does not have the digest/, (isHarmful) => {
+    const file = (digest: string) => ({ "a.yaml": `${firstLine}image: example.net/installer:v1${digest}\n` });
+    const pinned = file(`@sha256:${"a".repeat(64)}`);
+    return render({ again: pinned, next: isHarmful ? file("") : pinned });
+  });
+
+  const oldNames = { proxmox: { url: "https://pve.example.net:8006", controlPlaneNames: "machine" } };
+  testGuard("render-settings", /Rename control planes/, (isHarmful) =>
+    edit(isHarmful ? { renewal: 2 } : { workers: 5 }, oldNames),
+  );
+
+  testGuard("render-foreign-files", /was not created by this command/, (isHarmful) =>
+    render({ again: { "a.yaml": isHarmful ? "a: 1" : firstLine } }),
+  );
+
+  it("name all refusals, and keep the kind of error that decides the exit code", () => {
+    assert.throws(() => edit({ renewal: 2 }, oldNames), ConfigError);
+    assert.throws(() => edit({ renewal: 2, id: 2 }, oldNames), {
+      name: "Error",
+      message: /Rename control planes.*cannot move.*Nothing was written$/s,
+    });
+  });
+});

@@ -1,0 +1,380 @@
+import assert from "node:assert/strict";
+import * as pulumi from "@pulumi/pulumi";
+import { backupSecretKey, storeSecretName } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { keepHook } from "../../../catalogue/delivery/deletion-hook.ts";
+import { gitHooks } from "../../../catalogue/delivery/left-in-git.ts";
+import { keepNetworkHook } from "../../../catalogue/delivery/network-hook.ts";
+import { fixedClaimsHook, quorumHook } from "../../../catalogue/delivery/stateful-sets.ts";
+import { usedPoolsHook } from "../../../catalogue/delivery/storage-classes.ts";
+import { removalHooks } from "../../../components/downstream-clusters/deletion-hooks.ts";
+import { SdnResources } from "../../../components/network/sdn-resources.ts";
+import { Network } from "../../../components/network.ts";
+import { types } from "../../../facts/resource-types.ts";
+import { urnOf } from "../../../facts/urn.ts";
+import { serveHttp } from "../../../lab/loopback.ts";
+import { fixedSecretsHook } from "../../../operations/addons/fixed-secrets.ts";
+import { DeletionGuard } from "../../../operations/guards/deletion-guard.ts";
+import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
+import { keepSecrets, machineGuard } from "../../../operations/guards/replacement-hooks.ts";
+import { preflightGuardsOf } from "../../../operations/hooks/guard-hooks.ts";
+import { ConfigurationPreview } from "../../../operations/nodes/configuration-preview.ts";
+import { addNodeGuards } from "../../../operations/nodes/node-preflight.ts";
+import { Removal } from "../../../operations/nodes/removal.ts";
+import { vmHooks } from "../../../operations/nodes/vm-hooks.ts";
+import { guardEmptyData } from "../../../stacks/guards/empty-data.ts";
+import { checkCluster } from "../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
+import { runMocked } from "../../support/mocks.ts";
+import { check, deploy } from "../stacks/plan/images/site.ts";
+import { managementSite } from "./management-site.ts";
+
+describe("the guards of single steps", () => {
+  const replies = toolReplies();
+  const kubeconfig = pulumi.output("kubeconfig");
+  const urn = (name: string, ...chain: string[]): string => urnOf({ project: "orrery", stack: "x" }, chain, name);
+  const stackWith = (...urns: string[]) => new DeployedStack([urn("deletion-guard", types.deletionGuard), ...urns]);
+  const release = (name: string, before: object, values: object) => ({
+    oldInputs: { name, values: before },
+    newInputs: { name, values },
+  });
+  const inGit = (...resources: object[]) =>
+    replies.set(/get applications/, [
+      {
+        apiVersion: "argoproj.io/v1alpha1",
+        kind: "Application",
+        metadata: { name: "apps", namespace: "argocd" },
+        status: { resources },
+      },
+    ]);
+  function bindVolume(namespace: string, spec: object = {}): void {
+    replies.set(/persistentvolumes /, [{ metadata: { name: "pv" }, spec }]);
+    replies.set(/persistentvolumeclaims/, [
+      { metadata: { name: "data", namespace }, spec: { volumeName: "pv" }, status: { phase: "Bound" } },
+    ]);
+  }
+
+  describe("of a cluster", () => {
+    testGuard("destroy", /is protected/, async (isHarmful) => {
+      const deployed = stackWith();
+      const args = {
+        problem: async () => (isHarmful ? "x is protected" : undefined),
+        before: Promise.resolve([]),
+        deployed,
+        isIndivisible: true,
+      };
+      await withHooks(() => new DeletionGuard(args), "beforeDelete").finally(() =>
+        assert.equal(deployed.isDestroyed, !isHarmful),
+      );
+    });
+
+    testGuard("secrets", /cannot be replaced/, (isHarmful) =>
+      callHook(() => keepSecrets("x", isHarmful ? deploy({}) : deployedIn({}))),
+    );
+    testGuard("secrets", /missing from the state/, (isHarmful) =>
+      callHook(() => keepSecrets("x", { nodes: new Map([["xcp01", isHarmful ? { address: "192.168.1.11" } : {}]]) })),
+    );
+
+    const deleteVm = (name: string, { isRegistered = true, isProtected = false, stack = new DeployedStack() }) =>
+      callHook(
+        () => {
+          const { hook, registered } = machineGuard("x", [{ name: "xcp01" }], isProtected, stack);
+          if (isRegistered) registered.add(name);
+          return hook;
+        },
+        { name },
+      );
+    testGuard("machines", /cannot be replaced in place/, (isHarmful) =>
+      deleteVm(isHarmful ? "xcp01" : "xwk01", { isRegistered: false }),
+    );
+    testGuard("machines", /is protected/, (isProtected) => deleteVm("xcp01", { isProtected }));
+    testGuard("machines", /only deleted with its whole cluster/, (isHarmful) =>
+      deleteVm("xcp01", { stack: Object.assign(stackWith(), { isDestroyed: !isHarmful }) }),
+    );
+
+    testGuard("vm-changes", /cannot add a TPM/, (isHarmful) =>
+      runMocked(() => {
+        const { beforeUpdate } = vmHooks("x", { api: apiWith({ config: {} }), site: { stack: "x" } });
+        const oldOutputs = { vmId: 50_011, nodeName: "pve", memory: { dedicated: 4096 } };
+        const newInputs = { ...oldOutputs, memory: { dedicated: 8192 }, ...(isHarmful && { tpmState: {} }) };
+        return preflightGuardsOf(beforeUpdate)[0]({ name: "xcp01", oldOutputs, newInputs });
+      }),
+    );
+
+    const cluster = {
+      name: "x",
+      talos: "v1.13.9",
+      nodes: [{ name: "xcp01", role: "controlplane", address: "192.168.1.11" }],
+      talosconfig: async () => "",
+    };
+    function nodeGuards(next = "") {
+      const [hooks, ofDeletions] = [{ before: {}, rename: {} }, []];
+      const preflight = { needs() {}, beforeDeletions: (guard) => ofDeletions.push(guard) };
+      const nodes = {
+        state: deploy({}),
+        configurations: new Map([["xcp01", pulumi.output(next)]]),
+        deployedStack: { preflight },
+      };
+      const configurationPreview = new ConfigurationPreview({ cluster, machineConfiguration: async () => next });
+      const operations = async () => ({ created: { machines: new Set() }, configurationPreview });
+      addNodeGuards(hooks, nodes, operations, (node) => new Removal({ cluster }).verdict(node));
+      return { change: preflightGuardsOf([hooks.before])[0], remove: ofDeletions[0] };
+    }
+
+    testGuard("node-configuration", /encrypts only empty partitions/, (isHarmful) => {
+      replies.set(/get machineconfig/, { metadata: { id: "v1alpha1" }, spec: "machine: {}" });
+      replies.set(/--dry-run/, "Applied configuration without a reboot");
+      const setting = isHarmful ? "systemDiskEncryption: {state: {provider: luks2}}" : "sysctls: {a: b}";
+      return nodeGuards(`machine: {${setting}}`).change({ name: "xcp01" });
+    });
+
+    testGuard("node-removal", /only copy/, (isHarmful) => {
+      const matchExpressions = [
+        { key: "kubernetes.io/hostname", operator: "In", values: [isHarmful ? "xwk01" : "xcp01"] },
+      ];
+      bindVolume("shop", { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } });
+      return nodeGuards().remove({ name: "xwk01", urn: urn("xwk01", types.talosCluster, types.configurationApply) });
+    });
+  });
+
+  describe("in Proxmox VE", () => {
+    const context = (api: object, deployed = stackWith()) => ({ api: apiWith(api), state: {}, deployed });
+    const vnet = { kind: "vnet", id: "vnet50", values: { zone: "evpn", tag: "10050" } };
+
+    testGuard("record-replacement", /sdn cannot be replaced/, (isHarmful) => {
+      const stored = urn("vnet", types.localCommand);
+      return callHook(() => new SdnResources(context({}, stackWith(stored)), []).objects.hooks.beforeCreate[0], {
+        urn: isHarmful ? stored : `${stored}2`,
+      });
+    });
+
+    testGuard("proxmox-objects", /Orrery did not create it/, (isHarmful) =>
+      withHooks(() =>
+        new SdnResources(
+          context({ vnets: [{ vnet: isHarmful ? "vnet50" : "office", zone: "other" }] }),
+          [],
+        ).objects.add("vnet", vnet),
+      ),
+    );
+
+    testGuard("pending-sdn", /pending changes that Orrery did not make/, (isHarmful) => {
+      const api = { zones: [{ zone: isHarmful ? "office" : "evpn", state: "new" }], all: { fabrics: [], nodes: [] } };
+      return callHook(() => new SdnResources(context(api), ["evpn"]).guards[0]);
+    });
+
+    testGuard("security-group", /security group .* already exists/, async (isHarmful) => {
+      const { addresses, nodes } = check({}).plan.facts;
+      const groups: object[] = [];
+      await withHooks(() => {
+        const network = new Network("x", {
+          addresses,
+          nodes,
+          shared: {},
+          managementRanges: [],
+          firewall: true,
+          proxmox: context({ groups }),
+        });
+        groups.push({ group: isHarmful ? network.securityGroup : "office" });
+      });
+    });
+  });
+
+  describe("of add-ons", () => {
+    const platform = (more: object = {}) => ({
+      cluster: "x",
+      addons: [],
+      allowDataLoss: [],
+      kubeconfig,
+      deployed: stackWith(),
+      ...more,
+    });
+    const namespace = {
+      name: "x-namespace-minio",
+      oldInputs: { apiVersion: "v1", kind: "Namespace", metadata: { name: "minio" } },
+    };
+
+    testGuard("addon-deletion", /cannot delete .*minio: 1 claim/, (isHarmful) => {
+      bindVolume("minio");
+      return callHook(() => keepHook("keep", platform({ allowDataLoss: isHarmful ? [] : ["minio"] })), namespace);
+    });
+
+    it("delete no namespace whose volumes are unknown, even with allowDataLoss", async () => {
+      replies.set(/persistentvolumes/, new Error("forbidden"));
+      for (const allowDataLoss of [[], ["minio"]])
+        await assert.rejects(
+          callHook(() => keepHook("keep", platform({ allowDataLoss })), namespace),
+          /forbidden/,
+        );
+    });
+
+    testGuard("network-replacement", /running network plugin/, (isHarmful) =>
+      callHook(
+        () => keepNetworkHook("keep", new Set(["old", "new"]), stackWith(urn("old", "kubernetes:apps/v1:DaemonSet"))),
+        { name: isHarmful ? "old" : "new" },
+      ),
+    );
+
+    testGuard("claim-changes", /does not change the claims of a StatefulSet/, (isHarmful) => {
+      replies.set(/statefulset/, isHarmful ? "statefulset.apps/openbao" : "");
+      const values = (size: string) => ({ injector: {}, server: { dataStorage: { size } } });
+      return callHook(() => fixedClaimsHook("claims", kubeconfig), release("openbao", values("1Gi"), values("2Gi")));
+    });
+
+    testGuard("addon-quorum", /would wait for the votes/, (isHarmful) => {
+      replies.set(/statefulset/, { spec: { replicas: isHarmful ? 3 : 1 } });
+      const values = (replicas: number) => ({ server: { ha: { replicas } } });
+      return callHook(() => quorumHook("quorum", kubeconfig), release("openbao", values(3), values(1)));
+    });
+
+    testGuard("used-pools", /cannot remove fast/, (isHarmful) => {
+      bindVolume("shop", { storageClassName: isHarmful ? "fast" : "slow" });
+      const before = { cephBlockPools: [{ storageClass: { reclaimPolicy: "Delete", name: "fast" } }] };
+      return callHook(() => usedPoolsHook("pools", kubeconfig), release("rook-ceph-cluster", before, {}));
+    });
+
+    testGuard("encryption-keys", /because it encrypts users/, (isHarmful) => {
+      const metadata = { name: "key", namespace: "login" };
+      const secret = { ...metadata, configKey: "key", keys: { key: "" }, encrypts: { lengths: [3], data: "users" } };
+      const step = {
+        oldInputs: { stringData: { key: "old" } },
+        newInputs: { metadata, stringData: { key: isHarmful ? "new" : "old" } },
+      };
+      return callHook(() => fixedSecretsHook("secrets", [secret], kubeconfig), step);
+    });
+
+    testGuard("empty-data", /would start empty, although generation 1 has its backups/, async (isHarmful) => {
+      const [folder, wal] = ["postgres/x/shop/db-1", "0".repeat(24)];
+      const files = ["base/one/backup.info", `wals/${wal.slice(8)}/${wal}`].map(
+        (key) => `<Contents><Key>${folder}/${key}</Key></Contents>`,
+      );
+      const list = `<ListBucketResult><CommonPrefixes><Prefix>${folder}/</Prefix></CommonPrefixes>${files.join("")}</ListBucketResult>`;
+      const info = `status=DONE\nbegin_wal=${wal}\nend_wal=${wal}\nend_time=2026-01-01 00:00:00`;
+      const bucket = await serveHttp(({ url }, response) => response.end(url.includes("?") ? list : info));
+      const databases = isHarmful ? { generation: 1 } : { generation: 2, restoreFrom: 1 };
+      const { plan } = check({
+        addons: { "talos-backup": { settings: { ...ownBackupSettings, endpoint: bucket.url, databases } } },
+      });
+      const backup = { barmanObjectStore: { s3Credentials: { region: { name: storeSecretName } } } };
+      const database = { kind: "Cluster", metadata: { name: "db", namespace: "shop" }, spec: { backup } };
+      plan.addons.push({ name: "shop", namespace: { name: "shop" }, objectsBefore: [], objects: [database] });
+      await withHooks((watch) => {
+        const secrets = { [backupSecretKey]: pulumi.output("secret") };
+        guardEmptyData({ ...plan, secrets, deployed: {}, deployedStack: stackWith() }, kubeconfig);
+        watch();
+        new pulumi.CustomResource("kubernetes:postgresql.cnpg.io/v1:Cluster", "db", database);
+      }).finally(bucket.close);
+    });
+
+    testGuard("left-in-git", /Application argocd\/apps/, (isHarmful) => {
+      inGit({ kind: "Namespace", name: isHarmful ? "minio" : "shop" });
+      return callHook(() => gitHooks("x", platform(), ["delivery:argocd"]).remove, namespace);
+    });
+  });
+
+  describe("of downstream clusters", () => {
+    const metadata = { name: "media", namespace: "media" };
+    const cluster = { apiVersion: "cluster.x-k8s.io/v1beta2", kind: "Cluster", metadata };
+    const place = { group: "cluster.x-k8s.io", kind: "Cluster", ...metadata };
+    const namespace = { oldInputs: { kind: "Namespace", metadata: { name: "media" } } };
+    const planWith = (changes = {}) => checkCluster("sol", managementSite(changes)).plan;
+    /** Calls the hook with this name. */
+    const call = (name: string, step: object, args: object = {}) =>
+      callHook(
+        () =>
+          Object.values(
+            removalHooks("sol", {
+              ...planWith(),
+              addons: [{ provides: ["delivery:argocd"], objects: [] }],
+              kubeconfig,
+              deployed: stackWith(),
+              ...args,
+            }),
+          )
+            .flatMap((binding) => Object.values(binding).flat())
+            .find((hook) => hook.name === `sol-${name}`),
+        step,
+      );
+    const objectOf = (kind: string) =>
+      planWith()
+        .downstream.clusters[0].steps.flat()
+        .find((each) => each.kind === kind);
+
+    testGuard("object-replacement", /all machines of cluster media would be deleted/, (isHarmful) => {
+      const stored = urn("sol-cluster-media", types.clusterApiCluster);
+      return call(
+        "keep-downstream",
+        { urn: stored, newInputs: cluster },
+        { deployed: isHarmful ? stackWith(stored) : stackWith() },
+      );
+    });
+
+    testGuard("taken-back", /would delete it when its file is removed/, (isHarmful) => {
+      inGit(place);
+      const annotations = isHarmful ? {} : { "argocd.argoproj.io/sync-options": "Prune=false" };
+      replies.set(/get Cluster\./, [{ ...cluster, metadata: { ...metadata, annotations } }]);
+      return call("still-in-git", { newInputs: cluster });
+    });
+
+    testGuard("second-cluster", /does not know its VMs media-a/, (isHarmful) => {
+      const vmid = objectOf("ProxmoxMachineTemplate").spec.template.spec.vmIDRange.start;
+      const resources = [
+        { type: "qemu", vmid, node: "pve", name: "media-a", tags: "media;orrery-template;talos;workers" },
+      ];
+      replies.set(/proxmoxmachines/, isHarmful ? [] : [{ metadata: { name: "media-a" } }]);
+      return call("second-cluster", { newInputs: cluster }, { proxmox: apiWith({ resources }) });
+    });
+
+    testGuard("downstream-machines", /only copy/, (isHarmful) => {
+      const { downstream } = checkCluster("sol", managementSite({}, { replace: ["media-workers-a"] })).plan;
+      const labels = { "cluster.x-k8s.io/cluster-name": "media" };
+      replies.set(/get machines/, [
+        {
+          metadata: { name: "media-workers-a", namespace: "media", labels },
+          spec: { clusterName: "media" },
+          status: { nodeRef: { name: "media-workers-a" } },
+        },
+      ]);
+      replies.set(/get secret/, { data: { value: btoa("kubeconfig") } });
+      const matchExpressions = [
+        { key: "kubernetes.io/hostname", operator: "In", values: [`media-workers-${isHarmful ? "a" : "b"}`] },
+      ];
+      bindVolume("shop", { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } });
+      return call(
+        "new-machines",
+        { name: "sol-media-replace", early: { storedKubeconfig: "kubeconfig" } },
+        { downstream },
+      );
+    });
+
+    testGuard("downstream-deletion", /Application argocd\/apps/, (isHarmful) => {
+      if (isHarmful) inGit(place);
+      return call(
+        "cluster-api-goes",
+        { oldInputs: cluster, early: { storedKubeconfig: "kubeconfig" } },
+        { downstream: undefined },
+      );
+    });
+
+    testGuard("downstream-namespace", /cannot delete namespace media: 1 claim/, (isHarmful) => {
+      bindVolume(isHarmful ? "media" : "shop");
+      return call("refuse-full", namespace, { downstream: undefined });
+    });
+
+    testGuard("downstream-namespace", /the cluster media still exists/, (isHarmful) => {
+      if (isHarmful) replies.set(/get clusters/, cluster);
+      return call("refuse-full", namespace, { downstream: undefined });
+    });
+
+    testGuard("downstream-objects", /it is still planned/, (isHarmful) =>
+      call("keep-wanted", { oldInputs: objectOf("MachineDeployment") }, isHarmful ? {} : { downstream: undefined }),
+    );
+    testGuard("downstream-objects", /before Git has created it/, (isHarmful) =>
+      call(
+        "keep-wanted",
+        { urn: urn("sol-cluster-media", types.clusterApiCluster), oldInputs: cluster },
+        planWith({ delivery: isHarmful ? "git" : "direct" }),
+      ),
+    );
+  });
+});

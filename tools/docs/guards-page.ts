@@ -1,0 +1,71 @@
+/** Generates docs/guards.md from the list of guards. */
+import { type GuardEntry, guardGroups, probePrefix, strictVariable } from "../../facts/guards.ts";
+
+export function guardsPage(): string {
+  const { settings, plan, steps, render, recover } = guardGroups;
+  return `# Guards
+
+<!-- \`npm run docs\` generates this page from facts/guards.ts. -->
+
+A guard refuses a change that would harm a cluster or its data. [guarantees.md](guarantees.md) says what the guards ensure, and [overrides.md](overrides.md) how to overrule them.
+
+## Refusals in a preview
+
+A preview shows the plan and all refusals together. \`up\` obeys all of them, but the exit code of a preview depends on the guard:
+
+| preview | plan and other refusals | exit code |
+| --- | --- | --- |
+| warns | are shown | 0; with \`--format markdown\`, 1 |
+| fails | are shown | 1; plain Pulumi fails too |
+| ends | are missing, because no valid plan exists; fix the cause and preview again | 1; plain Pulumi fails too |
+
+An invalid setting also ends a preview. So does a refused setting while Orrery pauses an upgrade at its canaries, or has to ask the nodes for their versions.
+
+To make every refusal fail a preview, in every format:
+
+\`\`\`sh
+orrery preview --fail-on-refusal
+${strictVariable}=1 pulumi preview -s luna
+\`\`\`
+
+The variable also applies to \`orrery preview\`. Do not set it for \`pulumi up\`, whose preview would then stop the [repair of a broken cluster](guarantees.md#refusals-come-first).
+A guard that gets no answer is listed, but does not count as a refusal.
+
+With \`--json\`, an entry of \`verdicts\` has the name of its guard in \`guard\`. The field is absent for changes of VMs and machine configurations, and for most refusals that end a preview.
+The plan of plain Pulumi can list a command \`${probePrefix}<stack>-<guard>\`, which is never created. Pulumi ends such a preview with \`BAIL: run bailed\`, below the reasons.
+
+## Changes of the stack file
+
+${table(settings)}
+
+## The plan and the running systems
+
+${table(plan)}
+
+## Single steps
+
+${table(steps)}
+
+The [health checks](rollouts.md#health-checks) also decide before each change of a node.
+
+## \`render\`
+
+The command names all refusals, and writes nothing.
+
+${table(render)}
+
+## \`recover\`
+
+${table(recover)}
+`;
+}
+
+function table(group: Record<string, GuardEntry>): string {
+  const head = ["guard", "refuses", ...(Object.values(group).some(({ preview }) => preview) ? ["preview"] : [])];
+  const rows = Object.entries(group).map(([name, { refuses, preview = "does not check it" }]) => [
+    `\`${name}\``,
+    refuses,
+    preview,
+  ]);
+  return [head, head.map(() => "---"), ...rows].map((row) => `| ${row.slice(0, head.length).join(" | ")} |`).join("\n");
+}
