@@ -54,6 +54,21 @@ export function withDependencies(names: readonly string[], addons: readonly Addo
   return all;
 }
 
+/** Returns the add-ons that can be applied while others wait. An add-on also needs the one that creates its namespace. */
+export function independentOf(waiting: readonly string[], addons: readonly AddonPlan[]): string[] {
+  const objectsOf = (addon: AddonPlan) => [...addon.objectsBefore, ...addon.objects];
+  const blocked = new Set(addons.filter(({ name }) => waiting.includes(name)));
+  for (const first of blocked) {
+    const created = objectsOf(first).flatMap(({ kind, metadata }) => (kind === "Namespace" ? metadata.name : []));
+    for (const addon of addons) {
+      const places = [...addon.secrets, ...objectsOf(addon).map(({ metadata }) => metadata)];
+      const used = [addon.namespace.name, ...places.map(({ namespace }) => namespace)];
+      if (addon.after.includes(first.name) || created.some((name) => used.includes(name))) blocked.add(addon);
+    }
+  }
+  return addons.filter((addon) => !blocked.has(addon)).map(({ name }) => name);
+}
+
 /**
  * Orders the add-ons with data after those that restore it. Otherwise, Argo CD could wait for a held add-on in one wave,
  * and never install VolSync in the next.

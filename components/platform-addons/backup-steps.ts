@@ -4,7 +4,7 @@
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { neededFor, waitingFor, withDependencies } from "../../catalogue/plan/restore-order.ts";
+import { independentOf, neededFor, waitingFor, withDependencies } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
@@ -15,8 +15,10 @@ import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks, warningLog } from "./backup-hooks.ts";
+import { failingRestores } from "./backup-probe.ts";
 
 export interface BackupStepsArgs extends BackupHooksArgs {
   deployed: DeployedStack;
@@ -44,6 +46,7 @@ export class BackupSteps {
   private readonly commands = new Map<string, Command>();
   private readonly waiting: ReadonlyMap<BackupItem, string[]>;
   private readonly network: ReadonlySet<string>;
+  private failing?: Promise<BackupItem[]>;
 
   constructor(name: string, args: BackupStepsArgs, platform: StepPlatform) {
     this.name = name;
@@ -68,13 +71,17 @@ export class BackupSteps {
   /** Returns the steps that an add-on waits for. Nodes become ready even if the bucket does not answer. */
   before(addon: string): pulumi.Resource[] {
     if (this.network.has(addon)) return [];
-    return [
-      this.hold,
-      // No hold keeps a chart from Git from generating a Secret, so Argo CD and Flux wait too.
-      ...[...this.waiting].flatMap(([item, names]) =>
-        item.kind === "secret" || names.includes(addon) ? this.restore(item) : [],
-      ),
-    ];
+    const items = this.args.backups.items.filter((item) => this.waitsFor(addon, item));
+    return [this.hold, ...items.map((item) => this.restore(item))];
+  }
+
+  private waitsFor(addon: string, item: BackupItem): boolean {
+    if (this.waiting.get(item)?.includes(addon)) return true;
+    if (item.kind !== "secret") return false;
+    // No hold keeps a chart from generating a Secret. All add-ons wait for one that the cluster has had, and those that
+    // install charts from Git also wait for a new one.
+    const isNew = this.args.scheduled?.items.every((other) => itemId(other) !== itemId(item));
+    return !isNew || ["argocd", "flux", "sveltos"].includes(addon);
   }
 
   /** Registers the remaining restores, and the step that schedules the backups. Call it after all add-ons. */
@@ -105,8 +112,28 @@ export class BackupSteps {
     const dependsOn = [this.hold, ...resourcesOf(neededFor(item, this.args.addons)), ...contentsOf(item.namespace)];
     return this.step(`restore-${item.kind}-${item.namespace}.${item.name}`, [item], {
       hooks: this.hooks.restore,
-      dependsOn,
+      dependsOn: [
+        ...dependsOn,
+        this.postponeIfFailing(item).then(
+          () => this.hold,
+          () => this.hold,
+        ),
+      ],
     });
+  }
+
+  /**
+   * The engine starts no step after one has failed. A restore that cannot read the bucket therefore waits for all add-ons
+   * that do not need it. The state does not record this order.
+   */
+  private async postponeIfFailing(item: BackupItem): Promise<void> {
+    const { addons, deployed, downstream } = this.args;
+    if (pulumi.runtime.isDryRun() || deployed.isDestroyed || downstream) return;
+    this.failing ??= failingRestores(this.name, this.args, this.platform.clusterUid, this.hold);
+    const failing = await this.failing;
+    if (!failing.includes(item)) return;
+    const waiting = addons.map(({ name }) => name).filter((name) => failing.some((each) => this.waitsFor(name, each)));
+    await whenRegistered(this.platform.resourcesOf(independentOf(waiting, addons)));
   }
 
   /** Only asks the cluster while an item is new or missing, because Git can create it at any time. */

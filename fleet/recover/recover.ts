@@ -145,7 +145,8 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     warnings.push(`recover uses the site's stack files, and saves the deployed ones in ${join(root, "recovered")}`);
   if (states.some(({ action }) => action === "newer")) {
     const after = Object.fromEntries(saved.map(([name]) => [name, stateOf(name)]));
-    const { reason, staleStack } = (await file.conflictWith?.(versionsOf(after))) ?? {};
+    const { reason, staleStack, isUnchecked } = (await file.conflictWith?.(versionsOf(after))) ?? {};
+    if (isUnchecked) warnings.push(`the backend is newer than the recovery file, and ${reason}`);
     if (staleStack) warnings.push(`${reason}, but has changed since; ${removalHint(staleStack)}`);
   }
   const backend = backendName(engine);

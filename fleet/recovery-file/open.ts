@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
 import { readYaml } from "../../config/yaml-text.ts";
+import { BucketError } from "../../operations/backup/bucket.ts";
 import { storedCluster } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -61,25 +62,26 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
     throw new Error(`${store.location} has no recovery file; if you have one elsewhere, add --from <file>`);
   const found =
     from === "latest" ? latestFile(files) : files.find(({ name }) => [name, store.location + name].includes(from));
-  const sealed = found && (await store.read(found.name));
+  const earlier = found && latestFile(files.slice(0, files.indexOf(found)));
+  const offerEarlier = (error: unknown): never => {
+    if (!(error instanceof DamagedFile || error instanceof BucketError) || !earlier) throw error;
+    throw new Error(
+      `${error.message}; to use the one before it, run ${orrery(`recover --key <file> --from ${earlier.name}`)}`,
+    );
+  };
+  const sealed = found && (await store.read(found.name).catch(offerEarlier));
   if (!found || !sealed) {
     const newest = files.slice(-5).map(({ name }) => name);
     throw new UsageError(`--from ${from} is neither a file nor in ${store.location}; the newest: ${newest.join(", ")}`);
   }
   const location = store.location + found.name;
-  const content = await unseal(location, sealed, identities).catch((error: unknown) => {
-    const earlier = latestFile(files.slice(0, files.indexOf(found)));
-    if (!(error instanceof DamagedFile) || !earlier) throw error;
-    throw new Error(
-      `${error.message}; to use the one before it, run ${orrery(`recover --key <file> --from ${earlier.name}`)}`,
-    );
-  });
+  const content = await unseal(location, sealed, identities).catch(offerEarlier);
   const newer = files.slice(files.indexOf(found) + 1).slice(-1);
   const gap = coverageGap(choicesOf(engine));
   return {
     ...content,
     location,
-    conflictWith: found === latestFile(files) ? (own) => store.conflictWith(files, own) : undefined,
+    conflictWith: found === latestFile(files) ? (own) => store.conflictOrDoubt(files, own) : undefined,
     warnings: [
       ...(gap ? [`this file can be outdated: ${gap}`] : []),
       ...newer.map(({ name }) => `the bucket has a newer recovery file; --from ${name} selects it`),

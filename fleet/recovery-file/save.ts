@@ -64,13 +64,13 @@ export async function saveInBucket(
   const stacks = versionsOf(states);
   if (!Object.values(stacks).some(({ origin }) => origin)) return undefined;
   const publicKey = warned(recipientsOf(engine, states, destination));
-  const saved = isRequested ? undefined : await store.summaryOf(latestFile(files));
+  const saved = isRequested ? undefined : await store.summaryOf(latestFile(files)).catch(() => undefined);
   if (saved?.publicKey === publicKey && changedStacks(saved.stacks, stacks).length === 0) return undefined;
 
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
   for (const [name, { opened, openedMs }] of engine.changed)
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
-  const conflict = acceptsStates ? undefined : await store.conflictWith(files, before, readMs);
+  const conflict = acceptsStates ? undefined : await store.conflictOrDoubt(files, before, readMs);
   const content = await collect(engine, states, Object.keys(isRequested ? states : readMs));
   const summary = { stacks, publicKey, conflict };
   const location = await store.add(files, await seal(content, publicKey), summary);

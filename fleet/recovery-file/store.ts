@@ -7,7 +7,7 @@
  */
 import { z } from "zod";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import type { Bucket } from "../../operations/backup/bucket.ts";
+import { type Bucket, BucketError } from "../../operations/backup/bucket.ts";
 import { parseJson } from "./records.ts";
 import { type Conflict, conflictOf, conflictSchema, type Versions, versionSchema } from "./versions.ts";
 
@@ -81,12 +81,33 @@ export class RecoveryStore {
     const conflict = conflictOf(saved.stacks, own, readMs);
     if (conflict) return conflict;
     // An `up` gives a stale state a new time, so it inherits the conflict.
-    const unrelated = await this.summaryOf(files.findLast(({ isUnrelated }) => isUnrelated));
+    const unrelated = await this.lastConflicting(files);
     const name = unrelated?.conflict?.staleStack ?? "";
     const [good = 0, stale = 0, current = 0] = [saved.stacks, unrelated?.stacks, own].map(
       (each) => each?.[name]?.timeMs,
     );
     return good < stale && stale <= current ? unrelated?.conflict : undefined;
+  }
+
+  /** Like {@link conflictWith}, for work that an unreadable summary must not prevent. */
+  conflictOrDoubt(...args: Parameters<RecoveryStore["conflictWith"]>): Promise<Conflict | undefined> {
+    return this.conflictWith(...args).catch((error: unknown) => {
+      if (!(error instanceof BucketError)) throw error;
+      return { reason: `their states cannot be compared: ${error.message}`, isUnchecked: true };
+    });
+  }
+
+  /** Returns the summary of the last file whose states were compared, and did not continue the saved ones. */
+  private async lastConflicting(files: StoredFile[]): Promise<Summary | undefined> {
+    const latestMs = latestFile(files)?.timeMs ?? 0;
+    for (const file of files.filter(({ isUnrelated }) => isUnrelated).reverse()) {
+      // A summary from before the latest file must not block all later ones.
+      const summary = await this.summaryOf(file).catch((error: unknown) =>
+        file.timeMs < latestMs ? undefined : Promise.reject(error),
+      );
+      if (!summary?.conflict?.isUnchecked) return summary;
+    }
+    return undefined;
   }
 
   /** Uploads a file, and returns its location. @param files from {@link list} */

@@ -16,7 +16,12 @@ export type Version = z.infer<typeof versionSchema>;
 /** By stack name. */
 export type Versions = Record<string, Version>;
 
-export const conflictSchema = z.object({ reason: z.string(), staleStack: z.string().optional() });
+export const conflictSchema = z.object({
+  reason: z.string(),
+  staleStack: z.string().optional(),
+  /** True if the states could not be compared, because a summary was not readable. */
+  isUnchecked: z.boolean().optional(),
+});
 export type Conflict = z.infer<typeof conflictSchema>;
 
 export function versionOf(state: ExportedState): Version {

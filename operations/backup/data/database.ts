@@ -14,7 +14,7 @@ import {
   saveObjects,
   warnIfUnrelated,
 } from "./folders.ts";
-import { type Hold, hold, readHold, release } from "./hold.ts";
+import { type Hold, hold, isHeldForRestore, readHold, release } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
 import { flushWal } from "./postgres/archive-check.ts";
@@ -49,6 +49,7 @@ export const databaseMethod: BackupMethod = {
   protect,
   list,
   holdIfLost,
+  holdProvisionally: (item, context) => hold(item, context, { isProvisional: true }),
   recover,
   rollBack,
 
@@ -112,7 +113,7 @@ function ownPoints(item: BackupItem, context: DataContext): Promise<RestorePoint
 
 async function holdIfLost(item: BackupItem, context: DataContext): Promise<boolean> {
   const { kubectl } = context;
-  const isHeld = (await readHold(item, context)) !== undefined;
+  const isHeld = await isHeldForRestore(item, context);
   if (isHeld && item.startEmpty && !(await withoutFailedRecovery(item, context))) {
     await release(item, context);
     return false;

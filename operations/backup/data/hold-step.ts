@@ -1,6 +1,7 @@
 /** Decides which items `up` holds for a restore, so that none starts empty unnoticed. */
 import { isDeepStrictEqual } from "node:util";
 import { BucketError } from "../bucket.ts";
+import { latestOf, loadObjects } from "./folders.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";
 import type { StepRecord } from "./step-record.ts";
@@ -24,9 +25,16 @@ export async function holdIfDue(
   last: StepRecord,
   context: DataContext,
 ): Promise<void> {
-  if (next.clusterUid === last.clusterUid && isIn(last, item)) return;
+  if (!isDue(item, next, last)) return;
   const { warn = context.progress, access } = context;
-  if (await holdIfLost(item, last, context)) return;
+  try {
+    if (await holdIfLost(item, last, context)) return;
+  } catch (error) {
+    if (!(error instanceof BucketError) || mayBeRebuilt(next, last)) throw error;
+    // The step for the restore reads the bucket again, and reports a failure.
+    await methodOf(item).holdProvisionally(item, context);
+    return;
+  }
   if (item.startEmpty && item.kind !== "secret")
     warn(`when ${itemId(item)} has a new backup, remove it from backup.startEmpty`);
   if (item.startEmpty || !isIn(last, item)) return;
@@ -46,6 +54,33 @@ export async function holdIfLost(item: BackupItem, last: StepRecord, context: Da
     if (item.isOptional && error instanceof BucketError && !last.items.map(itemId).includes(itemId(item))) return false;
     throw error;
   }
+}
+
+/**
+ * In a rebuilt cluster, the Secrets of charts must return from the bucket before Argo CD or Flux starts. A downstream
+ * cluster also gets its data back after it was removed from the stack file, which has deleted its steps.
+ */
+function mayBeRebuilt(next: StepRecord, last: StepRecord): boolean {
+  return next.clusterUid !== last.clusterUid && (last.clusterUid !== undefined || next.downstream !== undefined);
+}
+
+/** Returns the items that may need a restore, and whose backups cannot be read now. It does not query the cluster. */
+export async function unreadableItems(next: StepRecord, last: StepRecord, context: DataContext): Promise<BackupItem[]> {
+  const due = next.items.filter((item) => !item.startEmpty && !item.isOptional && isDue(item, next, last));
+  const found = due.map(async (item) => {
+    try {
+      const latest = latestOf(await methodOf(item).list(item, context));
+      if (latest) await loadObjects(latest.folder, context);
+      return [];
+    } catch (error) {
+      return error instanceof BucketError ? [item] : [];
+    }
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function isDue(item: BackupItem, next: StepRecord, last: StepRecord): boolean {
+  return next.clusterUid !== last.clusterUid || !isIn(last, item);
 }
 
 function isIn({ items }: StepRecord, item: BackupItem): boolean {

@@ -24,6 +24,8 @@ export interface Hold {
   point?: RestorePoint;
   /** PVCs that no pod can mount. @default the one with the item's name */
   claims?: string[];
+  /** True if the bucket could not be read, so that the item may have no backups. @default false */
+  isProvisional?: true;
 }
 
 type Context = Pick<DataContext, "kubectl">;
@@ -71,6 +73,12 @@ export async function admitSuccessor(item: BackupItem, { kubectl }: Context): Pr
 export async function readHold<Note extends Hold>(item: BackupItem, { kubectl }: Context): Promise<Note | undefined> {
   const binding = await findObject(kubectl, bindings, nameOf(item));
   return binding && JSON.parse(binding.metadata.annotations?.[noteAnnotation] ?? "{}");
+}
+
+/** Returns whether an item is held because it is known to have backups. */
+export async function isHeldForRestore(item: BackupItem, context: Context): Promise<boolean> {
+  const held = await readHold(item, context);
+  return held !== undefined && !held.isProvisional;
 }
 
 /** Ends the hold of an item, if it has one. It also finishes a call that was interrupted. */

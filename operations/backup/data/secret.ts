@@ -37,6 +37,7 @@ export const secretMethod: BackupMethod = {
   },
   list,
   holdIfLost: async (item, context) => (await lostPoint(item, context)) !== undefined,
+  async holdProvisionally() {},
   async recover(item, context) {
     const point = await lostPoint(item, context);
     for (const object of point ? await load(point, context) : []) await createMissing(context.kubectl, object);

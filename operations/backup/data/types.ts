@@ -77,6 +77,8 @@ export interface BackupMethod {
   list(item: BackupItem, context: DataContext): Promise<RestorePoint[]>;
   /** Keeps an item from starting empty if it has backups and does not exist. Needs no add-on. Returns whether it is held. */
   holdIfLost(item: BackupItem, context: DataContext): Promise<boolean>;
+  /** Keeps an item from starting empty after `holdIfLost` has failed to read the bucket. Its next call decides again. */
+  holdProvisionally(item: BackupItem, context: DataContext): Promise<unknown>;
   /** Restores a held item from its newest backup, and releases it. Leaves other items alone, and returns undefined. */
   recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined>;
   /** Restores a backup beside the original, deletes this copy, and returns a description of its contents. */

@@ -4,7 +4,18 @@ import { messageOf } from "../../../facts/message.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
 import { returnSecrets } from "./chart-secrets.ts";
 import { folderOf, foldersOf, listPoints, warnIfUnrelated } from "./folders.ts";
-import { admitSuccessor, hold, mustStop, passLabels, podsWith, readHold, release, stopPods } from "./hold.ts";
+import {
+  admitSuccessor,
+  type Hold,
+  hold,
+  isHeldForRestore,
+  mustStop,
+  passLabels,
+  podsWith,
+  readHold,
+  release,
+  stopPods,
+} from "./hold.ts";
 import { createMissing, placeOf } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
@@ -18,7 +29,17 @@ import { type Restore, restoreCommand, VolumeRestore } from "./volsync/restore.t
 import { backUpNow, loadSaved, schedule } from "./volsync/schedule.ts";
 import { withCurrentClass } from "./volsync/storage-class.ts";
 
-export const volumeMethod: BackupMethod = { protect, unprotect, backUp, list, holdIfLost, recover, drill, rollBack };
+export const volumeMethod: BackupMethod = {
+  protect,
+  unprotect,
+  backUp,
+  list,
+  holdIfLost,
+  holdProvisionally: (item, context) => holdUnlessInUse(item, context, { isProvisional: true }),
+  recover,
+  drill,
+  rollBack,
+};
 
 async function protect(item: BackupItem, context: DataContext): Promise<boolean> {
   const claim = await completeClaim(item, context);
@@ -46,24 +67,27 @@ function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
 }
 
 async function holdIfLost(item: BackupItem, context: DataContext): Promise<boolean> {
-  const isHeld = (await readHold(item, context)) !== undefined;
+  const isHeld = await isHeldForRestore(item, context);
   if (isHeld && !item.startEmpty) return true;
   if (isHeld) await abandonRestore(item, context);
   const points = !item.startEmpty && (await isLost(item, context)) ? await list(item, context) : [];
   const point = pointFor(item, points, context);
-  if (point || incompleteFor(item, points, context)) {
-    await hold(item, context);
-    // An application that has started in the meantime can have written files.
-    if (!(await isInUse(item, context))) {
-      await stopPods(item, context);
-      // The restore tries again, and reports a failure.
-      if (point) await returnSecretsEarly(point, context).catch(() => {});
-      return true;
-    }
+  if ((point || incompleteFor(item, points, context)) && (await holdUnlessInUse(item, context))) {
+    // The restore tries again, and reports a failure.
+    if (point) await returnSecretsEarly(point, context).catch(() => {});
+    return true;
   }
   await release(item, context);
   await admitSuccessor(item, context);
   return false;
+}
+
+/** Returns whether the volume is held. An application that has started in the meantime can have written files. */
+async function holdUnlessInUse(item: BackupItem, context: DataContext, note?: Hold): Promise<boolean> {
+  await hold(item, context, note);
+  const isUsed = await isInUse(item, context);
+  await (isUsed ? release(item, context) : stopPods(item, context));
+  return !isUsed;
 }
 
 /** Git can create the PVC first. It then counts as lost until it has backups, a restore or a running pod. */
@@ -166,6 +190,8 @@ async function completeClaim(item: BackupItem, context: DataContext): Promise<Cl
   if (claim?.status?.phase !== "Bound") return undefined;
   const held = await readHold(item, context);
   if (!held) return claim;
+  if (held.isProvisional)
+    throw new Error(`\`up\` has not checked whether ${itemId(item)} needs a restore; run it again`);
   const command = restoreCommand(item, held.point?.id ?? "latest", context);
   throw new Error(`the restore of ${itemId(item)} has not finished; run \`${command}\``);
 }

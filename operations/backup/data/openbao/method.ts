@@ -32,6 +32,7 @@ export const openbaoMethod: BackupMethod = {
   backUp,
   list: listSnapshots,
   holdIfLost,
+  holdProvisionally: (item, context) => hold(item, context, { claims: [firstClaimName(item)], isProvisional: true }),
   recover,
   drill,
   rollBack,
@@ -50,8 +51,10 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
     await endRestore(item, context);
     return false;
   }
-  if (await readHold(item, context)) return true;
-  if ((await claimsOf(item, context)).length > 0 || !(await hasBackup(item, context))) return false;
+  const held = await readHold(item, context);
+  if (held && !held.isProvisional) return true;
+  // A PVC that was created during a hold is empty.
+  if ((!held && (await claimsOf(item, context)).length > 0) || !(await hasBackup(item, context))) return false;
   await hold(item, context, { claims: [firstClaimName(item)] });
   return true;
 }

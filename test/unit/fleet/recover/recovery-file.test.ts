@@ -6,7 +6,7 @@ import { type RecoveryFile, seal, unseal } from "../../../../fleet/recovery-file
 import { withGivenKey } from "../../../../fleet/recovery-file/destination.ts";
 import { latestFile, RecoveryStore } from "../../../../fleet/recovery-file/store.ts";
 import { conflictOf, type Version, type Versions } from "../../../../fleet/recovery-file/versions.ts";
-import type { Bucket } from "../../../../operations/backup/bucket.ts";
+import { type Bucket, BucketError } from "../../../../operations/backup/bucket.ts";
 import { Store } from "../../../../operations/backup/store.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 
@@ -44,20 +44,27 @@ describe("the archive of a recovery file", () => {
 
 describe("the recovery files in a bucket", () => {
   const objects = new Map<string, Buffer>();
+  let unreadable = "";
   const bucket: Pick<Bucket, "list" | "read" | "write" | "delete" | "locationOf"> = {
     list: async () => [...objects.keys()].map((key) => ({ key, time: "", bytes: 1 })),
-    read: async (key) => objects.get(key),
+    read: async (key) =>
+      key === `recovery/site/${unreadable}.json`
+        ? Promise.reject(new BucketError("InternalError", 500))
+        : objects.get(key),
     write: async (key, content) => void objects.set(key, Buffer.from(content)),
     delete: async (key) => void objects.delete(key),
     locationOf: (key) => key,
   };
   const store = new RecoveryStore(bucket as Bucket, "site");
-  beforeEach(() => objects.clear());
+  beforeEach(() => {
+    objects.clear();
+    unreadable = "";
+  });
 
   /** Saves the result of a command. All earlier files count as old. */
   async function save(before: Versions, stacks: Versions, keepDays = -1): Promise<string | undefined> {
     const files = await store.list();
-    const summary = { stacks, publicKey: "key", conflict: await store.conflictWith(files, before) };
+    const summary = { stacks, publicKey: "key", conflict: await store.conflictOrDoubt(files, before) };
     await store.add(files, Buffer.from("x"), summary);
     await store.expire(files, summary, { keepDays, keepAtLeast: 2 });
     return summary.conflict?.reason;
@@ -94,6 +101,19 @@ describe("the recovery files in a bucket", () => {
     assert.ok(await save({ luna: at(4) }, { luna: at(7) }));
     assert.equal(await save({ luna: at(5) }, { luna: at(5) }), undefined);
     assert.ok(await save({ luna: at(7) }, { luna: at(8) }));
+  });
+
+  it("are saved while a summary is unreadable, which does not let a stale state through", async () => {
+    await save({}, { luna: at(5) });
+    const stale = await save({ luna: at(4) }, { luna: at(7) });
+    unreadable = latestFile(await store.list())?.name ?? "";
+    assert.equal(await save({ luna: at(7) }, { luna: at(8) }), "their states cannot be compared: InternalError");
+    unreadable = "";
+    assert.deepEqual(await times(), [5, 7, 8]);
+    assert.equal(await save({ luna: at(8) }, { luna: at(9) }), stale);
+    assert.equal(await save({ luna: at(5) }, { luna: at(10) }), undefined);
+    unreadable = (await store.list()).at(-2)?.name ?? "";
+    assert.equal(await save({ luna: at(10) }, { luna: at(11) }), undefined);
   });
 
   it("continue once a missing state is back", async () => {

@@ -130,6 +130,20 @@ describe("backups of volumes", () => {
     assert.deepEqual(files(), { a: "good" });
   });
 
+  it("hold a newly listed volume while the bucket is down, and restore it afterwards", async () => {
+    await loseNamespace();
+    rig.world.faults.add({ provider: "s3", kind: "error", times: 6 });
+    await holdIfDue(item, { clusterUid: "same", items: [item] }, { clusterUid: "same", items: [] }, context);
+    putNamespace();
+    putClaim();
+    await assert.rejects(method.holdIfLost(item, context), /cannot list/);
+    assert.throws(startPod, /has not finished restoring/);
+    await assert.rejects(method.protect(item, context), /has not checked whether/);
+    assert.equal(await method.holdIfLost(item, context), true);
+    await method.recover(item, context);
+    assert.deepEqual(files(), { a: "good" });
+  });
+
   it("are reported as missing in a rebuilt cluster, but not in a new one", async () => {
     await loseNamespace();
     for (const key of snapshotKeys()) rig.files.delete(key);
