@@ -19,7 +19,7 @@ export const providedElsewhere = z.array(
   z
     .string()
     .regex(
-      /^(cni|default-storage-class|delivery:(argocd|flux)|load-balancer|reloader|(cluster-issuer|crd|dns|ingress-class|storage-class):[a-z0-9.-]+|(gateway|secret|service):[a-z0-9-]+\/[a-z0-9.-]+)$/,
+      /^(alert-receiver|cni|default-storage-class|delivery:(argocd|flux)|load-balancer|reloader|(cluster-issuer|crd|dns|ingress-class|storage-class):[a-z0-9.-]+|(gateway|secret|service):[a-z0-9-]+\/[a-z0-9.-]+)$/,
       "a kind and a name, such as cluster-issuer:corporate or gateway:edge/public",
     ),
 );

@@ -54,6 +54,11 @@ export const bucketSettings = z.strictObject({
   keepDays: z.number().int().min(2).default(14),
   /** Number of backups that are kept, however old they are. @default 7 */
   keepAtLeast: z.number().int().min(1).default(7),
+  /**
+   * Each cluster calls the URL in its secret `orrery:backupPingUrl` every hour, as long as all its backups are recent. A
+   * monitor such as Healthchecks or Uptime Kuma notifies you when the calls stop. @default false
+   */
+  ping: z.boolean().optional(),
 });
 
 /** Each one divides a day. */

@@ -349,6 +349,7 @@ export const clusterSchema = z.strictObject({
    * `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps
    * the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names
    * custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons.
+   * `alert-receiver` ends the warning about alerts without a receiver.
    * @default none
    */
   provided: providedElsewhere.default([]),

@@ -14,5 +14,7 @@ config:
       endpoint: https://s3.example.net
       bucket: backups
       accessKeyId: orrery
+      # Calls Healthchecks or Uptime Kuma while the backups work. `npx orrery secrets` asks for the URL.
+      ping: true
       # Replace it with your own: age-keygen -o ~/backup-key.txt
       publicKey: age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p

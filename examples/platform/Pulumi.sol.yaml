@@ -46,6 +46,8 @@ config:
         settings:
           receive: { gateway: *gateway }
           login: { clientId: pending-grafana }
+          # `npx orrery secrets` asks for the URL. Other types are slack and email.
+          alerts: { default: ops, receivers: { ops: { type: webhook } } }
       seaweedfs: { settings: { gateway: *gateway } }
       # The router forwards this zone to the address. Names that PowerDNS itself needs, such as pve01, are outside of it.
       powerdns: { settings: { zones: [k8s.example.net], address: 10.101.27.53 } }

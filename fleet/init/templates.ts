@@ -87,6 +87,7 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
     #   bucket: backups
     #   accessKeyId: orrery # npx orrery secrets asks for its secret
     #   publicKey: age1... # age-keygen -o ~/backup-key.txt
+    #   ping: true # calls Healthchecks or Uptime Kuma while the backups work
 `;
 }
 

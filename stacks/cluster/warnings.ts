@@ -9,6 +9,7 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { fitWarnings } from "../checks/addon-fit.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
+import { receiverWarnings } from "../checks/alert-receivers.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
 import { leavingPolicyWarnings } from "../checks/leaving-policy.ts";
@@ -47,6 +48,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons),
+    ...receiverWarnings(addons, config.provided),
     ...fitWarnings(addons, facts),
     ...leavingPolicyWarnings(addons, deployed),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),

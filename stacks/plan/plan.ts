@@ -54,6 +54,7 @@ import { addonStorageProblems } from "./addon-storages.ts";
 import { planBackups } from "./backups/backups.ts";
 import { planWithBarman } from "./backups/barman-plugin.ts";
 import { planItems } from "./backups/items.ts";
+import { withPing } from "./backups/ping.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
@@ -339,7 +340,15 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(patched?.warnings.length ? { patchWarnings: patched.warnings } : {}),
     ...(images.warnings.length > 0 ? { imageWarnings: images.warnings } : {}),
   };
-  const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared, ...warnings };
+  const pinged = withPing(addons, config, { name: facts.name, backups }, downstream?.clusters);
+  const plan = {
+    facts,
+    addons: pinged,
+    ...(downstream ? { downstream } : {}),
+    config,
+    shared: site.shared,
+    ...warnings,
+  };
   const lookups = checkedLookups(plan);
   problems.push(...deadlockProblems(lookups, plan));
   // A cluster that runs can depend on public records that were created by hand.

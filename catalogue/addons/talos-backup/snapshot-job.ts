@@ -84,13 +84,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
   const pod = {
     restartPolicy: "Never",
     ...(fetch ? { serviceAccountName: name } : { automountServiceAccountToken: false }),
-    securityContext: {
-      runAsNonRoot: true,
-      runAsUser: 1000,
-      runAsGroup: 1000,
-      seccompProfile: { type: "RuntimeDefault" },
-    },
-    tolerations: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists", effect: "NoSchedule" }],
+    ...podSettings(),
     initContainers: talosconfig ? [talosconfig, ...steps] : steps,
     containers: [retention],
     volumes: [
@@ -115,7 +109,19 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
   };
 }
 
-function container(env: Record<string, string>) {
+export function podSettings(): Values {
+  return {
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: 1000,
+      runAsGroup: 1000,
+      seccompProfile: { type: "RuntimeDefault" },
+    },
+    tolerations: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists", effect: "NoSchedule" }],
+  };
+}
+
+export function container(env: Record<string, string>) {
   return {
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     envFrom: [{ secretRef: { name: storeSecretName } }],

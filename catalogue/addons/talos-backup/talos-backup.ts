@@ -1,5 +1,6 @@
 import { defineAddon } from "../../addon.ts";
 import { backupSettings, exampleKey, backupAddon as name, snapshotPrefix, storeSecret } from "./backup-store.ts";
+import { pingSecret } from "./ping-job.ts";
 import { missingRule, snapshotJob } from "./snapshot-job.ts";
 
 const metadata = { name, namespace: name };
@@ -46,7 +47,7 @@ export default defineAddon({
   ],
   // Talos registers the kind when the machine configuration allows the access.
   definitions: { "talos.dev/v1alpha1": { namespaced: ["ServiceAccount"] } },
-  secrets: (_, settings) => [storeSecret(settings, name)],
+  secrets: (_, settings) => [storeSecret(settings, name), ...(settings.ping ? [pingSecret] : [])],
   valuesOfOthers: (_, settings) => ({
     "kube-prometheus-stack": {
       additionalPrometheusRulesMap: { [name]: { groups: [{ name, rules: [missingRule(name, settings)] }] } },

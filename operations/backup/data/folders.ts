@@ -184,7 +184,7 @@ export function manifestOf({ status: _, metadata, ...rest }: KubernetesObject): 
   return { ...rest, metadata: { name, ...(namespace && { namespace }), ...(labels && { labels }), annotations } };
 }
 
-function rootOf({ kind, namespace, name }: BackupItem, { cluster }: Pick<Context, "cluster">): string {
+export function rootOf({ kind, namespace, name }: BackupItem, { cluster }: Pick<Context, "cluster">): string {
   return `data/${cluster}/${kind}/${namespace}/${name}`;
 }
 

@@ -50,6 +50,7 @@ import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.com
 import { type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
+import { receiverWarnings } from "../../checks/alert-receivers.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
 import type { BackupSite } from "../backups/downstream.ts";
 import { bucketOf } from "../backups/settings.ts";
@@ -217,7 +218,10 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         ...(downstream.delivery === "git" ? planned.flatMap(onlyControlPlaneWarnings) : []),
         ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
         ...targets.flatMap(({ name }) =>
-          addonWarnings(platform.addons[name] ?? []).map((text) => `cluster ${name}: ${text}`),
+          [
+            ...addonWarnings(platform.addons[name] ?? []),
+            ...receiverWarnings(platform.addons[name] ?? [], config.provided),
+          ].map((text) => `cluster ${name}: ${text}`),
         ),
       ],
     },

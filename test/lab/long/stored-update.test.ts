@@ -49,6 +49,11 @@ const expected = Object.values({
   .flat()
   .sort();
 
+/** The stored site has no receiver for its alerts. */
+function unexpected(warnings: string[] = []): string[] {
+  return warnings.filter((text) => !text.includes("alerts have no receiver"));
+}
+
 function changesOf(stacks: Record<string, StackOutcome>): string[] {
   return Object.values(stacks)
     .flatMap(({ changes }) => changes)
@@ -109,7 +114,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     const stacks = await site.succeed("preview sol");
     assert.deepEqual(changesOf(stacks), expected);
     for (const { warnings, effects = [], verdicts = [] } of Object.values(stacks))
-      assert.deepEqual([...warnings, ...effects, ...verdicts], []);
+      assert.deepEqual([...unexpected(warnings), ...effects, ...verdicts], []);
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
   });
 
@@ -117,7 +122,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     const stacks = await site.succeed("up sol");
     await site.pass(1800);
     assert.deepEqual(changesOf(stacks), expected);
-    assert.deepEqual([interrupted(), records("kubernetes.delete"), stacks.sol?.warnings], [[], [], []]);
+    assert.deepEqual([interrupted(), records("kubernetes.delete"), unexpected(stacks.sol?.warnings)], [[], [], []]);
     assert.deepEqual(machines(), firstMachines);
     const summary = stacks.sol?.summary;
     assert.ok(summary?.kind === "cluster");

@@ -6,6 +6,7 @@ import { clusterSchema, describe as line, readStackFiles } from "../../../../con
 import { leavesOf } from "../../../../config/leaves.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { itemId } from "../../../../operations/backup/data/record.ts";
+import { receiverWarnings } from "../../../../stacks/checks/alert-receivers.ts";
 import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
 import { expectedSecrets, inheritedKeys, missingSecrets } from "../../../../stacks/plan/secrets.ts";
@@ -275,5 +276,31 @@ describe("the setting backup", () => {
       access.flatMap(({ resources }) => resources),
       ["shops", "replicationsources", "clusters", "backups"],
     );
+  });
+});
+
+describe("notifications", () => {
+  const warningsOf = ({ addons, config }: ClusterPlan) => receiverWarnings(addons, config.provided);
+  const withPrometheus = (entry: object, more = {}) =>
+    planOf({ addons: { ...storage, "kube-prometheus-stack": entry }, ...more });
+
+  it("have one warning if alerts have no receiver", () => {
+    assert.match(warningsOf(withPrometheus({})).join("\n"), /^.*alerts have no receiver.*settings\.alerts.*$/);
+    const others = [
+      planOf({}),
+      withPrometheus({ settings: { alerts: { default: "ops", receivers: { ops: { type: "webhook" } } } } }),
+      withPrometheus({ settings: { report: { url: "https://metrics.example.net/api/v1/write" } } }),
+      withPrometheus({ values: { alertmanager: { alertmanagerSpec: { useExistingSecret: true } } } }),
+      withPrometheus({}, { provided: ["alert-receiver"] }),
+      planCluster("sol", readStackFiles("examples/platform")),
+    ];
+    assert.deepEqual(others.flatMap(warningsOf), []);
+  });
+
+  it("only add a CronJob and a Secret for backup.ping", () => {
+    const { addons } = planOf({ addons: { "talos-backup": { settings: { ping: true } } } });
+    const { objects, secrets } = addons.find(({ name }) => name === "talos-backup") ?? assert.fail();
+    assert.deepEqual([objects.pop()?.metadata.name, secrets.pop()?.configKey], ["backup-ping", "backupPingUrl"]);
+    assert.deepEqual(addons, planOf({}).addons);
   });
 });

@@ -1,0 +1,52 @@
+/** Plans the job of `backup.ping`, which watches the backups of a cluster and of its downstream clusters. */
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { type ExpectedBackup, pingJob } from "../../../catalogue/addons/talos-backup/ping-job.ts";
+import { withContent } from "../../../catalogue/plan/addon-content.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import { rootOf } from "../../../operations/backup/data/folders.ts";
+import { type DataBackups, dataOwner } from "../../../operations/backup/data/record.ts";
+import { downstreamPrefix } from "../../../operations/backup/store.ts";
+import { bucketOf } from "./settings.ts";
+
+interface Cluster {
+  name: string;
+  backups?: DataBackups;
+}
+
+/** Barman also writes `backup.info` for a backup that fails, so its archive counts instead. */
+const patterns = { volume: "/*/snapshots/*", database: "/*/base/*/data.tar*", openbao: "/*/*.snap" };
+
+export function withPing(
+  addons: AddonPlan[],
+  config: ClusterConfig,
+  own: Cluster,
+  downstream: readonly Cluster[] = [],
+): AddonPlan[] {
+  const bucket = bucketOf(config);
+  if (!bucket?.ping) return addons;
+  const prefix = snapshotPrefix(own.name);
+  const ofEtcd = (folder: string): ExpectedBackup => ({
+    folder,
+    pattern: "/*.snap.age",
+    maxAgeHours: maxAgeHours(bucket),
+  });
+  const expected = [
+    ofEtcd(prefix),
+    ...ofData(own.name, own.backups),
+    ...downstream.flatMap(({ name, backups }) =>
+      backups ? [ofEtcd(downstreamPrefix(prefix, name)), ...ofData(dataOwner(own.name, name), backups)] : [],
+    ),
+  ];
+  return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, pingJob(expected, bucket)] }));
+}
+
+/** Secrets have no schedule. */
+function ofData(cluster: string, backups: DataBackups | undefined): ExpectedBackup[] {
+  if (!backups) return [];
+  return backups.items.flatMap((item) =>
+    item.kind === "secret"
+      ? []
+      : { folder: rootOf(item, { cluster }), pattern: patterns[item.kind], maxAgeHours: backups.maxAgeHours },
+  );
+}
