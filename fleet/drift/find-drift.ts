@@ -5,14 +5,15 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { clusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { labeled, labelOf } from "../progress/labels.ts";
+import { labeled } from "../progress/labels.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { runFleet } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
+import { hasPendingOperations } from "../state/format.ts";
 import { expiryNotice } from "../summary/differences.ts";
 import type { Cause } from "../summary/failure.ts";
-import type { StackOutcome } from "../summary/outcome.ts";
+import { type Difference, differencesOf, undeployedOf } from "./differences.ts";
 import { downstreamDrift, downstreamPauses } from "./downstream-drift.ts";
 import { machineDrift } from "./machine-drift.ts";
 import { newerVersions } from "./newer-versions.ts";
@@ -23,6 +24,8 @@ export interface Drift {
   failures: string[];
   /** Differences between the stack files and what runs, and certificates that `up` must renew now. */
   drift: string[];
+  /** The entries of `drift` that are only changes of the stack files, and wait for an `up`. Absent if there are none. */
+  undeployed?: string[];
   /** Certificates that expire within 60 days. */
   certificates: string[];
   newerVersions: string[];
@@ -33,12 +36,12 @@ export interface Drift {
 /** `up` renews certificates in their last 30 days, which is this much later than they are reported. */
 const untilRenewalMs = 30 * 86_400_000;
 
-const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
-
 /** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
 export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
+  const differences = new Map<string, Difference[]>();
   const afterStack = async (run: StackRun) => {
+    if (run.outcome.result === "planned") differences.set(run.stack, differencesIn(run));
     const { releases } = run.fleet.selection.files.shared;
     found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
@@ -65,17 +68,34 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     const failures = each.skipped ? [`skipped, ${each.skipped}`] : [...others];
     found.failures.push(...named(failures));
     found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${textOf(cause)}`)));
-    if (each.result === "planned") found.drift.push(...named(differencesOf(each)));
+    found.drift.push(...named(differences.get(each.stack)?.map(({ text }) => text) ?? []));
   }
+  const undeployed = await findUndeployed(request, options, differences);
+  if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
 
-function differencesOf({ changes, comparison, unchangedResources }: StackOutcome): string[] {
-  if (comparison?.after.release && !comparison.before.release && unchangedResources === 0) return ["is not deployed"];
-  if (changes.length === 0) return ["`up` has not finished, or would change the stack's outputs"];
-  return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) =>
-    [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
-  );
+/** Previews the stacks with differences again, without a refresh. If that fails, their differences count as drift. */
+async function findUndeployed(
+  request: Omit<FleetRequest, "verb">,
+  options: RunOptions,
+  differences: ReadonlyMap<string, Difference[]>,
+): Promise<string[]> {
+  if (differences.size === 0) return [];
+  const found: string[] = [];
+  await runFleet({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
+    const stack = await run.fleet.engine.open(run.stack);
+    // The rest of a failed `up` needs attention.
+    if (!stack || hasPendingOperations(stack.opened) || (await stack.hasFailedUp())) return;
+    const texts = undeployedOf(differences.get(run.stack) ?? [], differencesIn(run));
+    found.push(...texts.map((text) => `${run.stack}: ${text}`));
+  });
+  return found;
+}
+
+/** Must directly follow a preview. */
+function differencesIn({ outcome, changes, tracker }: StackRun): Difference[] {
+  return differencesOf({ ...outcome, changes }, tracker.changedPaths);
 }
 
 async function checkNodes(run: StackRun, found: Drift): Promise<void> {
@@ -106,7 +126,10 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   // Before the first `up` with downstream clusters, Cluster API can be missing.
   if (!picture.outputs.downstream) return;
   const { clusters = {} } = run.fleet.selection.files.clusters[run.stack]?.downstream ?? {};
-  const { drift, failures } = await downstreamDrift(files.kubeconfig, clusters);
+  // The preview reports a cluster that no `up` has deployed yet.
+  const { clusters: names } = picture.outputs.downstream as { clusters?: string[] };
+  const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
+  const { drift, failures } = await downstreamDrift(files.kubeconfig, Object.fromEntries(deployed));
   found.drift.push(...named([...(await downstreamPauses(files.kubeconfig, run.stack)), ...drift]));
   found.failures.push(...named(failures));
 }

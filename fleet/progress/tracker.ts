@@ -78,6 +78,8 @@ export class Tracker {
   readonly failed = new Set<string>();
   /** Inputs of failed creations, without secrets. */
   readonly failedCreates: DeploymentResource[] = [];
+  /** Paths of the changed fields by URN, as far as the providers report them. */
+  readonly changedPaths = new Map<string, string[]>();
   private readonly expected: number;
   private readonly seen = new Set<string>();
   private readonly finished = new Set<string>();
@@ -177,6 +179,7 @@ export class Tracker {
     const operation = changeOf[step.op];
     if (step.op === "same") this.same.add(step.urn);
     if (!operation) return;
+    if (step.detailedDiff) this.changedPaths.set(step.urn, Object.keys(step.detailedDiff));
     const before = this.changed.get(step.urn);
     this.changed.set(step.urn, {
       urn: step.urn,

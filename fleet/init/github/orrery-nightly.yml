@@ -22,7 +22,7 @@ jobs:
       # <install>
       - name: Check for drift, expiring certificates and newer versions
         shell: bash
-        run: npx orrery drift --format markdown | tee "$GITHUB_STEP_SUMMARY"
+        run: npx orrery drift --allow-undeployed --format markdown | tee "$GITHUB_STEP_SUMMARY"
       # <clean>
 
   drill:

@@ -1,0 +1,36 @@
+/**
+ * Tells changes of the stack files that are not deployed yet from drift. A preview without a refresh only compares the
+ * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery.
+ */
+import { labelOf } from "../progress/labels.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
+
+export interface Difference {
+  text: string;
+  /** The operation on a resource, and each of its changed fields. */
+  parts: string[];
+}
+
+const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
+
+/** @param paths of the changed fields, by URN */
+export function differencesOf(
+  { result, changes, comparison, unchangedResources }: StackOutcome,
+  paths?: ReadonlyMap<string, string[]>,
+): Difference[] {
+  if (result !== "planned") return [];
+  if (comparison?.after.release && !comparison.before.release && unchangedResources === 0)
+    return [{ text: "is not deployed", parts: ["stack"] }];
+  if (changes.length === 0) return [{ text: "`up` has not finished, or would change the stack's outputs", parts: [] }];
+  return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) => ({
+    text: [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
+    parts: [operation, ...properties, ...(paths?.get(urn) ?? [])].map((part) => `${urn} ${part}`),
+  }));
+}
+
+/** Returns the differences of a refreshed preview that one without a refresh explains completely. */
+export function undeployedOf(refreshed: readonly Difference[], plain: readonly Difference[]): string[] {
+  if (plain.length === 0) return [];
+  const known = new Set(plain.flatMap(({ parts }) => parts));
+  return refreshed.filter(({ parts }) => parts.every((part) => known.has(part))).map(({ text }) => text);
+}

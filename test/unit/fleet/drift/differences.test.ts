@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { differencesOf, undeployedOf } from "../../../../fleet/drift/differences.ts";
+import type { Change } from "../../../../fleet/progress/tracker.ts";
+import { emptyOutcome } from "../../../../fleet/summary/outcome.ts";
+
+describe("a change that is not deployed yet", () => {
+  const urn = "urn:pulumi:luna::orrery::kubernetes:apps/v1:Deployment::luna-web";
+  const previewOf = (operation: Change["operation"], ...paths: string[]) =>
+    differencesOf(
+      { ...emptyOutcome("luna"), result: "planned", changes: [{ urn, operation, properties: ["spec"] }] },
+      new Map([[urn, paths]]),
+    );
+
+  it("does not hide drift of the same resource", () => {
+    const merged = previewOf("update", "spec.replicas");
+    assert.deepEqual(undeployedOf(merged, merged), [merged[0]?.text]);
+    assert.deepEqual(undeployedOf(previewOf("update", "spec.replicas", "spec.paused"), merged), []);
+    assert.deepEqual(undeployedOf(previewOf("create"), merged), []);
+    assert.deepEqual(undeployedOf(merged, []), []);
+  });
+});
