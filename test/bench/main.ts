@@ -1,5 +1,5 @@
 /** Measures the program in the lab and compares the results with their aims: `npm run bench`. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -13,6 +13,7 @@ import { measureRecovery } from "./recovery.ts";
 import { aimsTable, type Line, linesOf, upgradeLine } from "./report.ts";
 import { writeScenario } from "./scenario.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
+import { measureStatus, type StatusCosts } from "./status.ts";
 import { measureUpgrade } from "./upgrade.ts";
 
 const help = `Measures the packed package in sites in the lab. Takes more than 20 minutes on two cores.
@@ -25,6 +26,8 @@ Options
   --recovery            only the recovery of 6 nodes and the memory for snapshots; writes no page
   --downstream          only previews with 1 and 10 downstream clusters; writes no page
   --upgrade             only the upgrades of up to 30 nodes; writes no page
+  --status              only status, with few and with 5,000 pods; writes no page
+  --baseline <tarball>  compares the duration of status with that of this package
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -39,6 +42,8 @@ const { values } = parseArgs({
     quick: { type: "boolean" },
     downstream: { type: "boolean" },
     upgrade: { type: "boolean" },
+    status: { type: "boolean" },
+    baseline: { type: "string" },
     recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
     clusters: { type: "string", default: "3,10,100" },
@@ -50,6 +55,8 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h" },
   },
 });
+
+const baseline = values.baseline && resolve(process.env.INIT_CWD ?? "", values.baseline);
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 
@@ -73,6 +80,8 @@ async function run(): Promise<void> {
     print("installing the package");
     install(folder, tarball || pack(folder));
     if (values.upgrade) return await upgrades(folder);
+    if (values.status)
+      return console.log(aimsTable(linesOf({ nodes, clusters, status: await statusCosts(folder, runs) })));
     const downstream: DownstreamPreview[] = [];
     for (const count of values.downstream || !(quick || tarball || values.recovery) ? [1, 10] : []) {
       print(`downstream clusters: ${count}`);
@@ -90,9 +99,10 @@ async function run(): Promise<void> {
     if (values.recovery) return console.log(aimsTable(linesOf({ nodes, clusters, recovery, snapshots })));
     print("plain `pulumi preview`");
     const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
+    const status = quick || tarball ? undefined : await statusCosts(folder, runs);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview, recovery, snapshots, downstream, tarball };
+      const results = { nodes, clusters, plainPreview, recovery, status, snapshots, downstream, tarball };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };
@@ -110,6 +120,15 @@ async function run(): Promise<void> {
     if (values.keep) print(`kept ${folder}`);
     else rmSync(folder, { recursive: true, force: true });
   }
+}
+
+function statusCosts(folder: string, runs: number): Promise<StatusCosts> {
+  print("`status`");
+  if (!baseline) return measureStatus([folder], runs);
+  const other = join(folder, "baseline");
+  mkdirSync(other);
+  install(other, baseline);
+  return measureStatus([folder, other], runs);
 }
 
 async function upgrades(folder: string): Promise<void> {

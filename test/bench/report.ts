@@ -4,6 +4,7 @@ import { bytes, duration, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
 import type { RecoveryTime } from "./recovery.ts";
 import type { SnapshotMemory } from "./snapshot-memory.ts";
+import type { StatusCosts } from "./status.ts";
 
 /** One result with its aim. */
 export interface Line {
@@ -24,12 +25,21 @@ export interface Results {
   /** Few and many downstream clusters. */
   downstream?: DownstreamPreview[];
   recovery?: RecoveryTime;
+  status?: StatusCosts;
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
-export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [], downstream = [] }: Results): Line[] {
+export function linesOf({
+  nodes,
+  clusters,
+  plainPreview,
+  recovery,
+  status,
+  snapshots = [],
+  downstream = [],
+}: Results): Line[] {
   return [
     ...nodes.flatMap(upgradeLine),
     ...(recovery ? [recoveryLine(recovery)] : []),
@@ -40,6 +50,7 @@ export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [
     ...growthLines("clusters", clusters, (at) => at.clusters),
     ...downstreamLines(downstream),
     ...snapshotLines(snapshots),
+    ...(status ? statusLines(status) : []),
     ...clusters.slice(-1).map(({ clusters: count, images, downloads }) => ({
       what: `image downloads, ${count} clusters`,
       aim: `${images}: one for each storage and image`,
@@ -54,6 +65,28 @@ export function upgradeLine({ nodesPerCluster, upgrade }: Pick<Measurement, "nod
   const { totalMs, leastMs } = upgrade;
   const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
   return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
+}
+
+function statusLines({ few, many, pods, baseline }: StatusCosts): Line[] {
+  const moreMB = ((many.peakMiB - few.peakMiB) * 2 ** 20) / 1e6;
+  const compared = (what: string, key: "wallMs" | "cpuMs"): Line[] =>
+    baseline ? [ratioLine(what, 1.3, "the baseline", [few[key], baseline[key]], duration)] : [];
+  return [
+    ...compared("`status` of 6 nodes", "wallMs"),
+    ...compared("`status` of 6 nodes, CPU time", "cpuMs"),
+    {
+      what: `requests of \`status\` with ${pods} more pods`,
+      aim: `${few.requests}: as many as without them`,
+      measured: `${many.requests}${baseline ? ` (baseline without them: ${baseline.requests})` : ""}`,
+      isMet: many.requests > 0 && many.requests <= few.requests,
+    },
+    {
+      what: `memory of \`status\` with ${pods} more pods`,
+      aim: "200 MB more",
+      measured: `${moreMB.toFixed(0)} MB more`,
+      isMet: moreMB <= 200,
+    },
+  ];
 }
 
 function recoveryLine({ nodes, upMs, recoverMs }: RecoveryTime): Line {

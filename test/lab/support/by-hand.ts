@@ -18,7 +18,11 @@ export interface Hands {
   settle: () => Promise<void>;
 }
 
-export async function byHand(site: TestSite, stack: string, work: (hands: Hands) => unknown): Promise<void> {
+export async function byHand(
+  site: Pick<TestSite, "folder">,
+  stack: string,
+  work: (hands: Hands) => unknown,
+): Promise<void> {
   const folder = join(site.folder, ".orrery/lab");
   const lab = await openLab({ folder, site: siteOf(readStackFiles(site.folder)) });
   const env = { ...process.env, ...lab.env, KUBECONFIG: join(folder, stack, "kubeconfig") };

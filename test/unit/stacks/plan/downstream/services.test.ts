@@ -150,10 +150,13 @@ describe("services of downstream clusters", () => {
   it("warn if a cluster has no place for its metrics", () => {
     const warnings = (...labels: string[]) =>
       planned(withLabels("monitoring", "fluxcd", ...labels), { "kube-prometheus-stack": false }).downstream?.warnings;
+    const [ofAlerts, ...others] = warnings("proxmox-csi") ?? [];
+    assert.match(String(ofAlerts), /^cluster media: add-on kube-prometheus-stack: alerts have no receiver/);
     assert.deepEqual(warnings(), [
       "cluster media: its metrics are lost with Prometheus' pod, because it has no volumes; enable proxmox-csi or harvester-csi there, or set addons.kube-prometheus-stack.settings.receive in the management cluster",
+      ofAlerts,
     ]);
-    assert.deepEqual(warnings("proxmox-csi"), []);
+    assert.deepEqual(others, []);
   });
 
   it("cannot give the namespace of a cluster back to Pulumi while Git would prune it", () => {
