@@ -1,4 +1,5 @@
 /** Measures `status` beside that of another version, and with many pods. */
+import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterApi } from "../../lab/kubernetes/api.ts";
@@ -36,10 +37,10 @@ export async function measureStatus(folders: string[], runs: number): Promise<St
     // The first run fills the compile cache.
     await runFleet(site, "status", []);
   }
-  const [few, baseline] = await inTurns(sites, runs);
-  const [own] = sites;
-  await byHand(own, own.stacks[0], ({ api }) => addPods(api));
-  const [many] = await inTurns([own], runs);
+  const [few = assert.fail(), baseline] = await inTurns(sites, runs);
+  const [own = assert.fail()] = sites;
+  await byHand(own, own.stacks[0] ?? "", ({ api }) => addPods(api));
+  const [many = assert.fail()] = await inTurns([own], runs);
   return { few, many, baseline, pods: applications * replicas };
 }
 
@@ -47,7 +48,7 @@ export async function measureStatus(folders: string[], runs: number): Promise<St
 async function inTurns(sites: Scenario[], runs: number): Promise<StatusCost[]> {
   const samples = sites.map((): StatusCost[] => []);
   for (let run = 0; run < runs; run += 1) {
-    for (const [index, site] of sites.entries()) samples[index].push(await costOf(site));
+    for (const [index, site] of sites.entries()) samples[index]?.push(await costOf(site));
   }
   return samples.map((costs) => {
     const of = (key: keyof StatusCost): number => median(costs.map((cost) => cost[key]));
@@ -66,7 +67,7 @@ async function costOf(site: Scenario): Promise<StatusCost> {
   const { wallMs, peakMiB, outcome } = await runFleet(site, "status", []);
   const health = outcome.stacks.find((each) => each.health)?.health;
   // A command that gives up early would look fast.
-  if (health?.state !== "healthy") throw new Error(`the measured cluster is not healthy: ${health?.text}`);
+  if (!health?.text.startsWith("healthy")) throw new Error(`the measured cluster is not healthy: ${health?.text}`);
   return { wallMs, peakMiB, cpuMs: cpuMs() - before.cpuMs, requests: requests() - before.requests };
 }
 
