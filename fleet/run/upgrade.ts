@@ -7,10 +7,11 @@ import type { Release } from "../../config/shared.ts";
 import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { storedCharts } from "../../stacks/charts/stored-charts.ts";
-import { waitingFor } from "../../stacks/checks/staging.ts";
+import { releaseProblem, waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { select } from "../picture/stack-selection.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { Tracker } from "../progress/tracker.ts";
@@ -47,10 +48,14 @@ export async function runUpgrade(
   const stacks = after === undefined ? [request.stack] : [request.stack, after];
   let running: Deployed["release"];
   let deployed = deployedOf({});
+  let failing: string | undefined;
   const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async ({ stack, fleet: { engine } }) => {
     if (stack !== request.stack) return;
     running = await runningRelease(engine, stack, target);
     deployed = deployedOf((await engine.readState(stack)) ?? {});
+    // The steps in between run without `after`, so the program does not check them.
+    const other = after !== undefined && (await engine.open(after));
+    if (other) failing = await releaseProblem(after, (await ClusterPicture.read(other)).deployed, deployed, target);
   });
   const [summary, predecessor] = stacks.map((stack) => status?.stacks.find((each) => each.stack === stack)?.summary);
   if (!status?.ok) return status;
@@ -67,7 +72,7 @@ export async function runUpgrade(
     const up = orrery(`up ${request.stack}`);
     throw new UsageError(`cluster "${request.stack}" is not deployed; to deploy it, run \`${up}\``);
   }
-  const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor);
+  const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor, failing);
 
   const { release: before, upgradingTo } = summary;
   const path = remainingPath(before, running ?? before, target, upgradingTo);
@@ -132,12 +137,14 @@ function remainingPath(stored: Start, running: Start, target: Release, started?:
 /**
  * Returns a message if the cluster that gets new releases first has not run this one for long enough, or has nodes that
  * are not ready.
+ * @param failing describes an add-on or a health check that fails there. @default none does
  */
 export function predecessorProblem(
   after: string,
   soak: string,
   target: Release,
   summary: StackOutcome["summary"],
+  failing?: string,
 ): string | undefined {
   const { release, nodes = [] } = summary?.kind === "cluster" ? summary : {};
   const unready = nodes
@@ -145,7 +152,7 @@ export function predecessorProblem(
     .map(({ name, state }) => `${name} (${state})`);
   const reason =
     waitingFor(after, soak, target, release, Date.now()) ??
-    (unready.length > 0 ? `nodes of cluster ${after} are not ready: ${unready.join(", ")}` : undefined);
+    (unready.length > 0 ? `nodes of cluster ${after} are not ready: ${unready.join(", ")}` : failing);
   return reason && `${reason}; remove \`after\` from the stack file to upgrade now`;
 }
 

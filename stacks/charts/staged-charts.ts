@@ -8,6 +8,7 @@ import { clusterInState, healthProblem } from "../../operations/picture/deployed
 import { observe } from "../../operations/picture/observation.ts";
 import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { describeWait, isSameRelease, soakWait, type Wait, waitingFor } from "../checks/staging.ts";
+import { readStaging } from "../checks/staging-health.ts";
 import { sharedStack } from "../names.ts";
 import { type ChartId, type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
 import { runningCharts } from "./running-charts.ts";
@@ -119,7 +120,7 @@ export async function holdCharts(
   const waitOf = chartWaits(after, soak, predecessor.value, Date.now());
   const common = changes.filter((change) => !waitOf(change).isAbsent);
   const isDue = common.some((change) => waitOf(change).cause === undefined);
-  const causeOf = isDue ? await liveCauses(after, predecessor.value) : undefined;
+  const causeOf = isDue ? await liveCauses(after, predecessor.value, common) : undefined;
   const { heldCharts, warnings } = staged(common, (change) => ({ cause: causeOf?.(change), ...waitOf(change) }));
   const untried = oneOfEachGroup(changes.filter((change) => !common.includes(change))).map((change) => ({
     text: `add-on ${chartKey(change)} gets ${change.chart.version} although cluster ${after} has not run it, because ${after} does not have the add-on; ${holdHint(change)}`,
@@ -127,8 +128,12 @@ export async function holdCharts(
   return { heldCharts, warnings: [...warnings, ...untried] };
 }
 
-/** Asks the other cluster, in which a chart can have been rolled back or uninstalled since its last `up`. */
-async function liveCauses(after: string, predecessor: Deployed): Promise<(change: ChangedChart) => string | undefined> {
+/** Asks the other cluster, in which a chart can have failed, or been rolled back or uninstalled, since its last `up`. */
+async function liveCauses(
+  after: string,
+  predecessor: Deployed,
+  changes: readonly ChangedChart[],
+): Promise<(change: ChangedChart) => string | undefined> {
   const unhealthy = await healthProblem(after, predecessor);
   if (unhealthy) return () => unhealthy;
   const running = await observe(() => runningCharts(inventoryOf(clusterInState(predecessor, after), 30)));
@@ -145,10 +150,15 @@ async function liveCauses(after: string, predecessor: Deployed): Promise<(change
     if (!isSameVersion(found.version, version)) return `cluster ${after} runs ${addon} ${found.version}`;
     return found.isDeployed === false ? `Helm has not finished ${addon} ${version} in cluster ${after}` : undefined;
   };
+  const problemOf = await readStaging(
+    after,
+    predecessor,
+    changes.flatMap(({ addon }) => versionGroup(addon)),
+  );
   return ({ addon, chart }) =>
     versionGroup(addon)
       .map((each) => causeOf(each, chart.version))
-      .find(Boolean);
+      .find(Boolean) ?? problemOf(versionGroup(addon));
 }
 
 function staged(changes: readonly ChangedChart[], waitOf: (change: ChangedChart) => Wait): StagedCharts {

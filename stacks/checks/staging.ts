@@ -2,6 +2,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { RunError } from "@pulumi/pulumi";
+import { builtInFiles } from "../../catalogue/addons/index.ts";
+import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
@@ -11,8 +13,7 @@ import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { healthProblem } from "../../operations/picture/deployed-nodes.ts";
-
-/** Units of durations such as `90m`, `24h` and `7d`. */
+import { readStaging } from "./staging-health.ts";
 
 /**
  * Decides whether a cluster keeps its release, because the cluster in its setting `after` has not run the new one for
@@ -42,7 +43,9 @@ export async function holdRelease(
   const wait = await readCluster(after).then(
     async (predecessor): Promise<Wait> =>
       waitOf(after, soak, next, predecessor.release, Date.now()) ?? {
-        cause: await healthProblem(after, predecessor, raised),
+        cause:
+          (await healthProblem(after, predecessor, raised)) ??
+          (await releaseProblem(after, predecessor, deployed, next)),
       },
     (error: unknown): Wait => ({ cause: `the state of cluster ${after} cannot be read: ${messageOf(error)}` }),
   );
@@ -60,6 +63,32 @@ export async function holdRelease(
     `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}${without}, because ${cause}; ` +
     `all other changes are applied; to upgrade it now, remove \`after\` from ${settingsPlace()}`;
   return { published: current, reason: { text: because(reason), stableText: because(wait.cause) }, wait };
+}
+
+/** Returns which health check, or which add-on that a release affects, fails in the cluster that runs it first. */
+export async function releaseProblem(
+  after: string,
+  predecessor: Deployed,
+  deployed: Deployed,
+  next: Release,
+): Promise<string | undefined> {
+  const affected = affectedAddons(deployed, next);
+  return (await readStaging(after, predecessor, affected))(affected);
+}
+
+/**
+ * Returns the add-ons of a cluster that a release affects: those with a new chart. A new Talos, Kubernetes or network can
+ * also break all other add-ons of the catalogue. The user's own applications then only count through health checks.
+ */
+export function affectedAddons({ release: before, outputs }: Deployed, next: Release): string[] {
+  const charts = Object.keys({ ...before?.charts, ...next.charts })
+    .filter((addon) => before?.charts?.[addon] !== next.charts?.[addon])
+    .flatMap(versionGroup);
+  const platform = isSameRelease(before, { ...next, charts: before?.charts }) ? [] : builtInFiles().keys();
+  const affected = new Set([...charts, ...platform]);
+  return ((outputs?.().addons ?? []) as { name: string }[])
+    .map(({ name }) => name)
+    .filter((name) => affected.has(name));
 }
 
 /** Returns the facts with a cluster's current release under a name; undefined if its stack has no record of it. */

@@ -63,6 +63,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
     },
     addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
     ...(changes ? { chartChanges: changes } : {}),
+    ...(plan.config.rollout.healthChecks.length > 0 ? { healthChecks: plan.config.rollout.healthChecks } : {}),
     ...(plan.isReleasePaused ? { releasePaused: true } : {}),
     routerConfiguration: network.routerConfiguration,
     ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),

@@ -7,6 +7,7 @@ const plain = [
   "endpoint",
   "addons",
   "chartChanges",
+  "healthChecks",
   "upgradeTimes",
   "canaries",
   "releasePaused",

@@ -39,6 +39,17 @@ describe("versions of charts", () => {
       const revision = (newestRevision(api, release)?.revision ?? 0) + 1;
       writeRevision(api, release, { name, version, workloads: () => [], definitions: {} }, revision, "deployed");
     });
+  /** Keeps the pods of these workloads from starting, and repairs all others. */
+  const breakInLuna = (...names: string[]): void =>
+    site.changeWorld((state) => {
+      const luna = Object.values(state.parts.kubernetes?.clusters ?? {}).find((cluster) =>
+        Object.values(cluster.objects).some(({ metadata }) => metadata.name === "lunacp01"),
+      );
+      for (const [key, workload] of Object.entries(luna?.workloads ?? {})) {
+        workload.needsSecrets = workload.needsSecrets.filter((name) => name !== "gone");
+        if (names.some((name) => key.endsWith(`/${name}`))) workload.needsSecrets.push("gone");
+      }
+    });
   const writeWidgets = (version: string, ...served: string[]): void => {
     const versions = served.map((name, index) => ({ name, served: true, storage: index === 0 }));
     const spec = { group: "example.net", scope: "Namespaced", names: { kind: "Widget", plural: "widgets" }, versions };
@@ -65,6 +76,8 @@ describe("versions of charts", () => {
     setAddons("luna", { "rook-ceph": { chart: { version: "1.18.0" } }, widgets: { chart: { path: "widgets" } } });
     setAddons("sol", { flux: true, reloader: { delivery: "flux" } });
     site.edit("sol", (config) => Object.assign(config, { after: "luna", soak: "24h" }));
+    const healthChecks = [{ resource: "deployments", name: "trust-manager", fields: { "status.readyReplicas": 1 } }];
+    site.edit("luna", (config) => Object.assign(config, { rollout: { healthChecks } }));
     await site.succeed("up");
     await render();
   });
@@ -88,6 +101,15 @@ describe("versions of charts", () => {
     assert.deepEqual(changesOf(waiting), []);
     assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.21.92, .* 24 hours remaining/);
     passHours(25);
+    breakInLuna("cert-manager");
+    await site.withEngine("sol", async (stack, options, messages) => {
+      await stack.preview(options);
+      assert.match(
+        messages.map(({ text }) => text).join("\n"),
+        /does not get cert-manager 1.21.92, because add-on cert-manager is not ready in cluster luna: .*gone/,
+      );
+    });
+    breakInLuna();
     helmInLuna("cert-manager", "v1.21.0");
     const rolledBack = (await site.succeed("preview sol --only")).sol;
     assert.deepEqual(changesOf(rolledBack), ["sol-gateway-api"]);
@@ -109,7 +131,17 @@ describe("versions of charts", () => {
       `chart reloader ${tested} -> 9.0.0 waits, because ${cause}`,
     ]);
     passHours(25);
+    breakInLuna("reloader", "reloader-reloader");
+    assert.match(about("reloader", await render()).join(), /because add-on reloader is not ready in cluster luna: /);
+    breakInLuna("trust-manager");
+    assert.match(
+      about("reloader", await render()).join(),
+      /because a health check of cluster luna fails: .*trust-manager/,
+    );
+    // An add-on that neither changes nor has a health check blocks nothing.
+    breakInLuna("cert-manager");
     assert.match((await render()).changed.join(), /reloader/);
+    breakInLuna();
     assert.deepEqual(changesOf(await up("sol")), ["sol-reloader-helmrelease"]);
   });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../../config/index.ts";
 import type { Deployed, SharedFacts } from "../../../../facts/facts.ts";
-import { holdRelease, waitingFor } from "../../../../stacks/checks/staging.ts";
+import { affectedAddons, holdRelease, waitingFor } from "../../../../stacks/checks/staging.ts";
 import { testShared } from "../../../support/site.ts";
 
 describe("a release that another cluster runs first", () => {
@@ -24,6 +24,13 @@ describe("a release that another cluster runs first", () => {
   for (const [what, soak, release, reason] of cases) {
     it(what, () => assert.equal(waitingFor("luna", soak, next, release, now), reason));
   }
+
+  it("depends on changed charts, and with a new Talos on all add-ons except the user's own", () => {
+    const addons = ["cilium", "reloader", "shop"].map((name) => ({ name }));
+    const deployed = { release: record, outputs: () => ({ addons }) } as unknown as Deployed;
+    assert.deepEqual(affectedAddons(deployed, { ...next, charts: { shop: "2.0.0", other: "1.0.0" } }), ["shop"]);
+    assert.deepEqual(affectedAddons(deployed, { ...next, talos: "v1.99.0" }), ["cilium", "reloader"]);
+  });
 
   it("continues an interrupted upgrade, but starts no other one", async () => {
     const config = { after: "luna", soak: "0m", release: "stable" } as ClusterConfig;
