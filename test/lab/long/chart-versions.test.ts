@@ -9,6 +9,7 @@ import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
 import { World } from "../../../lab/world/world.ts";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { byHand } from "../support/by-hand.ts";
 import { setClock } from "../support/set-clock.ts";
 import { silent, TestSite } from "../support/site.ts";
 
@@ -40,7 +41,7 @@ describe("versions of charts", () => {
       writeRevision(api, release, { name, version, workloads: () => [], definitions: {} }, revision, "deployed");
     });
   /** Keeps the pods of these workloads from starting, and repairs all others. */
-  const breakInLuna = (...names: string[]): void =>
+  const breakInLuna = async (...names: string[]): Promise<void> => {
     site.changeWorld((state) => {
       const luna = Object.values(state.parts.kubernetes?.clusters ?? {}).find((cluster) =>
         Object.values(cluster.objects).some(({ metadata }) => metadata.name === "lunacp01"),
@@ -50,6 +51,8 @@ describe("versions of charts", () => {
         if (names.some((name) => key.endsWith(`/${name}`))) workload.needsSecrets.push("gone");
       }
     });
+    await byHand(site, "luna", ({ settle }) => settle());
+  };
   const writeWidgets = (version: string, ...served: string[]): void => {
     const versions = served.map((name, index) => ({ name, served: true, storage: index === 0 }));
     const spec = { group: "example.net", scope: "Namespaced", names: { kind: "Widget", plural: "widgets" }, versions };
@@ -101,7 +104,7 @@ describe("versions of charts", () => {
     assert.deepEqual(changesOf(waiting), []);
     assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.21.92, .* 24 hours remaining/);
     passHours(25);
-    breakInLuna("cert-manager");
+    await breakInLuna("cert-manager");
     await site.withEngine("sol", async (stack, options, messages) => {
       await stack.preview(options);
       assert.match(
@@ -109,10 +112,10 @@ describe("versions of charts", () => {
         /does not get cert-manager 1.21.92, because add-on cert-manager is not ready in cluster luna: .*gone/,
       );
     });
-    breakInLuna();
+    await breakInLuna();
     helmInLuna("cert-manager", "v1.21.0");
     const rolledBack = (await site.succeed("preview sol --only")).sol;
-    assert.deepEqual(changesOf(rolledBack), ["sol-gateway-api"]);
+    assert.deepEqual(changesOf(rolledBack), ["sol-gateway-api"], rolledBack.warnings.join("\n"));
     assert.match(about("cert-manager", rolledBack).join(), /because cluster luna runs cert-manager v1.21.0;/);
     helmInLuna("cert-manager", "v1.21.92");
     assert.deepEqual(changesOf(await up("sol")), ["sol-cert-manager", "sol-gateway-api"]);
@@ -131,17 +134,17 @@ describe("versions of charts", () => {
       `chart reloader ${tested} -> 9.0.0 waits, because ${cause}`,
     ]);
     passHours(25);
-    breakInLuna("reloader", "reloader-reloader");
+    await breakInLuna("reloader", "reloader-reloader");
     assert.match(about("reloader", await render()).join(), /because add-on reloader is not ready in cluster luna: /);
-    breakInLuna("trust-manager");
+    await breakInLuna("trust-manager");
     assert.match(
       about("reloader", await render()).join(),
       /because a health check of cluster luna fails: .*trust-manager/,
     );
     // An add-on that neither changes nor has a health check blocks nothing.
-    breakInLuna("cert-manager");
+    await breakInLuna("cert-manager");
     assert.match((await render()).changed.join(), /reloader/);
-    breakInLuna();
+    await breakInLuna();
     assert.deepEqual(changesOf(await up("sol")), ["sol-reloader-helmrelease"]);
   });
 

@@ -36,7 +36,13 @@ async function complete(more: Partial<SecretStore> = {}, clientId = "pending-arg
 describe("secrets", () => {
   it("creates the random secrets in their formats, and asks once for each token", async () => {
     const { values, asked } = await complete();
-    assert.deepEqual(asked.sort(), ["cloudflareToken", "downstreamProxmoxToken", "proxmoxCsiToken"]);
+    assert.deepEqual(asked.sort(), [
+      "alertsOps",
+      "backupPingUrl",
+      "cloudflareToken",
+      "downstreamProxmoxToken",
+      "proxmoxCsiToken",
+    ]);
     assert.equal(values.downstreamProxmoxCsiToken, values.proxmoxCsiToken);
     assert.equal(new Set(Object.values(values)).size, Object.keys(values).length - 1);
     assert.equal(values.cloudflareToken, undefined);

@@ -1,0 +1,74 @@
+/** Reads the add-ons and the health checks of a staging cluster, together with its downstream clusters. */
+import type { HealthCheck } from "../../config/health-check.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { describeUnmet } from "../../machines/wait.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
+import { type Kubectl, kubectlFor } from "../clients/kubectl.ts";
+import { Recovery } from "../health/recovery.ts";
+import { clusterInState } from "../picture/deployed-nodes.ts";
+import { foreignText } from "../picture/platform/foreign-text.ts";
+import { observePlatform } from "../picture/platform/read.ts";
+import type { ExpectedAddon, ExpectedPlatform } from "../picture/platform/types.ts";
+import { readCredentials } from "./running-cluster.ts";
+
+const timeoutMs = 60_000;
+
+/** Returns why a change of some add-ons must wait; undefined if it need not. */
+export type StagingProblem = (addons: readonly string[]) => string | undefined;
+
+/**
+ * A failed health check, or a cluster that does not answer, holds back every change.
+ * @param addonsOf returns the add-ons to check in a downstream cluster. Without any, that cluster is not read
+ */
+export async function observeStaging(
+  name: string,
+  deployed: Deployed,
+  own: ExpectedPlatform,
+  addonsOf: (downstream: string) => ExpectedAddon[],
+): Promise<StagingProblem> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const secrets = secretsIn(deployed);
+  const { line } = foreignText(secrets);
+  const problems = new Map<string, string>();
+  const read = async (place: string, kubectl: Kubectl, expected: ExpectedPlatform): Promise<void> => {
+    for (const addon of (await observePlatform(kubectl, expected, async () => secrets)).addons) {
+      if (addon.state === "ready" || problems.has(addon.name)) continue;
+      problems.set(addon.name, `add-on ${addon.name} is not ready in cluster ${place}: ${addon.reason}`);
+    }
+  };
+  try {
+    return await new ClusterTools(clusterInState(deployed, name), signal).use<StagingProblem>(async (tools) => {
+      const { kubectl } = await tools.kubectl();
+      const healthChecks = deployed.outputs?.().healthChecks as HealthCheck[] | undefined;
+      const unmet = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
+      if (unmet.length > 0) return () => `a health check of cluster ${name} fails: ${line(unmet.join("; "))}`;
+      await read(name, kubectl, own);
+      for (const downstream of deployed.downstream?.keys() ?? []) {
+        const [place, addons] = [`${name}/${downstream}`, addonsOf(downstream)];
+        if (addons.length === 0) continue;
+        try {
+          const file = await tools.write(
+            `${downstream}.yaml`,
+            await readCredentials(kubectl, downstream, "kubeconfig"),
+          );
+          await read(place, kubectlFor(file, signal), { downstream, addons });
+        } catch (error) {
+          for (const addon of addons)
+            problems.set(addon.name, `cluster ${place} is not available: ${line(messageOf(error))}`);
+        }
+      }
+      return (addons) => addons.map((addon) => problems.get(addon)).find(Boolean);
+    });
+  } catch (error) {
+    return () => `cluster ${name} is not available: ${line(messageOf(error))}`;
+  }
+}
+
+/** The other stack's configuration cannot be read, but its state has its Secrets. Short values are names and flags. */
+function secretsIn({ resources }: Deployed): string[] {
+  return (resources?.() ?? [])
+    .flatMap(({ outputs }) => (outputs.kind === "Secret" ? Object.values(outputs.data ?? {}) : []))
+    .map((value) => Buffer.from(String(value), "base64").toString())
+    .filter((value) => value.length >= 8);
+}
