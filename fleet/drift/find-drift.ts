@@ -13,6 +13,7 @@ import type { StackRun } from "../run/stack-run.ts";
 import { hasPendingOperations } from "../state/format.ts";
 import { expiryNotice } from "../summary/differences.ts";
 import type { Cause } from "../summary/failure.ts";
+import { type ClusterHealth, readHealth } from "./cluster-health.ts";
 import { type Difference, differencesOf, undeployedOf } from "./differences.ts";
 import { downstreamDrift, downstreamPauses } from "./downstream-drift.ts";
 import { machineDrift } from "./machine-drift.ts";
@@ -29,6 +30,8 @@ export interface Drift {
   /** Certificates that expire within 60 days. */
   certificates: string[];
   newerVersions: string[];
+  /** Absent if no checked cluster is deployed. */
+  health?: ClusterHealth[];
   /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
   conditions?: string[];
 }
@@ -72,6 +75,9 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   }
   const undeployed = await findUndeployed(request, options, differences);
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
+  const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
+  const health = await readHealth({ ...request, stacks }, options);
+  if (health.length > 0) found.health = health;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
 

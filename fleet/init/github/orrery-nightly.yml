@@ -20,9 +20,9 @@ jobs:
       # <snapshots>
       # <checkout>
       # <install>
-      - name: Check for drift, expiring certificates and newer versions
+      - name: Check for drift, unhealthy clusters, expiring certificates and newer versions
         shell: bash
-        run: npx orrery drift --allow-undeployed --format markdown | tee "$GITHUB_STEP_SUMMARY"
+        run: npx orrery drift --strict --allow-undeployed --format markdown | tee "$GITHUB_STEP_SUMMARY"
       # <clean>
 
   drill:

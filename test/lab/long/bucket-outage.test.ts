@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { driftText } from "../../../fleet/drift/drift-text.ts";
 import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { byHand } from "../support/by-hand.ts";
@@ -45,11 +46,23 @@ describe("a commit with a new volume and unrelated changes", function () {
   });
 
   it("is told from drift before it is deployed", async () => {
-    const merged = await runCommand(site, 0, "drift", "luna", "--allow-undeployed");
+    const merged = await runCommand(site, 0, "drift", "luna", "--strict", "--allow-undeployed");
     assert.match(String(merged.undeployed), /blog/);
     assert.deepEqual(merged.drift, merged.undeployed);
-    await byHand(site, "luna", ({ shell }) => shell("kubectl delete configmap wiki --namespace wiki"));
-    const { drift, undeployed } = await runCommand(site, 3, "drift", "luna", "--allow-undeployed");
+    assert.deepEqual(merged.health, [{ stack: "luna", state: "healthy", problems: [], causes: [] }]);
+    await byHand(site, "luna", async ({ api, shell, settle }) => {
+      await shell("kubectl delete configmap wiki --namespace wiki");
+      for (const [key, workload] of Object.entries(api.state.workloads))
+        if (key.endsWith("/snapshot-controller")) workload.needsSecrets.push("gone");
+      await settle();
+    });
+    const found = await runCommand(site, 3, "drift", "luna", "--allow-undeployed");
+    const { drift, undeployed } = found;
+    assert.match(
+      driftText(found, false),
+      /^Health:\n {2}luna: degraded\n {2}luna: add-on snapshot-controller: .*gone.*; next: /m,
+    );
+    assert.match(driftText(found, true), /^## Orrery: drift was found; luna is degraded\n/);
     assert.match(drift.filter((text: string) => !undeployed.includes(text)).join("\n"), /^.*wiki.* is missing$/);
   });
 

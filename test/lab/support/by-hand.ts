@@ -7,7 +7,6 @@ import { readStackFiles } from "../../../config/load.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldState } from "../../../lab/world/state.ts";
-import type { TestSite } from "./site.ts";
 
 export interface Hands {
   /** API of the site's first cluster. */
@@ -18,11 +17,7 @@ export interface Hands {
   settle: () => Promise<void>;
 }
 
-export async function byHand(
-  site: Pick<TestSite, "folder">,
-  stack: string,
-  work: (hands: Hands) => unknown,
-): Promise<void> {
+export async function byHand(site: { folder: string }, stack: string, work: (hands: Hands) => unknown): Promise<void> {
   const folder = join(site.folder, ".orrery/lab");
   const lab = await openLab({ folder, site: siteOf(readStackFiles(site.folder)) });
   const env = { ...process.env, ...lab.env, KUBECONFIG: join(folder, stack, "kubeconfig") };

@@ -1,0 +1,41 @@
+/** Reads the health of clusters like `status`, because a cluster can match its stack file and still not work. */
+import { describeCause } from "../../operations/picture/platform/causes.ts";
+import type { Cause, PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunOptions } from "../progress/run-options.ts";
+import { runFleet } from "../run/run.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
+import { shownCauses } from "../summary/platform-text.ts";
+
+export interface ClusterHealth {
+  stack: string;
+  state: PlatformHealth["state"];
+  /** Of nodes, etcd and machines, or why the cluster could not be read. */
+  problems: string[];
+  /** Without logs, because the result of `drift` is often published. */
+  causes: Cause[];
+}
+
+/** Leaves out the clusters that are not deployed. */
+export async function readHealth(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<ClusterHealth[]> {
+  if (request.stacks.length === 0) return [];
+  const outcome = await runFleet({ ...request, verb: "status", json: false }, options);
+  return (outcome?.stacks ?? [])
+    .filter(({ stack, result }) => request.stacks.includes(stack) && result !== "absent")
+    .map(healthIn);
+}
+
+function healthIn({ stack, health, summary, failure }: StackOutcome): ClusterHealth {
+  const causes = summary?.kind === "cluster" ? shownCauses(summary, health?.state) : [];
+  return {
+    stack,
+    state: health?.overall ?? "unknown",
+    problems: health?.problems ?? failure?.causes.map(({ message }) => message) ?? [],
+    causes: causes.map(({ log: _, ...cause }) => cause),
+  };
+}
+
+export function healthLines({ stack, state, problems, causes }: ClusterHealth): string[] {
+  const reasons = causes.map((cause) => describeCause(cause).replaceAll("\n", "; "));
+  return [state, ...problems, ...reasons].map((text) => `${stack}: ${text}`);
+}

@@ -1,0 +1,44 @@
+import { printable } from "../../config/printable.ts";
+import { item } from "../review/markdown-text.ts";
+import { type ClusterHealth, healthLines } from "./cluster-health.ts";
+import type { Drift } from "./find-drift.ts";
+
+const titles: Record<keyof Drift, string> = {
+  conditions: "Conditions",
+  failures: "Not checked",
+  drift: "Drift",
+  health: "Health",
+  undeployed: "Not deployed yet",
+  certificates: "Certificates that expire soon",
+  newerVersions: "Newer versions",
+};
+
+/** Returns the drift that no change of the stack files explains. */
+export function unexplained({ drift, undeployed = [] }: Drift): string[] {
+  return drift.filter((text) => !undeployed.includes(text));
+}
+
+export function unhealthy({ health = [] }: Drift): ClusterHealth[] {
+  return health.filter(({ state }) => state !== "healthy");
+}
+
+function titleOf(found: Drift): string {
+  if (unexplained(found).length > 0) return "drift was found";
+  if (found.failures.length > 0) return "the check has failed";
+  return found.undeployed ? "changes are not deployed yet" : "no drift";
+}
+
+export function driftText(found: Drift, isMarkdown: boolean): string {
+  const states = unhealthy(found).map(
+    ({ stack, state }) => `${state === "unknown" ? "the health of " : ""}${stack} is ${state}`,
+  );
+  const title = [titleOf(found), ...states].join("; ");
+  const shown = { ...found, drift: unexplained(found), health: found.health?.flatMap(healthLines) };
+  const lists = (Object.entries(titles) as [keyof Drift, string][])
+    .map(([key, name]) => ({ name, lines: shown[key] ?? [] }))
+    .filter(({ lines }) => lines.length > 0);
+  const parts = isMarkdown
+    ? [`## Orrery: ${title}`, ...lists.map(({ name, lines }) => `### ${name}\n\n${lines.map(item).join("\n")}`)]
+    : [...lists.map(({ name, lines }) => `${name}:\n${printable(lines.join("\n")).replace(/^/gm, "  ")}`), title];
+  return `${parts.join("\n\n")}\n`;
+}
