@@ -263,8 +263,8 @@ async function upWithRetry(run: StackRun, stack: EngineStack, options: Operation
 async function reportUnreadyNodes(run: StackRun, { facts, config }: ClusterPlan, postponed: Warning[]): Promise<void> {
   const { kubeconfig, talosconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
   if (!existsSync(kubeconfig)) return;
-  run.begin("waiting for nodes");
   const held = [...postponed, ...run.tracker.warningsWith("broken-node")].flatMap(({ nodes = [] }) => nodes);
+  run.begin("waiting for nodes");
   const nodes = onlineNodes(facts.nodes).map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const names = nodes.map(({ name }) => name).filter((name) => !held.includes(name));
   if (names.length === 0) return;

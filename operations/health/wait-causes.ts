@@ -9,7 +9,7 @@ import { describeCause, diagnoseNodes, isFault, type NodeCause, summarizeCause }
 const diagnosisSeconds = 20;
 
 /** Time after which the progress also shows the states that every start passes through. */
-const startMs = 45_000;
+export const startMs = 45_000;
 
 /** Returns the causes of a wait's unmet conditions. */
 export type Diagnosis = (unmet: Unmet[]) => Promise<NodeCause[]>;

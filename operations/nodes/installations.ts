@@ -8,6 +8,7 @@ import { describeUnmet, type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { isVerbose, reporting, summarize } from "../clients/progress.ts";
+import { startMs } from "../health/wait-causes.ts";
 import { findMachine, type Machine } from "../picture/find-machine.ts";
 import { describeCause, diagnoseNode, isFault, summarizeCause } from "../picture/node-causes.ts";
 
@@ -31,6 +32,8 @@ export class Installations {
   private readonly options: InstallationOptions;
   private readonly tools: Tools;
   private readonly attempts = new Map<string, Attempt>();
+  /** Time at which Talos has first reported an unmet condition, by node. */
+  private readonly waitingSinceMs = new Map<string, number>();
   private hasFailed = false;
 
   constructor(options: InstallationOptions, tools: Tools) {
@@ -70,6 +73,8 @@ export class Installations {
     const state = isInstalling
       ? "it is installing Talos"
       : ((found || isVerbose()) && reason) || "it does not answer yet";
+    if (causes.length > 0 && !this.waitingSinceMs.has(node.name)) this.waitingSinceMs.set(node.name, Date.now());
+    const isSlow = causes.length > 0 && Date.now() - (this.waitingSinceMs.get(node.name) ?? 0) >= startMs;
     const stage = found?.status.stage ?? "starting";
     const phase = stage === "running" ? "joining the cluster" : stage;
     return [
@@ -77,7 +82,7 @@ export class Installations {
         text: `${node.name}: ${[describeUnmet(state), ...causes.map(describeCause)].join(", and ")}`,
         summary: `${node.name}: ${[summarize(state), ...causes.map(summarizeCause)].join(", and ")}`,
         node: node.name,
-        phase: obstacles.length > 0 ? undefined : phase,
+        phase: obstacles.length > 0 || isSlow ? undefined : phase,
       },
     ];
   }

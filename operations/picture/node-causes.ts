@@ -8,12 +8,12 @@ import { cli } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type MachineStatus, type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
-import { probeTag, timeProblem } from "./uplink.ts";
+import { dnsProblem, probeTag, timeProblem } from "./uplink.ts";
 
 export interface NodeCause {
   node: string;
   /** `silent` means that the state of the node is unknown. Every node that starts is `silent`, and then `waiting`. */
-  kind: "silent" | "waiting" | "time" | "pull" | "installer";
+  kind: "silent" | "waiting" | "dns" | "time" | "pull" | "installer";
   /** A clause about the node, such as `it has no time`. */
   problem: string;
   /** The error in the words of Talos. @default none */
@@ -45,6 +45,8 @@ const mostNodes = 3;
 /** Age of an error, relative to the end of the log, at which Talos would have repeated it if it lasted. */
 const lastingMs = { time: 120_000, pull: 1_200_000 };
 
+const dnsAdvice = "check that the node can reach its DNS servers, which needs a route or NAT";
+
 const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
 /** The bootstrap restarts etcd, which cancels its pull. */
 const pullError = new RegExp(`retrying error: (failed to pull (?!.*(?:context canceled|:${probeTag})).*)`);
@@ -73,10 +75,24 @@ export async function diagnoseNodes(nodes: NodeAddress[], talosctl: Talosctl, co
 }
 
 /**
- * Returns whether a node that is ready has lost its DNS or time servers. That costs one request, unless its log ends with such
- * an error. Never throws, and returns nothing if the node does not answer.
+ * Returns whether a node that is ready has lost its DNS or time servers. That costs two parallel requests, unless its logs end
+ * with such an error. Never throws, and returns nothing if the node does not answer.
  */
 export async function diagnoseUplink(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
+  const causes = await Promise.all([lostTime(node, talosctl), lostDns(node, talosctl)]);
+  return causes.flat().slice(0, 1);
+}
+
+/** A node whose time servers are addresses has the time without DNS. */
+async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
+  const log = await readLog(node, talosctl, ["logs", "dns-resolve-cache", "--tail", "20"]);
+  const error = lastError(log, /error serving dns request.*"error": "(.*)"/);
+  if (!error || !(await dnsProblem(node, talosctl).catch(() => undefined))) return [];
+  const next = `${dnsAdvice}, or set \`dnsServers\``;
+  return [{ node: node.name, kind: "dns", problem: "it reaches no DNS server", error: readableError(error), next }];
+}
+
+async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
   if (!lastError(await readLog(node, talosctl), timeError, lastingMs.time)) return [];
   // Talos logs no success, and also logs the error of one server while another one works.
   const error = await timeProblem(node, talosctl).catch(() => undefined);
@@ -156,7 +172,7 @@ function isDnsFailure(error: string): boolean {
 }
 
 function adviceFor(error: string, server: string): string {
-  if (isDnsFailure(error)) return "check that the node can reach its DNS servers, which needs a route or NAT";
+  if (isDnsFailure(error)) return dnsAdvice;
   if (error.includes("no such host")) return `check the name of ${server}`;
   if (/certificate has expired or is not yet valid/.test(error)) return "check the clock of the machine";
   if (/\b(dial|read|write) (tcp|udp)|deadline exceeded/.test(error)) {
@@ -172,8 +188,8 @@ function lastError(log: string, pattern: RegExp, withinMs: number = Number.POSIT
   return timeOf(lines.at(-1)) - timeOf(line) > withinMs ? undefined : line?.match(pattern)?.[1];
 }
 
-function readLog(node: NodeAddress, talosctl: Talosctl): Promise<string> {
-  return talosctl.call(node, ["dmesg"], quick).then(
+function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dmesg"]): Promise<string> {
+  return talosctl.call(node, command, quick).then(
     ({ stdout }) => stdout,
     () => "",
   );

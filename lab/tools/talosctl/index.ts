@@ -12,7 +12,7 @@ import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.
 import { connect, explain, type Session } from "./client.ts";
 import { listContainers } from "./containers.ts";
 import { etcdCommand } from "./etcd.ts";
-import { kernelLog } from "./kernel-log.ts";
+import { kernelLog, serviceLog } from "./kernel-log.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
 import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
@@ -21,7 +21,7 @@ import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
   values:
-    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check",
+    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail",
   switches:
     "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure", k: "kubernetes" },
@@ -59,7 +59,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "time":
         return explain("error fetching time", () => time(session(), lastOf(parsed, "check")));
       case "logs":
-        return session("error fetching logs").machine.logs?.[words[0] ?? ""] ?? "";
+        return serviceLog(api, session("error fetching logs"), words[0]);
       case "containers":
         return listContainers(talos, session("error getting container list"));
       case "copy":

@@ -1,5 +1,5 @@
 import type { TalosApi } from "../../talos/api.ts";
-import { registryError, timeError, timeServersOf } from "../../talos/uplink.ts";
+import { connectionError, registryError, timeError, timeServersOf } from "../../talos/uplink.ts";
 import { timestamp } from "../../world/clock.ts";
 import type { Session } from "./client.ts";
 
@@ -12,4 +12,12 @@ export function kernelLog({ part, world }: TalosApi, { node, machine }: Session)
   return [time && `${message} {${fields}, "error": "${time}"}`, pull && `retrying error: ${pull}`]
     .flatMap((line) => (line ? `${node}: user: warning: [${timestamp(world.clock.nowMs)}]: [talos] ${line}\n` : []))
     .join("");
+}
+
+/** `talosctl logs`. The DNS cache logs the requests that no name server answers, and only tests write the other logs. */
+export function serviceLog({ part, world }: TalosApi, { node, machine }: Session, service = ""): string {
+  const hasFailed = connectionError(part, machine, "example.net", 443)?.startsWith("lookup");
+  if (service !== "dns-resolve-cache" || !hasFailed) return machine.logs?.[service] ?? "";
+  const fields = `"component": "${service}", "error": "read udp 192.0.2.1:53: i/o timeout"`;
+  return `${node}: ${timestamp(world.clock.nowMs)} WARN error serving dns request {${fields}}\n`;
 }

@@ -86,12 +86,14 @@ describe("the servers that a node reaches", () => {
     await assert.rejects(change(gateway(right)), /no longer reaches a DNS server/);
   });
 
-  it("finds a ready node without DNS, and needs one request for a healthy one", async () => {
+  it("finds a ready node without DNS, and needs two requests for a healthy one", async () => {
     const node = { name: "node21", address: address(21) };
     const diagnose = () => new ClusterTools(rig.options.cluster).use(({ talosctl }) => diagnoseUplink(node, talosctl));
     assert.deepEqual(await diagnose(), []);
-    assert.equal(rig.calls.length, 1);
+    assert.equal(rig.calls.length, 2);
     rig.lab.talos.api.part.withoutUplink = ["*"];
     assert.match((await diagnose()).map(describeCause).join(), /reaches no time server: lookup .*`dnsServers`/);
+    await change(timeServer(right));
+    assert.match((await diagnose()).map(describeCause).join(), /reaches no DNS server: .*`dnsServers`/);
   });
 });
