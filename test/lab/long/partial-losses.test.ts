@@ -148,8 +148,10 @@ describe("recover, for a cluster in a user's own program", function () {
       symlinkSync(join(projectFolder, name), join(site.folder, name));
     writeFileSync(
       join(site.folder, "index.ts"),
-      `import { Cluster } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
-new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
+      `import { getStack } from "@pulumi/pulumi";
+import { Cluster, program } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+const site = { folder: import.meta.dirname };
+export default () => (getStack() === "shared" ? program(site) : void new Cluster("luna", ${JSON.stringify(args)}, site));`,
     );
     assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
     const { snapshot } = await runCommand(site, 0, "backup", "luna");
