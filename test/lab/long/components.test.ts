@@ -98,7 +98,12 @@ describe("the four components in a user's program", () => {
 
   it("have the guards of `program`", async () => {
     site.edit("luna", (config) => Object.assign(config, { protect: true }));
-    await assert.rejects(site.succeed("destroy luna --yes"), /protect/);
+    const compose = (plan) => new PlatformAddons(plan.name, { plan, cluster: nodesOf(plan) });
+    const errors = await withPulumi(site, "luna", (stack, options) => {
+      stack.workspace.program = () => program({ folder, compose });
+      return stack.destroy({ ...options, runProgram: true });
+    });
+    assert.match(errors.join(), /luna is protected and was not destroyed/);
     site.edit("luna", (config) => Object.assign(config, { network: { mode: "vlan", primaryFamily: "ipv4" } }));
     await assert.rejects(site.succeed("up luna --only"), /network\.primaryFamily: cannot change/);
     assert.equal(vms(), 2);
