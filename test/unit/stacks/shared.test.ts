@@ -43,7 +43,7 @@ describe("stack shared", () => {
     const config = { ...sharedConfig(), releases: { stable: { ...release(), extensions: [crun, crun] } } };
     const isRefused = async (isImport: boolean) => {
       const project = { folder: import.meta.dirname, urns: [], builds: {}, destroying: false, usedFiles: [], isImport };
-      return (await run(config, {}, project)).resources.some(({ name }) => name === "shared-extensions");
+      return (await run(config, {}, project)).resources.some(({ name }) => name === "refused_shared-extensions");
     };
     assert.deepEqual([await isRefused(false), await isRefused(true)], [true, false]);
   });
