@@ -14,7 +14,7 @@
  *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
  *
  * cilium.test.ts and support/platform.ts install Cilium and other add-ons. Elsewhere, a local CNI replaces Cilium, and only
- * worst-day.test.ts and support/helm-releases.ts install add-ons.
+ * worst-day.test.ts and the files that use support/helm-releases.ts install add-ons.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:

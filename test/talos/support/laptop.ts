@@ -14,9 +14,10 @@ import type { RealCluster } from "./cluster.ts";
  * The Git repository, the installed tools and npm's cache are outside it.
  */
 export class Laptop {
+  /** Folder of the site. */
+  readonly site: string;
   private readonly cluster: RealCluster;
   private readonly home: string;
-  private readonly site: string;
   private readonly origin: string;
 
   constructor(cluster: RealCluster) {
@@ -27,12 +28,12 @@ export class Laptop {
   }
 
   /** Creates the site as the README does, with the stack files and charts of the cluster. */
-  async createSite(): Promise<void> {
+  async createSite(tarball = process.env.ORRERY_TEST_TARBALL): Promise<void> {
     const { folder } = this.cluster.site;
     mkdirSync(this.site, { recursive: true });
     await this.run(["git", "init", "--quiet", "--bare", "--initial-branch=main", this.origin]);
     await this.run(["git", "clone", "--quiet", this.origin, "."]);
-    const spec = process.env.ORRERY_TEST_TARBALL || copyToRepository(join(folder, "orrery"));
+    const spec = tarball || copyToRepository(join(folder, "orrery"));
     await this.run(npmLine(folder, installArguments(spec)));
     await this.orrery("init --yes --endpoint none --backend local");
     for (const name of ["Pulumi.shared.yaml", "Pulumi.luna.yaml", chartsFolder]) {
