@@ -3,6 +3,7 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { splitOffline } from "../../facts/offline.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
+import { enforce } from "../../facts/verdict.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../operations/nodes/node-operations.ts";
@@ -41,7 +42,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.
   const access = stack.deployed.isBootstrapped ? await talosconfig() : "";
-  await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name);
+  enforce(await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name));
   const isNew = !stack.deployed.isBootstrapped;
   const replacement = new MetalReplacement({
     ...config.rollout,
