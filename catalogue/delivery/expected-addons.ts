@@ -1,6 +1,8 @@
 /** Describes add-ons for the reader of a cluster: the objects by which each delivery shows them. */
+import { isDeepStrictEqual } from "node:util";
 import type { ExpectedAddon, ObjectName } from "../../operations/picture/platform/types.ts";
-import type { AddonPlan, Workload } from "../addon.ts";
+import { type AddonPlan, deployments, type Workload } from "../addon.ts";
+import { builtInFiles } from "../addons/index.ts";
 import { engineNamespace } from "./argocd.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { managementReference } from "./sveltos-cluster.ts";
@@ -18,7 +20,7 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
     optional: parts.map((part) =>
       objectName("kustomize.toolkit.fluxcd.io/v1", "Kustomization", part, fluxNamespaceName),
     ),
-    workloads: chart ? workloadNames(plan.workloads, plan.namespace.name) : [],
+    workloads: chart ? workloadNames(knownWorkloads(name, plan.workloads), plan.namespace.name) : [],
     isBase: provides.includes("cni") || provides.includes("dns"),
   };
 }
@@ -36,6 +38,11 @@ export function engineReports(addon: string, delivery: string): ObjectName[] {
   if (delivery !== "sveltos") return [];
   const { name, namespace } = managementReference;
   return [objectName("config.projectsveltos.io/v1beta1", "ClusterSummary", `${addon}-sveltos-${name}`, namespace)];
+}
+
+/** The file of a site's add-on gets one Deployment by default, although its chart may have no workload. */
+export function knownWorkloads(addon: string, workloads: Workload[]): Workload[] {
+  return isDeepStrictEqual(workloads, deployments(addon)) && !builtInFiles().has(addon) ? [] : workloads;
 }
 
 export function workloadNames(workloads: readonly Workload[], usual: string | undefined): ObjectName[] {

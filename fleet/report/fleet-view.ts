@@ -148,7 +148,7 @@ export function expectedNodes(nodes: NodeView[]): NodeView[] {
   return nodes.filter((node) => isDeployed(node) && !node.absence);
 }
 
-function healthOf({ result, summary, conditions: [condition] = [] }: StackOutcome, all: NodeView[]): Note {
+function healthOf({ result, summary, health, conditions: [condition] = [] }: StackOutcome, all: NodeView[]): Note {
   if (result === "failed" || result === "skipped") return { level: "bad", text: "Not read" };
   const [alarm] = (summary?.kind === "cluster" && summary.etcd?.alarms) || [];
   if (alarm) return { level: "bad", text: `etcd: ${alarm}` };
@@ -166,7 +166,8 @@ function healthOf({ result, summary, conditions: [condition] = [] }: StackOutcom
   const platform = summary?.kind === "cluster" ? stateOf(causesOf(summary)) : "healthy";
   if (platform !== "healthy") return { level: "warn", text: platform === "degraded" ? "Degraded" : "Unknown" };
   const cordoned = nodes.filter(({ state }) => factsOfState(state).isCordoned).length;
-  return cordoned > 0 ? { level: "warn", text: `${cordoned} cordoned` } : { level: "ok", text: "Healthy" };
+  if (cordoned > 0) return { level: "warn", text: `${cordoned} cordoned` };
+  return health?.overall === "degraded" ? { level: "warn", text: "Degraded" } : { level: "ok", text: "Healthy" };
 }
 
 function notesOf({ failure, skipped, warnings, summary, health }: StackOutcome): Note[] {

@@ -8,6 +8,7 @@ import type { ProfileSpec } from "../../catalogue/delivery/sveltos.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import type { ApplicationObject } from "../../operations/clients/custom-objects.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
+import { foreignText } from "../../operations/picture/platform/foreign-text.ts";
 import {
   type ProfileChart,
   type ClusterSummary as ProfileSummary,
@@ -16,6 +17,8 @@ import {
   summaryType,
 } from "../../operations/picture/platform/sveltos-status.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { secretsOf } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";
 
 export type DownstreamAddon = { name: string } & Progress;
@@ -24,7 +27,7 @@ type Platform = Pick<Downstream, "addons" | "platform">;
 type Listed<T> = { items?: (T & Pick<KubernetesObject, "metadata">)[] };
 
 /** Adds the add-ons of downstream clusters to the summary of their management cluster, and warns about failed ones. */
-export async function reportDownstreamAddons({ plan, outcome }: StackRun): Promise<void> {
+export async function reportDownstreamAddons({ plan, outcome }: StackRun, stack: EngineStack): Promise<void> {
   const { downstream, config } = plan ?? {};
   const { summary } = outcome;
   if (!downstream || summary?.kind !== "cluster" || summary.downstream.length === 0) return;
@@ -33,6 +36,10 @@ export async function reportDownstreamAddons({ plan, outcome }: StackRun): Promi
   const text = await queryCluster(summary.kubeconfig, ...query);
   if (text === undefined) return;
   const addons = (isArgo ? addonsByArgo : addonsBySveltos)(downstream, text);
+  // The errors of Helm and Kubernetes can quote the values of a chart.
+  const explained = [...addons.values()].flat().filter(({ reason }) => reason);
+  const { line } = foreignText(explained.length > 0 ? await secretsOf(stack).catch(() => []) : []);
+  for (const addon of explained) addon.reason = line(`${addon.reason}`);
   for (const cluster of summary.downstream) cluster.addons = addons.get(cluster.name);
   outcome.warnings.push(...addonWarnings(addons));
 }

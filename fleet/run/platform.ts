@@ -21,6 +21,7 @@ import type { ClusterSummary } from "../summary/stack-summary.ts";
 import type { StackRun } from "./stack-run.ts";
 
 const silent = "the Kubernetes API does not answer";
+const unread = { state: "unknown", reason: "its status in the management cluster cannot be read" } as const;
 
 /** Sets `summary.platform`. @param checks the user's health checks, which then count too */
 export async function addPlatform(
@@ -33,7 +34,7 @@ export async function addPlatform(
   const absentNodes = summary.nodes.flatMap(({ name, offline }) =>
     offline || plannedAbsence(conditions, name) ? name : [],
   );
-  const expected = { ...expectedPlatform(deployed, plan?.addons), absentNodes };
+  const expected = { ...expectedPlatform(deployed, plan?.addons), absentNodes, withControlPlane: true };
   if (summary.nodes.every(({ state, offline }) => offline || state === "unknown")) {
     summary.platform = unknownPlatform(expected, silent);
     return;
@@ -60,10 +61,11 @@ export async function addDownstreamPlatforms(
   }: ClusterSummary["downstream"][number]): Promise<PlatformHealth> => {
     const planned = (downstream?.addons[name] ?? []).map((plan) => ({
       ...expectedDownstreamAddon(plan, config?.downstream?.platform ?? "sveltos"),
-      progress: addons.find((each) => each.name === plan.name),
+      progress: addons.find((each) => each.name === plan.name) ?? unread,
     }));
-    const expected = { downstream: name, addons: planned };
+    const expected = { downstream: name, addons: planned, withControlPlane: true };
     if (nodes.every(({ state }) => state === "unknown")) return unknownPlatform(expected, silent);
+    if (!run.plan) return unknownPlatform(expected, "they are unknown without a valid stack file");
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
@@ -89,7 +91,8 @@ export function readyAmong(nodes: readonly { name: string; state: string }[]): (
 
 const knownSecrets = new WeakMap<EngineStack, Promise<string[]>>();
 
-function secretsOf(stack: EngineStack): Promise<string[]> {
+/** Returns the values that no text from the cluster of a stack may contain. */
+export function secretsOf(stack: EngineStack): Promise<string[]> {
   const found =
     knownSecrets.get(stack) ?? secretsInConfig(stack).then((own) => [...own, ...secretsInEnvironment(process.env)]);
   knownSecrets.set(stack, found);

@@ -96,7 +96,7 @@ export async function status(run: StackRun): Promise<void> {
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
   await reportPausedApplications(run);
-  await reportDownstreamAddons(run);
+  if (stack) await reportDownstreamAddons(run, stack);
   if (summary?.kind === "cluster") await addDownstreamNodes(run, summary, picture, store);
   if (stack && summary?.kind === "cluster") await addDownstreamPlatforms(run, stack, summary);
   if (run.stack === sharedStack) {

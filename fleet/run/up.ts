@@ -98,7 +98,7 @@ export async function up(run: StackRun): Promise<void> {
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
-  await reportDownstreamAddons(run);
+  await reportDownstreamAddons(run, stack);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
 }

@@ -1,6 +1,11 @@
 /** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
 import type { AddonPlan, Workload } from "../../catalogue/addon.ts";
-import { engineReports, expectedAddon, workloadNames } from "../../catalogue/delivery/expected-addons.ts";
+import {
+  engineReports,
+  expectedAddon,
+  knownWorkloads,
+  workloadNames,
+} from "../../catalogue/delivery/expected-addons.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -31,7 +36,7 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
     const planned = expectedAddon(plan);
     const chart = stored.chart && { ...stored.chart, name: plan.chart?.name };
     return stored.fromGit && plan.fromGit
-      ? { ...planned, chart }
+      ? { ...planned, chart, plannedVersion: plan.chart?.version }
       : { ...stored, chart, isBase: planned.isBase, workloads: chart && planned.workloads };
   });
   const services = resources
@@ -59,7 +64,7 @@ function storedAddon(name: string, listed: Listed | undefined, own: Resource[], 
     namespace,
     chart: hasChart ? { name: entry?.chart?.name, version: listed?.version ?? "" } : undefined,
     fromGit: ["argocd", "flux"].includes(delivery) && own.length === 0,
-    workloads: workloadNames(usual, namespace),
+    workloads: workloadNames(knownWorkloads(name, usual), namespace),
     rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),
     objects: [
       ...(hasChart && (!handed || delivery === "sveltos") ? engineReports(name, delivery) : []),

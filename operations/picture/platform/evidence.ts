@@ -1,13 +1,14 @@
 /** Reads why one object is not ready, with at most three requests, however many pods it has. */
 import { leavesOf } from "../../../config/leaves.ts";
 import { redactor } from "../../../config/redaction.ts";
+import { endsWithSecretName } from "../../../config/secret-names.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { type Kubectl, readObject } from "../../clients/kubectl.ts";
 import type { DataObject, Selector } from "../../clients/objects.ts";
 import { readPage } from "./lists.ts";
 import type { Member } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
-import { conditionOf, downNodes, isWorkload, unreadyOf } from "./readiness.ts";
+import { conditionOf, downNodes, isPod, isWorkload, unreadyOf } from "./readiness.ts";
 import type { Evidence, SeenContainer, SeenEvent, SeenObject, SeenPod } from "./types.ts";
 
 const logBytes = 32_768;
@@ -28,9 +29,13 @@ export async function readEvidence(
     const claim = pod && unboundClaim(pod, objects);
     Object.assign(evidence, { pod, claim, nodes: pods.map(({ spec }) => spec.nodeName ?? "") });
     const crash = pod && crashOf(pod);
-    if (!crash) evidence.events = await readEvents(kubectl, claim ?? pod ?? object);
-    // The logs of the user's applications are private.
-    else if (isPlatform) evidence.log = await readLog(kubectl, pod, crash);
+    if (!crash) {
+      const events = await readEvents(kubectl, claim ?? pod ?? object);
+      evidence.events = pod ? await withSafeOutput(kubectl, pod, events, isPlatform) : events;
+    } else if (isPlatform) {
+      // The logs of the user's applications are private.
+      evidence.log = await readLog(kubectl, pod, crash);
+    }
   } catch (error) {
     evidence.failure = messageOf(error);
   }
@@ -39,6 +44,7 @@ export async function readEvidence(
 
 /** The newest pod of a working node is first. Pods that have ended or are being deleted are usually leftovers. */
 async function unreadyPods(kubectl: Kubectl, object: SeenObject, down: ReadonlySet<string>): Promise<SeenPod[]> {
+  if (isPod(object)) return [object as SeenPod];
   const labelSelector = isWorkload(object) || object.kind === "Job" ? selectorText(object.spec?.selector) : "";
   if (!labelSelector) return [];
   const path = `/api/v1/namespaces/${object.metadata.namespace}/pods`;
@@ -81,6 +87,19 @@ async function readEvents(kubectl: Kubectl, { metadata }: Pick<SeenObject, "meta
     .map(({ type, reason, message }) => ({ type, reason, message }));
 }
 
+/** The events of probes and lifecycle hooks quote the output of their commands, which is as private as a log. */
+async function withSafeOutput(
+  kubectl: Kubectl,
+  pod: SeenPod,
+  events: SeenEvent[],
+  isShown: boolean,
+): Promise<SeenEvent[]> {
+  const hasOutput = ({ reason = "" }: SeenEvent): boolean => /^(Unhealthy|ProbeWarning|Failed\w+Hook)$/.test(reason);
+  if (!events.some(hasOutput)) return events;
+  const clean = isShown ? redactor(await readSecrets(kubectl, pod)) : (text: string) => /^[\w ]*/.exec(text)?.[0];
+  return events.map((event) => (hasOutput(event) ? { ...event, message: clean(event.message ?? "") } : event));
+}
+
 /** Returns the end of a log without the values of the pod's Secrets. @throws Error if those cannot be read */
 async function readLog(kubectl: Kubectl, pod: SeenPod, { name, state }: SeenContainer): Promise<string> {
   // Until the container starts again, its current log is that of the crash.
@@ -97,11 +116,16 @@ async function readLog(kubectl: Kubectl, pod: SeenPod, { name, state }: SeenCont
 async function readSecrets(kubectl: Kubectl, { metadata, spec }: SeenPod): Promise<string[]> {
   const references = leavesOf(spec).filter(({ path }) => /\.secret(Name|(KeyRef|Ref)?\.name)$/.test(path.join(".")));
   const names = [...new Set(references.map(({ leaf }) => `${leaf}`))].filter((name) => /^\w[\w.-]*$/.test(name));
-  if (names.length === 0) return [];
+  // A chart can also write a password directly into a variable.
+  const inline = [...(spec.initContainers ?? []), ...(spec.containers ?? [])]
+    .flatMap(({ env = [] }) => env)
+    .flatMap(({ name, value = "" }) => (endsWithSecretName(name) && value.length >= shortestSecret ? value : []));
+  if (names.length === 0) return inline;
   const place = ["secrets", ...names, `--namespace=${metadata.namespace}`];
   const found = await readObject<DataObject & { items?: DataObject[] }>(kubectl, ...place);
   return (found?.items ?? [found])
     .flatMap((secret) => Object.values(secret?.data ?? {}))
     .map((value) => Buffer.from(value, "base64").toString())
-    .filter(({ length }) => length >= shortestSecret);
+    .filter(({ length }) => length >= shortestSecret)
+    .concat(inline);
 }

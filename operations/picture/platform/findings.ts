@@ -62,6 +62,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   const remedy = remedyOf(reason, object);
   const layer = layerOf(object);
   const [main] = addon?.workloads ?? [];
+  const isOwnFolder = state === "failed" && addon?.optional?.some((each) => isSame(each, object));
   const finding: Finding = {
     layer,
     addon,
@@ -70,7 +71,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
     reason: evidence.failure ? `${reason}; further details cannot be read: ${evidence.failure}` : reason,
     next: remedy ?? lookAt(reason, object, evidence),
     log: evidence.log?.split("\n"),
-    isApplication: !isPlatform || (layer === "git" && isAboutContent(object, reason)),
+    isApplication: !isPlatform || (layer === "git" && !isOwnFolder && isAboutContent(object, reason)),
     isFirst: remedy !== undefined,
     isOutage: main && isSame(main, object) && podCounts(object).ready === 0,
     node: evidence.pod && `Node ${evidence.pod.spec.nodeName}`,
@@ -92,7 +93,9 @@ function problemOf(
   }
   const { ready, wanted } = podCounts(object);
   const excused = nodes.filter((node) => absentNodes.includes(node)).length;
-  if (object.kind === "DaemonSet" && excused > 0 && ready + excused >= wanted) return undefined;
+  // A DaemonSet that does not tolerate the taints of a silent node keeps its pod there, but no longer counts it.
+  const areAllExcused = excused > 0 && excused === nodes.length;
+  if (object.kind === "DaemonSet" && areAllExcused && ready + excused >= wanted) return undefined;
   const found = reasonIn(evidence, nowMs);
   const [node] = nodes;
   // The pod of a network plugin is the reason why its node is not ready, so its own error comes first.
@@ -112,7 +115,10 @@ function layerOf(object: SeenObject): Finding["layer"] {
 function isAboutContent({ kind }: SeenObject, reason: string): boolean {
   if (unpushed.test(reason)) return true;
   if (kind !== "Application") return kind === "Kustomization";
-  return !reason.startsWith("ComparisonError") || reason.includes("Manifest generation error");
+  return (
+    !reason.startsWith("ComparisonError") ||
+    /Manifest generation error|kustomize build|helm template|Failed to unmarshal/.test(reason)
+  );
 }
 
 /** Finds what an add-on lacks. @param present its objects */
@@ -122,6 +128,12 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
     const state = fromGit ? "pending" : "failed";
     return { layer: "missing", addon, object, state, reason, next: deployAgain(addon), ...rest };
   };
+  const unread = [...addon.objects, ...(addon.optional ?? [])].some(isCustom) && seen.customFailure;
+  if (unread || progress?.state === "unknown") {
+    const reason = unread ? `cannot read the custom resources: ${unread}` : `${progress?.reason}`;
+    const next = "fix the other problems first, or try again";
+    return [lack(`add-on ${name}`, reason, { layer: "object", state: "unknown", next })];
+  }
   if (progress && progress.state !== "delivered") {
     const next = `${addon.delivery} in the management cluster retries; if the reason stays, correct the add-on`;
     return [lack(`add-on ${name}`, progress.reason ?? "", { layer: "engine", state: progress.state, next })];
@@ -133,9 +145,13 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
   }
   // An engine that has not finished reports the reason itself.
   if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
+  // Helm cannot upgrade an uninstalled release, so this needs another step than a deleted workload.
+  if (needsRecord(addon, present) && !seen.releases?.includes(name)) {
+    return [lack(`Helm release ${name}`, "it is not deployed", { isOutage: true })];
+  }
   const running = present.filter(isWorkload);
   const outage = { state: "failed", isOutage: true, next: applyChartAgain(addon) } as const;
-  if (main && running.length === 0) return [lack(labelOf(main), "it does not exist", outage)];
+  if (main && lacksMain(addon, running)) return [lack(labelOf(main), "it does not exist", outage)];
   const deleted = addon.rendered?.filter((each) => !seen.objects.some((one) => isSame(each, one))) ?? [];
   if (deleted.length > 0) {
     return deleted.map((each) =>
@@ -144,12 +160,21 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
   }
   const stopped = main && running.find((each) => isSame(main, each) && each.spec?.replicas === 0);
   if (stopped) return [lack(labelOf(stopped), "it is scaled to 0 pods", { ...outage, next: "scale it up again" })];
-  if (needsRecord(addon, present) && !seen.releases?.includes(name)) {
-    return [lack(`Helm release ${name}`, "it is not deployed")];
-  }
-  const [version, wanted] = [versionOf(addon, present), chart?.version].map((text) => text?.replace(/^v/, ""));
-  const isOther = fromGit && version && version !== wanted;
+  const versions = [versionOf(addon, present), chart?.version, addon.plannedVersion];
+  const [version, stored, wanted = stored] = versions.map((text) => text?.replace(/^v/, ""));
+  const isOther = fromGit && version && version !== stored && version !== wanted;
   return isOther ? [lack(`add-on ${name}`, `Git delivers chart ${version} instead of ${wanted}`)] : [];
+}
+
+/**
+ * Sveltos neither reports nor restores a deleted workload. If other workloads of the chart have their usual names, the
+ * values have not renamed the main one.
+ */
+function lacksMain({ delivery, workloads = [] }: ExpectedAddon, running: readonly SeenObject[]): boolean {
+  const [hasMain, ...others] = workloads.map(({ metadata }) =>
+    running.some((one) => one.metadata.name === metadata.name),
+  );
+  return running.length === 0 || (delivery === "sveltos" && !hasMain && others.includes(true));
 }
 
 /** Returns whether only Helm's record shows that an add-on is installed. */

@@ -5,7 +5,7 @@
 import { groupOf } from "../../../facts/facts.ts";
 import { failedWith } from "../../clients/errors.ts";
 import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
-import type { ObjectName, SeenObject } from "./types.ts";
+import type { ObjectName, SeenObject, SeenPod } from "./types.ts";
 
 const pageSize = 500;
 
@@ -47,6 +47,13 @@ export async function listBuiltIn(kubectl: Kubectl, kind: string): Promise<SeenO
     if (!metadata?.continue) return objects;
     query = { continue: metadata.continue };
   }
+}
+
+/** Lists the static pods of Talos, which belong to no workload. */
+export async function listControlPlane(kubectl: Kubectl): Promise<(SeenObject & SeenPod)[]> {
+  const query = { labelSelector: "tier=control-plane" };
+  const { items } = await readPage<SeenObject & SeenPod>(kubectl, "/api/v1/namespaces/kube-system/pods", query);
+  return items.map((pod) => ({ ...pod, apiVersion: "v1", kind: "Pod" }));
 }
 
 /** Lists the custom kinds among some objects with one call, unless the cluster lacks one of them. */

@@ -1,7 +1,7 @@
 /** Assigns the objects of a cluster to its add-ons. Pure functions. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../facts/facts.ts";
-import { isNode, isWorkload, labelOf } from "./readiness.ts";
+import { conditionOf, isNode, isPod, isWorkload, labelOf } from "./readiness.ts";
 import type { ExpectedAddon, ExpectedPlatform, ObjectName, SeenObject } from "./types.ts";
 
 export interface Member {
@@ -23,11 +23,21 @@ export function membersOf(expected: ExpectedPlatform, objects: readonly SeenObje
   const current = withoutOldJobs(objects).filter((object) => !isNode(object));
   const named = new Map(current.map((object) => [object, namedAddon(object, expected)]));
   const byLabel = new Map([...named].map(([object, addon]) => [labelOf(object), addon]));
+  const byClass = new Map(
+    [...named].flatMap(([object, addon]) =>
+      addon && classOf(object)?.startsWith(`${addon.name}-`) ? [[classOf(object), addon] as const] : [],
+    ),
+  );
   const members = current.flatMap((object): Member[] => {
-    const addon = named.get(object) ?? byLabel.get(ownerOf(object) ?? "") ?? addonAround(object, expected);
+    const addon =
+      named.get(object) ??
+      byLabel.get(ownerOf(object) ?? "") ??
+      addonAround(object, expected) ??
+      byClass.get(classOf(object) ?? "");
     // Talos itself can deploy the network plugin, kube-proxy and the DNS.
     const isCritical = object.spec?.template?.spec?.priorityClassName?.startsWith("system-") ?? false;
-    const isPlatform = addon !== undefined || (isCritical && object.metadata.namespace === "kube-system");
+    const isPlatform =
+      addon !== undefined || isPod(object) || (isCritical && object.metadata.namespace === "kube-system");
     const isShown = !expected.isInstalling && (isWorkload(object) || isOfEngine(object));
     return isPlatform || isShown ? [{ object, addon, isPlatform }] : [];
   });
@@ -59,23 +69,33 @@ function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatf
   return isHook || isOfOperator ? addons.findLast((addon) => addon.chart && addon.namespace === namespace) : undefined;
 }
 
+/** An operator can create workloads without an owner. They are recognized by a priority class with the add-on's name. */
+function classOf(object: SeenObject): string | undefined {
+  const name = isWorkload(object) && object.spec?.template?.spec?.priorityClassName;
+  return name ? `${name} ${object.metadata.namespace}` : undefined;
+}
+
 function ownerOf({ metadata: { namespace, ownerReferences: [owner] = [] } }: SeenObject): string | undefined {
   return owner && labelOf({ kind: owner.kind, metadata: { name: owner.name, namespace } });
 }
 
-/** Only the newest job of an owner counts, and only if it is newer than the last success of its CronJob. */
+/** A job counts until a newer one of its owner has finished, or until its CronJob has succeeded or is suspended. */
 function withoutOldJobs(objects: readonly SeenObject[]): SeenObject[] {
   const newest = new Map<string, string>();
+  const suspended = new Set(objects.filter(({ kind, spec }) => kind === "CronJob" && spec?.suspend).map(labelOf));
   for (const each of objects.filter(({ apiVersion }) => apiVersion === "batch/v1")) {
+    if (each.kind === "Job" && !["Complete", "Failed"].some((type) => conditionOf(each, type, "True"))) continue;
     const [owner, time = ""] =
       each.kind === "Job"
         ? [ownerOf(each), each.metadata.creationTimestamp]
         : [labelOf(each), each.status?.lastSuccessfulTime];
     if (owner && time > (newest.get(owner) ?? "")) newest.set(owner, time);
   }
-  return objects.filter(
-    (each) => each.kind !== "Job" || (each.metadata.creationTimestamp ?? "") >= (newest.get(ownerOf(each) ?? "") ?? ""),
-  );
+  return objects.filter((each) => {
+    if (each.kind !== "Job") return true;
+    const owner = ownerOf(each) ?? "";
+    return !suspended.has(owner) && (each.metadata.creationTimestamp ?? "") >= (newest.get(owner) ?? "");
+  });
 }
 
 const versionPaths: Record<string, PropertyKey[][]> = {

@@ -43,7 +43,8 @@ export function claimReason(name: string, events: readonly SeenEvent[]): Unready
   return event && (failure ? failed : pending)(`PVC ${name} is pending: ${wordsOf(event)}`);
 }
 
-function containerReason(pod: SeenPod, events: readonly SeenEvent[]): Unready | undefined {
+/** Returns why a container has crashed or cannot start. */
+export function containerReason(pod: SeenPod, events: readonly SeenEvent[]): Unready | undefined {
   const crash = crashOf(pod);
   if (crash) {
     const { exitCode, reason, message } = crash.state?.terminated ?? crash.lastState?.terminated ?? {};

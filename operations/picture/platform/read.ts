@@ -3,13 +3,15 @@ import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { type Kubectl, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
+import { observe } from "../observation.ts";
 import { judgePlatform } from "./causes.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
-import { builtInKinds, isCustom, listBuiltIn, listCustom, listReleases } from "./lists.ts";
+import { builtInKinds, isCustom, listBuiltIn, listControlPlane, listCustom, listReleases } from "./lists.ts";
 import { type Member, membersOf } from "./members.ts";
-import { labelOf, unreadyOf } from "./readiness.ts";
+import { containerReason } from "./pod-reasons.ts";
+import { downNodes, labelOf, unreadyOf } from "./readiness.ts";
 import type { ExpectedPlatform, PlatformHealth, SeenPlatform } from "./types.ts";
 
 /** Numbers of objects that are examined. The others are reported with their own status. */
@@ -68,8 +70,21 @@ export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform)
   const { addons, isInstalling } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
   const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);
-  const lists = await Promise.all([...kinds.map((kind) => listBuiltIn(kubectl, kind)), listCustom(kubectl, named)]);
-  const seen: SeenPlatform = { objects: lists.flat(), evidence: {}, nowMs: Date.now() };
+  const [lists, custom, pods] = await Promise.all([
+    Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind))),
+    // This list can fail because an add-on's conversion webhook is down, and only the workloads then show why.
+    observe(() => listCustom(kubectl, named)),
+    expected.withControlPlane ? listControlPlane(kubectl) : [],
+  ]);
+  const builtIn = lists.flat();
+  const silent = new Set([...downNodes(builtIn), ...(expected.absentNodes ?? [])]);
+  const broken = pods.filter((pod) => !silent.has(pod.spec.nodeName ?? "") && containerReason(pod, []));
+  const seen: SeenPlatform = {
+    objects: [...broken, ...builtIn, ...(custom.isKnown ? custom.value : [])],
+    customFailure: custom.isKnown ? undefined : custom.reason,
+    evidence: {},
+    nowMs: Date.now(),
+  };
   const members = membersOf(expected, seen.objects);
   const queue = suspectsOf(members).values();
   const examine = async (): Promise<void> => {

@@ -29,6 +29,10 @@ export function isNode({ apiVersion, kind }: ObjectName): boolean {
   return apiVersion === "v1" && kind === "Node";
 }
 
+export function isPod({ apiVersion, kind }: ObjectName): boolean {
+  return apiVersion === "v1" && kind === "Pod";
+}
+
 export function conditionOf(
   { status }: Pick<SeenObject, "status">,
   type: string,
@@ -112,7 +116,9 @@ function ofApplication(application: ApplicationObject): Unready | undefined {
 }
 
 function ofConditions(object: SeenObject): Unready | undefined {
-  const [stalled, ready] = [conditionOf(object, "Stalled", "True"), conditionOf(object, "Ready")];
+  const stalled = conditionOf(object, "Stalled", "True");
+  // Some kinds, such as the packages of Crossplane, only report `Healthy`.
+  const ready = conditionOf(object, "Ready") ?? conditionOf(object, "Healthy");
   if (ready?.status === "False") {
     const isWaiting = /Progressing|Pending|DependencyNotReady/.test(ready.reason ?? "") && !stalled;
     return (isWaiting ? pending : failed)(wordsOf(ready));

@@ -14,6 +14,8 @@ export interface ExpectedAddon {
   namespace?: string;
   /** @default it only has objects */
   chart?: { name?: string; version: string };
+  /** Version in the stack file, which Git can deliver before the next `up`. @default that of `chart` */
+  plannedVersion?: string;
   /** Objects that must exist. */
   objects: ObjectName[];
   /** Workloads that its Helm release has created, which must exist too. @default unknown */
@@ -27,7 +29,7 @@ export interface ExpectedAddon {
   /** Whether it is the network plugin or the DNS, without which most other pods fail. */
   isBase?: boolean;
   /** Only in a downstream cluster: what the engine of the management cluster reports. */
-  progress?: Progress;
+  progress?: Progress | { state: "unknown"; reason: string };
 }
 
 export interface ExpectedPlatform {
@@ -39,6 +41,8 @@ export interface ExpectedPlatform {
   downstream?: string;
   /** Whether the add-ons are being installed. Objects can then be missing, and applications are not examined. */
   isInstalling?: boolean;
+  /** Whether the static pods of the control plane count. @default false */
+  withControlPlane?: boolean;
 }
 
 /** An object of any kind, with the fields that decide its readiness. */
@@ -75,6 +79,7 @@ export interface SeenObject extends ObjectName {
   };
 }
 
+type ContainerSpec = { env?: { name: string; value?: string }[] };
 type ContainerState = { reason?: string; message?: string; exitCode?: number };
 
 export interface SeenContainer {
@@ -86,7 +91,12 @@ export interface SeenContainer {
 
 export interface SeenPod {
   metadata: SeenObject["metadata"];
-  spec: { nodeName?: string; volumes?: { persistentVolumeClaim?: { claimName: string } }[] };
+  spec: {
+    nodeName?: string;
+    initContainers?: ContainerSpec[];
+    containers?: ContainerSpec[];
+    volumes?: { persistentVolumeClaim?: { claimName: string } }[];
+  };
   status?: {
     phase?: string;
     reason?: string;
@@ -125,6 +135,8 @@ export interface SeenPlatform {
   evidence: Record<string, Evidence>;
   /** Names of the deployed Helm releases. Only read if a chart has no workload. */
   releases?: string[];
+  /** Why the custom resources could not be listed. */
+  customFailure?: string;
   nowMs: number;
 }
 

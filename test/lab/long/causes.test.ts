@@ -63,5 +63,8 @@ describe("add-ons that do not work", () => {
     assert.deepEqual([outcome.stacks[0].health.state, healthProblems(outcome.stacks, true)], ["healthy", []]);
     const [{ health, notes }] = viewOf(outcome, 0).clusters;
     assert.deepEqual([health.text, notes.filter(({ level }) => level === "bad").length], ["Degraded", 4]);
+    // The report also follows `status` if the problem is outside the platform, such as a silent member of etcd.
+    outcome.stacks[0].summary.platform.causes = [];
+    assert.equal(viewOf(outcome, 0).clusters[0].health.text, "Degraded");
   });
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { engineReports } from "../../../../../catalogue/delivery/expected-addons.ts";
+import { engineReports, expectedAddon } from "../../../../../catalogue/delivery/expected-addons.ts";
 import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
 import { WaitCauses } from "../../../../../operations/addons/wait-causes.ts";
 import { causeLine } from "../../../../../operations/picture/platform/causes.ts";
@@ -43,7 +43,11 @@ const crashing = waiting("CrashLoopBackOff");
 const running = { replicas: 1, readyReplicas: 1, updatedReplicas: 1 };
 const silent = { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown" };
 
-async function observe(addons: ExpectedAddon[], objects: Open[], { absentNodes = [], fails = /^$/ }: Open = {}) {
+async function observe(
+  addons: ExpectedAddon[],
+  objects: Open[],
+  { absentNodes = [], fails = /^$/, ...rest }: Open = {},
+) {
   const requests: string[] = [];
   const kubectl = async (...args: string[]): Promise<string> => {
     requests.push(args.join(" "));
@@ -53,7 +57,7 @@ async function observe(addons: ExpectedAddon[], objects: Open[], { absentNodes =
     const list = (type: string): Open[] => objects.filter(({ kind }) => `${kind.toLowerCase()}s` === type);
     return rawList(args[2], list) ?? JSON.stringify({ items: objects.filter(isCustom) });
   };
-  const health = await observePlatform(kubectl, { addons, absentNodes }, async () => ["of-the-stack"]);
+  const health = await observePlatform(kubectl, { addons, absentNodes, ...rest }, async () => ["of-the-stack"]);
   return {
     ...health,
     requests,
@@ -124,6 +128,103 @@ describe("the reader of a platform", () => {
     assert.deepEqual((await observe(addons, [cron, job("2", "Failed"), job("1", "Complete")])).objects, [
       "Job n/Failed",
     ]);
+  });
+});
+
+describe("a platform", () => {
+  const failing = (type: string, message = "broken"): Open => ({ conditions: [{ type, status: "False", message }] });
+
+  it("is degraded by a crashing pod of a DaemonSet that no longer counts an offline node", async () => {
+    const agent = workload("a", { desiredNumberScheduled: 2, updatedNumberScheduled: 2, numberReady: 1 }, "DaemonSet");
+    const objects = [node("a", silent), agent, pod("a", {}), pod("a", crashing, { nodeName: "b" })];
+    const { lines } = await observe([addon("a", { workloads: [agent] })], objects, { absentNodes: ["a"] });
+    assert.match(lines.join(), /has crashed/);
+  });
+
+  it("is degraded by a crashing scheduler, unless its node is offline", async () => {
+    const metadata = { name: "scheduler", namespace: "kube-system", labels: { tier: "control-plane" } };
+    const objects = [{ ...pod("a", { ...crashing, ...failing("Ready") }), metadata }];
+    const { lines, causes } = await observe([], objects, { withControlPlane: true });
+    assert.match(`${lines} ${causes[0]?.log}`, /^Pod kube-system.scheduler: .*has crashed.* cannot use/);
+    assert.equal((await observe([], objects, { withControlPlane: true, absentNodes: ["a"] })).state, "healthy");
+  });
+
+  it("stays degraded by a failed job while the next one runs, but not with a suspended CronJob", async () => {
+    const cron = object("batch/v1", "CronJob", "backup");
+    const jobs = [[{ type: "Failed", status: "True" }], []].map((conditions, index) =>
+      object("batch/v1", "Job", `${index}`, {
+        metadata: { creationTimestamp: `${index}`, ownerReferences: [{ kind: "CronJob", name: "backup" }] },
+        status: { conditions },
+      }),
+    );
+    const addons = [addon("a", { workloads: [], objects: [cron] })];
+    assert.deepEqual((await observe(addons, [cron, ...jobs])).objects, ["Job n/0"]);
+    assert.equal((await observe(addons, [{ ...cron, spec: { suspend: true } }, jobs[0]])).state, "healthy");
+  });
+
+  it("includes workloads without an owner that have the priority class of an add-on", async () => {
+    const stateWith = async (priorityClassName: string): Promise<string> => {
+      const spec = { template: { spec: { priorityClassName } } };
+      const objects = [workload("a", running), workload("csi")].map((each) => ({ ...each, spec }));
+      return (await observe([addon("a")], objects)).state;
+    };
+    assert.deepEqual([await stateWith("a-critical"), await stateWith("high")], ["degraded", "healthy"]);
+  });
+
+  it("is degraded by a deleted main workload that Sveltos does not notice", async () => {
+    const addons = [addon("a", { delivery: "sveltos", workloads: [workload("a"), workload("b")] })];
+    assert.deepEqual((await observe(addons, [workload("b", running)])).objects, ["Deployment n/a"]);
+    assert.equal((await observe(addons, [workload("a", running)])).state, "healthy");
+  });
+
+  it("is degraded by an unhealthy package, and by an add-on's objects that Flux cannot apply", async () => {
+    for (const each of [
+      object("pkg.crossplane.io/v1", "Provider", "helm", { status: failing("Healthy") }),
+      object("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "a-objects", { status: failing("Ready") }),
+    ]) {
+      assert.equal((await observe([addon("a", { workloads: [], optional: [each] })], [each])).state, "degraded");
+    }
+  });
+
+  it("is healthy if Argo CD cannot build the user's files", async () => {
+    const conditions = [{ type: "ComparisonError", message: "desc = `kustomize build apps` failed exit status 1" }];
+    const objects = [object("argoproj.io/v1alpha1", "Application", "apps", { status: { conditions } })];
+    assert.equal((await observe([addon("argocd", { workloads: [], objects })], objects)).state, "healthy");
+  });
+
+  it("is healthy if Git delivers the version of the stack file before the next up", async () => {
+    const objects = [workload("a", running)];
+    objects[0].metadata.labels = { "helm.sh/chart": "a-2.0.0" };
+    const stored = addon("a", { fromGit: true, delivery: "flux", chart: { version: "1.0.0" } });
+    assert.equal((await observe([stored], objects)).state, "degraded");
+    assert.equal((await observe([{ ...stored, plannedVersion: "2.0.0" }], objects)).state, "healthy");
+  });
+
+  it("does not need the default workload of a site's add-on", () => {
+    const plan: Open = { chart: {}, namespace: {}, provides: [], objects: [], objectsBefore: [] };
+    const count = (name: string) =>
+      expectedAddon({ ...plan, name, workloads: [{ kind: "Deployment", name }] }).workloads?.length;
+    assert.deepEqual(["my-definitions", "coredns"].map(count), [0, 1]);
+  });
+
+  it("needs a refresh for an uninstalled release", async () => {
+    assert.match((await observe([addon("a", { chart: { version: "1.0.0" } })], [])).causes[0].next, /--refresh/);
+  });
+
+  it("names a crash although custom resources cannot be listed, and is otherwise unknown", async () => {
+    const [addons, fails] = [[addon("a", { objects: [object("example.net/v1", "Tenant", "t")] })], /tenant/];
+    const { objects } = await observe(addons, [workload("a"), pod("a", crashing)], { fails });
+    assert.deepEqual(objects, ["Deployment n/a"]);
+    assert.equal((await observe(addons, [workload("a", running)], { fails })).state, "unknown");
+  });
+
+  it("shows the output of a probe without the pod's secrets, and none of an application", async () => {
+    const containers = [{ envFrom: [{ secretRef: { name: "s" } }], env: [{ name: "DB_PASS", value: "in-the-spec" }] }];
+    const message = "Readiness probe failed: of-the-pod in-the-spec";
+    const event = { type: "Warning", reason: "Unhealthy", message, involvedObject: { name: "a-1" } };
+    const objects = [workload("a"), pod("a", {}, { containers }), object("v1", "Event", "e", event)];
+    assert.match((await observe([addon("a")], objects)).lines.join(), /failed: \[secret] \[secret]$/);
+    assert.equal((await observe([], objects)).applications[0].reason, "Unhealthy: Readiness probe failed");
   });
 });
 
