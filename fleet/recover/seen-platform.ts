@@ -1,13 +1,16 @@
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { stateOf } from "../../operations/picture/platform/causes.ts";
 import { unknownPlatform } from "../../operations/picture/platform/read.ts";
-import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { Cause, PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { plainDisplay } from "../progress/display.ts";
 import { runFleet } from "../run/run.ts";
+import { healthOf } from "../summary/health.ts";
 import { causesOf } from "../summary/platform-text.ts";
+import type { ClusterSummary } from "../summary/stack-summary.ts";
 import type { Session } from "./session.ts";
 
-/** Reads what runs in a cluster at the end of its recovery. The causes include those of its downstream clusters. */
+/** Reads what runs in a cluster at the end of its recovery. */
 export async function seenPlatform({ request, terminal }: Session, cluster: string): Promise<PlatformHealth> {
   try {
     const outcome = await runFleet(
@@ -16,9 +19,23 @@ export async function seenPlatform({ request, terminal }: Session, cluster: stri
     );
     const { summary, failure } = outcome?.stacks.find(({ stack }) => stack === cluster) ?? {};
     if (summary?.kind !== "cluster" || !summary.platform) throw new Error(failure?.causes[0]?.message ?? "no status");
-    const causes = causesOf(summary);
-    return { ...summary.platform, causes, state: stateOf(causes) };
+    return wholeHealth(cluster, summary, summary.platform);
   } catch (error) {
     return unknownPlatform({ addons: [] }, messageOf(error));
   }
+}
+
+/** Adds the causes in downstream clusters. Without any cause, problems of etcd and of the machines still count. */
+export function wholeHealth(cluster: string, summary: ClusterSummary, platform: PlatformHealth): PlatformHealth {
+  const found = causesOf(summary);
+  const next = `for details, run ${orrery(`status ${cluster}`)}`;
+  const asCause = (reason: string): Cause => ({
+    object: `cluster ${cluster}`,
+    reason,
+    next,
+    state: "failed",
+    addons: [],
+  });
+  const causes = found.length > 0 ? found : healthOf(summary, []).problems.map(asCause);
+  return { ...platform, causes, state: stateOf(causes) };
 }
