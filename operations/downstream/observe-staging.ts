@@ -11,6 +11,7 @@ import { foreignText } from "../picture/platform/foreign-text.ts";
 import { observePlatform } from "../picture/platform/read.ts";
 import type { ExpectedAddon, ExpectedPlatform } from "../picture/platform/types.ts";
 import { readCredentials } from "./running-cluster.ts";
+import { readUnfinishedDeliveries, type UnfinishedDelivery } from "./unfinished-deliveries.ts";
 
 const timeoutMs = 60_000;
 
@@ -44,6 +45,7 @@ export async function observeStaging(
       const unmet = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
       if (unmet.length > 0) return () => `a health check of cluster ${name} fails: ${line(unmet.join("; "))}`;
       await read(name, kubectl, own);
+      let unfinished: UnfinishedDelivery | undefined;
       for (const downstream of deployed.downstream?.keys() ?? []) {
         const [place, addons] = [`${name}/${downstream}`, addonsOf(downstream)];
         if (addons.length === 0) continue;
@@ -53,6 +55,11 @@ export async function observeStaging(
             await readCredentials(kubectl, downstream, "kubeconfig"),
           );
           await read(place, kubectlFor(file, signal), { downstream, addons });
+          unfinished ??= await readUnfinishedDeliveries(kubectl);
+          for (const { name: addon } of addons.filter((each) => !problems.has(each.name))) {
+            const reason = unfinished(downstream, addon);
+            if (reason) problems.set(addon, `add-on ${addon} has not reached cluster ${place}: ${line(reason)}`);
+          }
         } catch (error) {
           for (const addon of addons)
             problems.set(addon.name, `cluster ${place} is not available: ${line(messageOf(error))}`);
