@@ -8,6 +8,9 @@ import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
 /** Time in which all open calls fail once the engine has ended them. */
 const callsEndMs = 500;
 
+const stalled =
+  "the program cannot finish, because resources wait for each other or for a promise that never resolves; check dependsOn and the inputs of your own resources";
+
 const refusedRuns = new WeakSet<RunStore>();
 
 /** Returns a function that records that a guard has failed this run, after which the engine ends the connection. */
@@ -47,6 +50,9 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
   };
   const forget = watchTermination(store, lose);
   process.prependListener("unhandledRejection", note);
+  // The SDK reports success to the engine when the process has nothing left to do, even if resources still wait.
+  const stall = (): void => end(new pulumi.RunError(stalled));
+  if (isOwnProcess) process.once("beforeExit", stall);
   try {
     const outputs = await Promise.race([build(), lost]);
     // Waits until the engine has answered every call. The types of the SDK do not include this function.
@@ -62,6 +68,7 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
   } finally {
     // In its own process, calls of the program can still fail after it has ended.
     if (!isOwnProcess) process.off("unhandledRejection", note);
+    process.off("beforeExit", stall);
     forget();
   }
 }

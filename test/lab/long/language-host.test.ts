@@ -59,6 +59,20 @@ password.apply((value) => console.log([...facts, value.toUpperCase(), pulumi.run
     });
   }
 
+  it("deletes nothing if a resource of Orrery's program waits forever", async () => {
+    const patch = JSON.stringify(join(projectFolder, "operations/sdk-patches/whole-program.ts"));
+    const waitFor = (dependsOn: string) =>
+      writeProgram(`module.exports = () => require(${patch}).registerAllResources(async () => {
+  new pulumi.ComponentResource("test:index:Own", "kept", {}, { dependsOn: ${dependsOn} });
+});`);
+    waitFor("[]");
+    assert.match(await pulumi("up --yes --skip-preview"), /^succeeded/);
+    waitFor("new Promise(() => {})");
+    const output = await pulumi("up --yes --skip-preview");
+    assert.match(await pulumi("stack export"), /test:index:Own::kept/);
+    assert.match(output, /^failed.*the program cannot finish/s);
+  });
+
   it("ends a program that ignores Ctrl-C when the CLI is killed", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
