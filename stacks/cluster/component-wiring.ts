@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Network, NetworkArgs } from "../../components/network.ts";
 import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
+import { addonSummaries } from "../../components/stack-plan.ts";
 import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
 import type { ComponentKind, Wired, Wiring } from "../../components/wiring.ts";
@@ -15,8 +16,9 @@ import { ciliumOrder } from "./cilium-order.ts";
 import { type Components, imageArgs, networkArgs, platformArgs, talosArgs } from "./component-args.ts";
 import { checkedDependencies, composeError } from "./compose-checks.ts";
 import { netbootOrder } from "./netboot-order.ts";
+import { OwnDependencies } from "./own-dependencies.ts";
 import type { Placement } from "./placement.ts";
-import { beforeAddons } from "./repair-order.ts";
+import { areAddonsFirst, beforeAddons } from "./repair-order.ts";
 
 interface ComponentOf {
   TalosImage: TalosImage;
@@ -42,6 +44,7 @@ export class ComponentWiring {
   private readonly made: Partial<ComponentOf> = {};
   private readonly cilium: ReturnType<typeof ciliumOrder>;
   private readonly netboot: ReturnType<typeof netbootOrder>;
+  private readonly own: OwnDependencies;
   private readonly steps: Record<ComponentKind, (dependsOn: pulumi.Resource[]) => Wired<object>> = {
     TalosImage: () => this.image(),
     Network: (dependsOn) => this.network(dependsOn),
@@ -51,6 +54,7 @@ export class ComponentWiring {
 
   constructor(context: Context) {
     this.context = context;
+    this.own = new OwnDependencies(context.plan);
     this.cilium = ciliumOrder(context.plan);
     this.netboot = netbootOrder(context.stack, context.plan);
   }
@@ -59,7 +63,7 @@ export class ComponentWiring {
     const cluster = this.context.plan.facts.name;
     if (this.made[kind]) throw composeError(`creates ${kind} twice; a stack has one cluster`);
     if (name !== cluster) throw composeError(`gives ${kind} the name "${name}"; use plan.name, which is "${cluster}"`);
-    const wired = this.steps[kind](checkedDependencies(kind, opts));
+    const wired = this.steps[kind](this.own.withoutSkipped(checkedDependencies(kind, opts)));
     return {
       ...wired,
       created: (component) => {
@@ -125,11 +129,21 @@ export class ComponentWiring {
       dependsOn: resources,
       deletedWith: talos,
     });
-    if (plan.recovery?.awaitsEtcd) return { args: platformBeforeRestore(plan, talos), opts: after([talos.ready]) };
+    if (plan.recovery?.awaitsEtcd) {
+      return {
+        args: platformBeforeRestore(plan, talos),
+        // The engine fails if an excluded resource is registered before one that it has depended on.
+        opts: after([talos.ready, ...dependsOn]),
+        // This run deploys no add-on, but the user's program must see the same list as in any other run.
+        created: (platform) => void Object.assign(platform, { addons: addonSummaries(plan.addons) }),
+      };
+    }
+    // While nodes wait for an add-on, a resource that waits for the nodes would close a cycle.
+    const own = areAddonsFirst(this.beforeNodes()) ? this.own.before(talos, dependsOn) : dependsOn;
     guardEmptyData(plan, talos.kubeconfig);
     return {
       args: { ...platformArgs(plan, talos), ...this.cilium.forAddons(talos), configurations: talos.configurations },
-      opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...dependsOn]),
+      opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...own]),
       created: (platform) => {
         this.cilium.resolve(platform);
         this.netboot.resolve(platform);

@@ -5,6 +5,12 @@ import { isKubernetesReady } from "../../operations/clients/query-cluster.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { keepsNodes } from "./outputs.ts";
 
+type ForNodes = Pick<TalosClusterArgs, "cilium" | "netboot">;
+
+export function areAddonsFirst({ cilium, netboot }: ForNodes): boolean {
+  return cilium !== undefined || Boolean(netboot?.nodes.length);
+}
+
 /**
  * Returns what the add-ons wait for. While Kubernetes is down, that includes the repair of the nodes. A changed add-on
  * would fail at once, and end the run before it has repaired them or has prepared them for a snapshot.
@@ -13,11 +19,10 @@ import { keepsNodes } from "./outputs.ts";
 export function beforeAddons(
   plan: CheckedPlan,
   talos: TalosCluster,
-  { cilium, netboot }: Pick<TalosClusterArgs, "cilium" | "netboot">,
+  forNodes: ForNodes,
 ): pulumi.Input<pulumi.Resource> {
   const { kubeconfig } = plan.deployed;
-  const areAddonsFirst = cilium !== undefined || Boolean(netboot?.nodes.length);
-  if (!kubeconfig || pulumi.runtime.isDryRun() || keepsNodes(plan) || areAddonsFirst) return talos.ready;
+  if (!kubeconfig || pulumi.runtime.isDryRun() || keepsNodes(plan) || areAddonsFirst(forNodes)) return talos.ready;
   return whileAnswering(() => isKubernetesReady(kubeconfig())).then(async (isReady) => {
     if (!isReady) await talos.whenSettled;
     return talos.ready;
