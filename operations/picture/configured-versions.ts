@@ -51,7 +51,10 @@ export function versionsIn(configuration: string): ConfiguredVersions {
  */
 export function withRunningKubernetes(configuration: string, talos: string, kubernetes: string): string {
   if (!kubernetesRange(talos)?.holds(kubernetes)) return configuration;
-  return configuration.replace(/(\/(?:kubelet|kube-[a-z-]+):v)[\w.+-]+/g, `$1${kubernetes}`);
+  return configuration.replace(
+    /(\/(?:kubelet|kube-(?:apiserver|controller-manager|scheduler|proxy)):v)[\w.+-]+/g,
+    `$1${kubernetes}`,
+  );
 }
 
 export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): boolean {

@@ -1,5 +1,10 @@
 import assert from "node:assert/strict";
-import { emptySchematic, runsSystem, versionsIn } from "../../../../operations/picture/configured-versions.ts";
+import {
+  emptySchematic,
+  runsSystem,
+  versionsIn,
+  withRunningKubernetes,
+} from "../../../../operations/picture/configured-versions.ts";
 
 describe("versions of a node", () => {
   const schematic = "a".repeat(64);
@@ -52,4 +57,12 @@ kind: HostnameConfig
       assert.equal(runsSystem(running, "v1.12.0", versionsIn(configuration(wanted))), same);
     });
   }
+});
+
+describe("a configuration with another Kubernetes version", () => {
+  it("keeps the images of static pods and manifests with similar names", () => {
+    const images = (version: string) =>
+      `registry.k8s.io/kube-apiserver:v${version} ghcr.io/siderolabs/kubelet:v${version} ghcr.io/kube-vip/kube-vip:v0.9.2`;
+    assert.equal(withRunningKubernetes(images("1.34.3"), "v1.13.9", "1.34.2"), images("1.34.2"));
+  });
 });
