@@ -68,3 +68,8 @@ export function providerReference({ urn, id = "" }: { urn: string; id?: string }
 export function providerNameOf(reference: string): string | undefined {
   return reference.split("::").at(-2);
 }
+
+/** Returns whether a resource is the step that only changes when `up` repairs nodes. */
+export function isRepairStep(urn: string): boolean {
+  return fullTypeOf(urn) === types.localCommand && nameOf(urn).endsWith("-repairs");
+}

@@ -2,6 +2,7 @@
  * Tells changes of the stack files that are not deployed yet from drift. A preview without a refresh only compares the
  * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery.
  */
+import { isRepairStep } from "../../facts/urn.ts";
 import { labelOf } from "../progress/labels.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 
@@ -9,6 +10,8 @@ export interface Difference {
   text: string;
   /** The operation on a resource, and each of its changed fields. */
   parts: string[];
+  /** True for a repair of nodes, which every preview finds by asking the cluster. @default false */
+  isRepair?: boolean;
 }
 
 const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
@@ -25,6 +28,7 @@ export function differencesOf(
   return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) => ({
     text: [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
     parts: [operation, ...properties, ...(paths?.get(urn) ?? [])].map((part) => `${urn} ${part}`),
+    isRepair: isRepairStep(urn),
   }));
 }
 
@@ -32,5 +36,7 @@ export function differencesOf(
 export function undeployedOf(refreshed: readonly Difference[], plain: readonly Difference[]): string[] {
   if (plain.length === 0) return [];
   const known = new Set(plain.flatMap(({ parts }) => parts));
-  return refreshed.filter(({ parts }) => parts.every((part) => known.has(part))).map(({ text }) => text);
+  return refreshed
+    .filter(({ parts, isRepair }) => !isRepair && parts.every((part) => known.has(part)))
+    .map(({ text }) => text);
 }

@@ -2,7 +2,7 @@
 
 import type { NodePlan } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { chainOf, nameOf } from "../../facts/urn.ts";
+import { chainOf, isRepairStep } from "../../facts/urn.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf } from "../state/format.ts";
 
@@ -21,7 +21,7 @@ export function excludedBeforeRestore(state: ExportedState, planned: readonly No
     isOfFamily(type, "pulumi") ||
     deployedTypes.includes(type) ||
     chainOf(urn).some((each) => deployedComponents.includes(each)) ||
-    (type === types.localCommand && nameOf(urn).endsWith("-repairs"));
+    isRepairStep(urn);
   const { nodes } = deployedOf(state);
   const workers = planned.filter(({ name, role }) => role === "worker" && nodes.get(name)?.address === undefined);
   return [

@@ -11,6 +11,13 @@ describe("a change that is not deployed yet", () => {
       new Map([[urn, paths]]),
     );
 
+  it("is never the repair of a node, although both previews show it", () => {
+    const repairs = "urn:pulumi:luna::orrery::command:local:Command::luna-repairs";
+    const changes: Change[] = [{ urn: repairs, operation: "create", properties: [] }];
+    const found = differencesOf({ ...emptyOutcome("luna"), result: "planned", changes });
+    assert.deepEqual(undeployedOf(found, found), []);
+  });
+
   it("does not hide drift of the same resource", () => {
     const merged = previewOf("update", "spec.replicas");
     assert.deepEqual(undeployedOf(merged, merged), [merged[0]?.text]);
