@@ -9,6 +9,9 @@ export const operatorCapabilities: Readonly<Record<"volume" | "database", string
   database: "crd:postgresql.cnpg.io",
 };
 
+/** The add-ons that install charts by themselves, which therefore wait for no restore. */
+export const deliveryAddons: readonly string[] = ["argocd", "flux", "sveltos"];
+
 export const pluginCapability = "crd:barmancloud.cnpg.io";
 
 /** Returns the names of the add-ons that must be applied before an item is restored. */

@@ -1,7 +1,7 @@
 /** Hooks of the steps in `backup-steps.ts`. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
-import { neededFor } from "../../catalogue/plan/restore-order.ts";
+import { deliveryAddons, neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -80,7 +80,7 @@ export function backupHooks(
     return { beforeCreate: hooks, beforeUpdate: hooks };
   };
   return {
-    hold: binding("hold", holdStep(again)),
+    hold: binding("hold", holdStep(addons, again)),
     restore: binding("restore", restoreStep(addons, again)),
     schedule: binding("schedule", scheduleStep(again)),
   };
@@ -93,7 +93,8 @@ export function warningLog(downstream: BackupHooksArgs["downstream"]): (text: st
 }
 
 /** It is the first step, so it also ends the backups of removed items: one of them can still be held. */
-function holdStep(again: string): Step {
+function holdStep(addons: readonly AddonPlan[], again: string): Step {
+  const hasGitDelivery = addons.some(({ name, fromGit }) => fromGit || deliveryAddons.includes(name));
   const removed = (next: StepRecord, last: StepRecord): BackupItem[] =>
     last.items.filter((item) => !next.items.map(itemId).includes(itemId(item)));
   return {
@@ -103,7 +104,7 @@ function holdStep(again: string): Step {
     async run(next, last, context) {
       requireCurrentStartEmpty(next, last);
       await forEach(removed(next, last), again, (item) => methodOf(item).unprotect(item, context));
-      await forEach(next.items, orEmpty(again), (item) => holdIfDue(item, next, last, context));
+      await forEach(next.items, orEmpty(again), (item) => holdIfDue(item, next, last, context, hasGitDelivery));
     },
   };
 }

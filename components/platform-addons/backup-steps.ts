@@ -4,7 +4,13 @@
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { independentOf, neededFor, waitingFor, withDependencies } from "../../catalogue/plan/restore-order.ts";
+import {
+  deliveryAddons,
+  independentOf,
+  neededFor,
+  waitingFor,
+  withDependencies,
+} from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
@@ -81,7 +87,7 @@ export class BackupSteps {
     // No hold keeps a chart from generating a Secret. All add-ons wait for one that the cluster has had, and those that
     // install charts from Git also wait for a new one.
     const isNew = this.args.scheduled?.items.every((other) => itemId(other) !== itemId(item));
-    return !isNew || ["argocd", "flux", "sveltos"].includes(addon);
+    return !isNew || deliveryAddons.includes(addon);
   }
 
   /** Registers the remaining restores, and the step that schedules the backups. Call it after all add-ons. */

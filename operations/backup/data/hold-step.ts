@@ -18,19 +18,23 @@ export function requireCurrentStartEmpty(next: StepRecord, last: StepRecord): vo
   );
 }
 
-/** Holds a lost item, if its step for the restore runs too. */
+/**
+ * Holds a lost item, if its step for the restore runs too.
+ * @param hasGitDelivery whether charts from Git can start before that step. @default false
+ */
 export async function holdIfDue(
   item: BackupItem,
   next: StepRecord,
   last: StepRecord,
   context: DataContext,
+  hasGitDelivery = false,
 ): Promise<void> {
   if (!isDue(item, next, last)) return;
   const { warn = context.progress, access } = context;
   try {
     if (await holdIfLost(item, last, context)) return;
   } catch (error) {
-    if (!(error instanceof BucketError) || mayBeRebuilt(next, last)) throw error;
+    if (!(error instanceof BucketError) || mayBeRebuilt(next, last, hasGitDelivery)) throw error;
     // The step for the restore reads the bucket again, and reports a failure.
     await methodOf(item).holdProvisionally(item, context);
     return;
@@ -57,11 +61,14 @@ export async function holdIfLost(item: BackupItem, last: StepRecord, context: Da
 }
 
 /**
- * In a rebuilt cluster, the Secrets of charts must return from the bucket before Argo CD or Flux starts. A downstream
- * cluster also gets its data back after it was removed from the stack file, which has deleted its steps.
+ * In a rebuilt cluster, the Secrets of charts must return from the bucket before Argo CD or Flux starts. A cluster
+ * also gets its data back after `destroy`, or the removal of a downstream cluster, has deleted its steps.
  */
-function mayBeRebuilt(next: StepRecord, last: StepRecord): boolean {
-  return next.clusterUid !== last.clusterUid && (last.clusterUid !== undefined || next.downstream !== undefined);
+function mayBeRebuilt(next: StepRecord, last: StepRecord, hasGitDelivery: boolean): boolean {
+  return (
+    next.clusterUid !== last.clusterUid &&
+    (last.clusterUid !== undefined || next.downstream !== undefined || hasGitDelivery)
+  );
 }
 
 /** Returns the items that may need a restore, and whose backups cannot be read now. It does not query the cluster. */

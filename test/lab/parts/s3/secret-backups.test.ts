@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { takeBackups } from "../../../../fleet/recover/new-keys/verify.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
-import { holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
+import { holdIfDue, holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
 import { secretMethod as method } from "../../../../operations/backup/data/secret.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
 import { openVolumeRig } from "./volume-rig.ts";
@@ -44,6 +44,20 @@ describe("backups of Secrets", () => {
     assert.match(rig.warnings.join(), /secret default\/token was created again without its data/);
     await method.rollBack(item, latestOf(await method.list(item, rig.context)) ?? assert.fail(), rig.context);
     assert.deepEqual(live()?.data, data);
+  });
+
+  it("of charts must be known before Git delivers anything to a cluster that was destroyed", async () => {
+    const volume: BackupItem = { ...item, kind: "volume" };
+    const next = { clusterUid: "new", items: [volume] };
+    const refusing = await serveHttp(async (_, response) => void response.writeHead(403).end());
+    const context = { ...rig.context, access: { ...rig.context.access, endpoint: refusing.url } };
+    try {
+      await assert.rejects(holdIfDue(volume, next, { items: [] }, context, true), /cannot list/);
+      await holdIfDue(volume, next, { items: [] }, context, false);
+      await holdIfDue(volume, next, { clusterUid: "new", items: [] }, context, true);
+    } finally {
+      await refusing.close();
+    }
   });
 
   it("that the user has not asked for only need the bucket in a rebuilt cluster", async () => {
