@@ -1,6 +1,11 @@
 /** The settings with which a node reaches servers outside its network. Talos applies all of them without a reboot. */
 import { isDeepStrictEqual } from "node:util";
-import { foldedDocumentsOf, mainDocumentOf, parseDocuments } from "../../machines/config/configuration-diff.ts";
+import {
+  changedPathsOf,
+  foldedDocumentsOf,
+  mainDocumentOf,
+  parseDocuments,
+} from "../../machines/config/configuration-diff.ts";
 import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import { configurationText } from "./configuration-text.ts";
 
@@ -9,7 +14,8 @@ interface Document {
   machine?: { time?: unknown; network?: Record<string, unknown>; features?: Record<string, unknown> };
 }
 
-const uplinkKinds = /^((Dummy)?Link|LinkAlias|Bond|Bridge|VLAN|DHCPv[46]|Layer2VIP|Resolver|TimeSync)Config$/;
+const uplinkKinds =
+  /^((Dummy)?Link|LinkAlias|Bond|Bridge|VLAN|DHCPv[46]|Layer2VIP|Resolver|StaticHost|TimeSync)Config$/;
 
 /** Returns the keys of the stack file for the gateways, name servers and time servers that differ. */
 export function changedUplinkKeys(running: string, next: string): string[] {
@@ -17,17 +23,32 @@ export function changedUplinkKeys(running: string, next: string): string[] {
   return Object.keys(after).filter((key) => !isDeepStrictEqual(before[key], after[key]));
 }
 
+/** Returns whether a node gets other mirrors or another proxy, so that it may no longer need the servers that it pulls from. */
+export function changesRegistryAccess(running: string, next: string): boolean {
+  const proxiesOf = (text: string) =>
+    foldedDocumentsOf(text)
+      .flatMap((each) =>
+        Object.entries(settingAt(each, each.kind === "EnvironmentConfig" ? "variables" : "machine.env") ?? {}),
+      )
+      .filter(([name]) => /^https?_proxy$/i.test(name));
+  return (
+    changedPathsOf(running, next).some((path) =>
+      /^(machine\.registries($|\.mirrors)|RegistryMirrorConfig)/.test(path),
+    ) || !isDeepStrictEqual(proxiesOf(running), proxiesOf(next))
+  );
+}
+
 export function synchronizesTime(configuration: string): boolean {
   return settingAt(mainDocumentOf(configuration), "machine.time.disabled") !== true;
 }
 
-/** Returns the running configuration with the links, name servers and time servers of the next one. */
+/** Returns the running configuration with the links, host entries, name servers and time servers of the next one. */
 export function withUplinkOf(running: string, next: string): string {
   const [before = [], after = []]: Document[][] = [running, next].map(parseDocuments);
   const [old = {}, wanted = {}] = [before, after].map((all) => all.find(({ kind }) => kind === undefined)?.machine);
-  const { interfaces, nameservers, searchDomains, disableSearchDomain } = wanted.network ?? {};
+  const { interfaces, nameservers, searchDomains, disableSearchDomain, extraHostEntries } = wanted.network ?? {};
   old.time = wanted.time;
-  old.network = { ...old.network, interfaces, nameservers, searchDomains, disableSearchDomain };
+  old.network = { ...old.network, interfaces, nameservers, searchDomains, disableSearchDomain, extraHostEntries };
   // A ResolverConfig can contain this setting, and Talos rejects it in both places.
   if (old.features) old.features.hostDNS = wanted.features?.hostDNS;
   const isUplink = ({ kind = "" }: Document): boolean => uplinkKinds.test(kind);

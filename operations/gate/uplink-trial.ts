@@ -7,18 +7,24 @@
 import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
 import { LastingError, pause, tryUntil } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { during, reporting } from "../clients/progress.ts";
-import { changedUplinkKeys, synchronizesTime, withUplinkOf } from "../configuration/uplink-settings.ts";
+import {
+  changedUplinkKeys,
+  changesRegistryAccess,
+  synchronizesTime,
+  withUplinkOf,
+} from "../configuration/uplink-settings.ts";
 import { readableError } from "../picture/node-causes.ts";
 import { dnsProblem, registryProblem, timeProblem } from "../picture/uplink.ts";
 
-/** Seconds until the settings are active, for the probes to succeed, and until Talos undoes the trial. */
-const seconds = { settle: 5, probes: 20, trial: 120 };
+/** Seconds until the settings are active, for the probes or a repair to succeed, and until Talos undoes the trial. */
+const seconds = { settle: 5, probes: 20, repair: 100, trial: 120 };
 
 /** First line of a configuration on trial. Talos returns the text as it has received it. */
 const mark = "# Orrery is trying these network settings. The node has not stored them.\n";
@@ -55,7 +61,7 @@ export class UplinkTrial {
     const activity = `trying the new ${keys} on ${node.name}`;
     const probes = await during(activity, options.progress, () => this.workingProbes(running, next));
     if (probes.length === 0) {
-      return options.log(
+      options.log(
         `cannot check the new ${keys}: nodes of cluster ${options.cluster.name} reach no DNS server, time server or registry before the change`,
       );
     }
@@ -63,14 +69,23 @@ export class UplinkTrial {
     if (lost.length === 0 && staysActive) return;
     const unrestored = await this.undo(running);
     if (lost.length + unrestored.length === 0) return;
-    const state =
-      unrestored.length === 0
-        ? "it has its previous settings again"
-        : `restart its machine, which restores its previous settings (${unrestored.join("; ")})`;
     throw new LastingError(
-      `the trial of the new ${keys} has failed: ${[...lost, state].join("; ")}; ` +
+      `the trial of the new ${keys} has failed: ${[...lost, describeUndo(unrestored)].join("; ")}; ` +
         `correct the change in ${settingsPlace()}, then run \`up\` again; if the loss is intended, set ${override}`,
     );
+  }
+
+  /**
+   * Tries the settings on a node that they must repair, and stores them if they do.
+   * @param unmet returns what the node still lacks
+   * @throws Error if they do not repair it
+   */
+  async repair(running: string, next: string, unmet: () => Promise<string[]>): Promise<void> {
+    const configuration = withUplinkOf(running, next);
+    const missing = await this.tryOut(configuration, unmet, seconds.repair);
+    if (missing.length === 0) return this.apply(configuration, "no-reboot");
+    const state = describeUndo(await this.undo(running));
+    throw new Error(`the change has not repaired ${this.node.name}: ${[...missing, state, offlineHint].join("; ")}`);
   }
 
   /**
@@ -85,7 +100,7 @@ export class UplinkTrial {
     const reboot = stackFileCommand(`reboot ${hintedStack(this.options.cluster.name)} ${name}`);
     throw new Error(
       `${name} was not changed: it still has the network settings that an interrupted run has tried; ` +
-        `run ${reboot}, which restores the previous ones, then run \`up\` again`,
+        `run ${reboot} or restart its machine, which restores the previous ones, then run \`up\` again`,
     );
   }
 
@@ -96,7 +111,7 @@ export class UplinkTrial {
     const probes: Probe[] = [{ server: "DNS server", problem: () => dnsProblem(node, talosctl) }];
     if ([running, next].every(synchronizesTime))
       probes.push({ server: "time server", problem: () => timeProblem(node, talosctl) });
-    if (typeof image === "string")
+    if (typeof image === "string" && !changesRegistryAccess(running, next))
       probes.push({ server: "registry", problem: () => registryProblem(node, image, talosctl) });
     const problems = await Promise.all(
       probes.map(async ({ problem }) => (await problem().catch(messageOf)) && problem()),
@@ -105,7 +120,24 @@ export class UplinkTrial {
   }
 
   /** Applies a configuration on trial, and returns the first server that the node loses. The later ones depend on it. */
-  private async lostWith(configuration: string, probes: Probe[]): Promise<string[]> {
+  private lostWith(configuration: string, probes: Probe[]): Promise<string[]> {
+    const lost = async (): Promise<string[]> => {
+      // A node that reaches no server can still lose its route to this machine.
+      await this.tools.talosctl.machineStatus(this.node);
+      const results = probes.map(async ({ server, problem }) => {
+        const error = await problem();
+        return error === undefined ? [] : `it no longer reaches a ${server} (${readableError(error)})`;
+      });
+      return (await Promise.all(results)).flat().slice(0, 1);
+    };
+    return this.tryOut(configuration, lost, seconds.probes);
+  }
+
+  private async tryOut(
+    configuration: string,
+    unmet: () => Promise<string[]>,
+    timeoutSeconds: number,
+  ): Promise<string[]> {
     try {
       await this.apply(mark + configuration, "try", "--timeout", `${seconds.trial}s`);
     } catch (error) {
@@ -113,13 +145,7 @@ export class UplinkTrial {
       return [messageOf(error)];
     }
     await pause(seconds.settle);
-    return tryUntil(async () => {
-      const results = probes.map(async ({ server, problem }) => {
-        const error = await problem();
-        return error === undefined ? [] : `it no longer reaches a ${server} (${readableError(error)})`;
-      });
-      return (await Promise.all(results)).flat().slice(0, 1);
-    }, seconds.probes);
+    return tryUntil(unmet, timeoutSeconds);
   }
 
   /** Returns why the node is not known to have its previous settings. If it has lost the route here, only Talos can undo that. */
@@ -149,4 +175,10 @@ export class UplinkTrial {
       timeoutSeconds: 20,
     });
   }
+}
+
+function describeUndo(unrestored: string[]): string {
+  return unrestored.length === 0
+    ? "it has its previous settings again"
+    : `restart its machine, which restores its previous settings (${unrestored.join("; ")})`;
 }

@@ -1,4 +1,4 @@
-import type { Unmet } from "../../machines/wait.ts";
+import { tryUntil, type Unmet } from "../../machines/wait.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { offlineMembers, type RecoveryOptions } from "../clients/cluster-tools.ts";
@@ -6,10 +6,12 @@ import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
-import { observe } from "../picture/observation.ts";
 import { quorumReasons, readEtcdHealth, readinessReasons } from "./health.ts";
 import { kubeletReason, staticPodReasons } from "./node-health.ts";
 import { Recovery } from "./recovery.ts";
+
+/** Time for which Kubernetes must not answer before a node reboots without a drain. */
+const silentSeconds = 30;
 
 /** Result of a check, with what it has read. */
 export interface Verdict {
@@ -72,8 +74,7 @@ export class Tolerance {
       // The change can repair the only control plane. Until then, no pod can move.
       if (isOnly && !(await etcd).some(({ healthy }) => healthy)) return { reasons: [], nodes: [] };
       if (!isOnly || !interrupts) return { reasons };
-      const isDown = !(await observe(async () => (await kubectl()).nodes())).isKnown;
-      return isDown ? { reasons, nodes: [] } : { reasons };
+      return (await staysSilent(kubectl)) ? { reasons, nodes: [] } : { reasons };
     }
     const others = cluster.nodes.filter(({ name }) => !changing.has(name));
     const reading = kubectl().then((api) =>
@@ -83,7 +84,7 @@ export class Tolerance {
     const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
     // The change can repair the only API server. Without it, no pod can move.
-    if (kubernetes.status === "rejected" && isOnly && (!interrupts || isRepair))
+    if (kubernetes.status === "rejected" && isOnly && (!interrupts || (isRepair && (await staysSilent(kubectl)))))
       return { reasons: await quorum, nodes: [] };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
     const [nodes, pods] = await reading;
@@ -111,4 +112,11 @@ export class Tolerance {
     });
     return (await Promise.all(problems)).flat();
   }
+}
+
+async function staysSilent(kubectl: Tools["kubectl"]): Promise<boolean> {
+  const errors = await tryUntil(async () => {
+    await (await kubectl()).nodes();
+  }, silentSeconds);
+  return errors.length > 0;
 }

@@ -5,18 +5,16 @@
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
-import { requireWithin } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import { changesBootSettings } from "../configuration/boot-settings.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
-import { changedUplinkKeys, withUplinkOf } from "../configuration/uplink-settings.ts";
+import { changedUplinkKeys } from "../configuration/uplink-settings.ts";
 import { NodeChanges, type NodeChangesOptions } from "../gate/node-changes.ts";
+import { UplinkTrial } from "../gate/uplink-trial.ts";
 import { findBroken } from "../health/broken-nodes.ts";
 import { waitingFor } from "../health/wait-causes.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
-
-/** Talos asks its time servers every second while it has no time. */
-const timeSeconds = 120;
 
 interface Repair {
   node: GateNode;
@@ -55,9 +53,11 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
   }
 
   /** Returns nothing for a node that does not answer, has no change, or whose change the engine must handle or refuse. */
-  private async repairOf(node: GateNode, { talosctl }: Tools): Promise<Repair[]> {
-    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => undefined);
-    if (running === undefined || node.nextAddress) return [];
+  private async repairOf(node: GateNode, tools: Tools): Promise<Repair[]> {
+    const { talosctl } = tools;
+    const active = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => undefined);
+    if (active === undefined || node.nextAddress) return [];
+    const running = await new UplinkTrial(node, this.options, tools).afterEarlierTrial(active);
     const next = await this.options.machineConfiguration(node.name);
     if (changedPathsOf(running, next).length === 0) return [];
     const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl).catch(messageOf);
@@ -68,8 +68,7 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
    * Applies new network settings to a node whose boot waits for the time. It runs neither etcd nor a kubelet, so this needs no
    * gate, and also works while the whole cluster waits. Returns false for other nodes.
    */
-  private async supplyTime(repair: Repair, tools: Tools): Promise<boolean> {
-    const { node, running, next } = repair;
+  private async supplyTime({ node, running, next }: Repair, tools: Tools): Promise<boolean> {
     const { log, lock, progress } = this.options;
     const lacksTime = async (): Promise<boolean> => {
       const { stage, unmetConditions } = await tools.talosctl.machineStatus(node);
@@ -81,10 +80,7 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
     const poll = waitingFor(node, tools.talosctl, progress, async () =>
       (await lacksTime()) ? [`${node.name} is booting`] : [],
     );
-    await this.undoIfFailed(repair, tools, async () => {
-      await apply(node, withUplinkOf(running, next), "no-reboot", tools);
-      await requireWithin(timeSeconds, poll);
-    });
+    await new UplinkTrial(node, this.options, tools).repair(running, next, poll);
     return true;
   }
 
@@ -99,16 +95,15 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
   }
 
   /** The state does not have the change yet, so a revert of the stack file would not reach the node. */
-  private async undoIfFailed({ node, running }: Repair, tools: Tools, work: () => Promise<void>): Promise<void> {
+  private async undoIfFailed({ node, running, next }: Repair, tools: Tools, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
+      const atBoot = "is undone when its machine restarts";
       const state = await apply(node, running, "no-reboot", tools)
-        .catch(() => apply(node, running, "staged", tools))
-        .then(
-          () => "was undone",
-          () => "could not be undone",
-        );
+        .then(() => (changesBootSettings(next, running, this.options.cluster.talos) ? atBoot : "was undone"))
+        .catch(() => apply(node, running, "staged", tools).then(() => atBoot))
+        .catch(() => "could not be undone");
       throw new Error(`the change has not repaired ${node.name}, and ${state}: ${messageOf(error)}; ${offlineHint}`);
     }
   }

@@ -48,6 +48,27 @@ describe("nodes that are broken before a run", () => {
     await rig.change("node11", ownTime);
   });
 
+  it("stores neither a wrong time server nor the trial of a killed run on a node without time", async () => {
+    rig = await openRig("v1.13.9", [11, 21]);
+    await bootWithoutTime("node21");
+    const [{ api }, machine] = [rig.lab.talos, rig.machineOf("node21")];
+    api.part.deadServers?.push(address(1));
+    const { hash } = machine.persisted ?? assert.fail();
+    const mark = "# Orrery is trying these network settings. The node has not stored them.\n";
+    const tried = mark + (await rig.optionsWith(ownTime).machineConfiguration("node21"));
+    await rig.lab.world.clock.hold(api.applyNow(machine, tried, 20_000));
+    await assert.rejects(repair(ownTime), /has not repaired node21: .*it has its previous settings again/);
+    assert.deepEqual(rig.calls.join().match(/--mode [\w-]+/g), ["--mode try", "--mode no-reboot"]);
+    assert.deepEqual([machine.active?.hash, machine.persisted?.hash], [hash, hash]);
+  });
+
+  it("drains the only control plane although one request has failed", async () => {
+    rig = await openRig("v1.13.9", [11]);
+    rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error", times: 1 });
+    await new Gate({ ...rig.options, requireReady: false }).reboot("node11");
+    assert.equal(rig.events("node.cordon")[0], "node.cordon node11");
+  });
+
   it("names the cause for a machine of Cluster API", async () => {
     rig = await openRig("v1.13.9", [11, 21]);
     await bootWithoutTime("node21");
@@ -68,6 +89,10 @@ describe("nodes that are broken before a run", () => {
     const useless = { machine: { ...crashing.machine, sysctls: { "vm.swappiness": "1" } } };
     await assert.rejects(repair(useless), /has not repaired node21, and was undone: .*kubelet/);
     assert.equal(rig.machineOf("node21").persisted?.hash, hash);
+    await assert.rejects(
+      repair({ machine: { ...crashing.machine, env: { A: "b" } } }),
+      /is undone when its machine restarts/,
+    );
     await repair({});
     await rig.change("node11");
   });

@@ -62,6 +62,25 @@ describe("the servers that a node reaches", () => {
     assert.match(rig.logged.join(), /cannot check the new `network.gateways`: .* reach no DNS server/);
   });
 
+  it("keeps the route to a node that reaches no server", async () => {
+    rig.lab.talos.api.part.withoutUplink = ["*"];
+    const before = hashes();
+    // Only the dry run gets a response.
+    rig.lab.world.faults.add({ provider: "talosctl", operation: "apply-config", kind: "error", skip: 1 });
+    await assert.rejects(change(gateway(wrong)), /the trial .* has failed: .*previous settings again/);
+    assert.deepEqual(hashes(), before);
+  });
+
+  it("does not require the previous registry from a node that gets a mirror or a proxy", async () => {
+    await change({
+      ...nameServer(right),
+      registries: { mirrors: { "ghcr.io": { endpoints: ["https://mirror.test"] } } },
+    });
+    await rig.change("node11", { machine: { ...nameServer(right), env: { https_proxy: "http://proxy.test" } } });
+    assert.equal(rig.events("node.try").length, 2);
+    assert.doesNotMatch(rig.calls.join("\n"), /image pull/);
+  });
+
   it("tries nothing for other changes", async () => {
     await change({ sysctls: { "vm.swappiness": "1" } });
     assert.doesNotMatch(rig.calls.join("\n"), /--mode try|time --check|image pull/);
