@@ -36,8 +36,13 @@ export const guardGroups = {
     "harmful-settings": fails("a harmful value that the cluster does not have yet"),
     "downstream-settings": fails("a change that downstream machines cannot follow"),
   },
-  /** They compare the plan with the running systems, in stacks/cluster/plan-checks.ts and stacks/shared/plan-checks.ts. */
+  /** They compare the plan with the running systems. Most run in stacks/cluster/plan-checks.ts and stacks/shared/plan-checks.ts. */
   plan: {
+    endpoints: ends("an endpoint of Proxmox VE that leads to other hosts, or rejects its token"),
+    "former-endpoints": ends("the removal of an endpoint whose resources cannot be deleted"),
+    "misread-vms": ends("a state in which a refresh has taken another endpoint's VM for a node"),
+    "reused-vms": ends("a state with a VM ID that another guest has taken"),
+    "canary-pause": inWholeUpdates(ends("canaries at which the new release cannot pause safely")),
     state: ends("a state that does not describe the running cluster"),
     conditions: inWholeUpdates(ends("a change that a [condition](conditions.md) forbids")),
     "unfinished-keys": inWholeUpdates(ends("an `up` while `recover --new-keys` deletes the cluster")),
@@ -58,6 +63,7 @@ export const guardGroups = {
     "running-nodes": ends("VMs of the cluster that the state does not have"),
     charts: ends("a chart that is not available"),
     "retired-key": inWholeUpdates(fails("a backup key that was retired")),
+    "removed-storage": ends("the removal of a storage add-on whose volumes are in use"),
     "foreign-vms": ends("an empty state of `shared` while clusters have VMs"),
     "used-hosts": ends("the removal of an endpoint whose hosts have VMs"),
     "used-resources": fails("the removal of a network or boot image that VMs use"),
@@ -92,6 +98,13 @@ export const guardGroups = {
     "downstream-namespace": warns("the deletion of a namespace with machines or volumes"),
     "downstream-objects": { refuses: "the deletion of an object that a downstream cluster still needs" },
   },
+  /** They are asked repeatedly before a node changes, until they allow it or the time is up. */
+  health: {
+    quorum: { refuses: "a change of a node without which etcd has no quorum" },
+    readiness: { refuses: "a change of a node while another node, its kubelet or a static pod is not ready" },
+    replicas: { refuses: "an interruption while storage or one of `rollout.healthChecks` has not recovered" },
+    "removal-quorum": { refuses: "the removal of a member that etcd needs for its quorum" },
+  },
   render: {
     "render-delivery": { refuses: "another delivery for an add-on that only Git manages" },
     "render-data": { refuses: "the removal of an add-on with data" },
@@ -109,6 +122,8 @@ export const guardGroups = {
     "recover-remains": { refuses: "a rebuild while data can still exist" },
     "recover-removed-nodes": { refuses: "a stack file without a node that can have data" },
     "recover-settings": { refuses: "a stack file that the remaining nodes cannot get" },
+    "recover-backups": { refuses: "a rebuild while the backups of lost data are unknown" },
+    "recover-time": { refuses: "another `--at` for a recovery that has begun" },
     "rehearsal-secrets": { refuses: "secrets that only Pulumi Cloud can decrypt" },
     "rehearsal-hosts": { refuses: "a rehearsal that reaches a host of production" },
     "rehearsal-machines": { refuses: "a rehearsal that finds machines of production" },
@@ -119,6 +134,7 @@ export const guardGroups = {
     "new-keys-downstream": { refuses: "the deletion of a cluster with downstream clusters" },
     "new-keys-metal": { refuses: "the reset of bare metal that would not come back" },
     "new-keys-data": { refuses: "the deletion of data without a backup" },
+    "new-keys-preview": { refuses: "the deletion of a cluster whose preview fails" },
     "new-keys-backups": { refuses: "the deletion of data whose backup or its test has failed" },
     "new-keys-vms": { refuses: "the deletion of a VM that is protected or unknown, or owns the volumes of pods" },
     "new-keys-resume": { refuses: "continuing with old backups while all VMs run" },
@@ -138,6 +154,29 @@ export const decisions = channel("orrery:guard");
 export function decided(guard: GuardName, verdict: Verdict): Verdict {
   decisions.publish({ guard, verdict });
   return verdict.kind === "allowed" ? verdict : { ...verdict, guard };
+}
+
+/**
+ * Decides for a guard after whose refusal no other one can run.
+ * @param problem undefined or empty if there is none
+ * @throws Failure with the problem
+ */
+export function enforceGuard(
+  guard: GuardName,
+  problem: string | undefined,
+  Failure: new (message: string) => Error = Error,
+): void {
+  const verdict = decided(guard, refusedIf(problem));
+  if (verdict.kind === "refused") throw new Failure(verdict.text);
+}
+
+/** Decides for a guard of the health, and returns its reasons for the caller's wait. */
+export function waitReasons<Reason extends string | { text: string }>(
+  guard: GuardName<"health">,
+  reasons: Reason[],
+): Reason[] {
+  decided(guard, refusedIf(reasons.map((each) => (typeof each === "string" ? each : each.text)).join("; ")));
+  return reasons;
 }
 
 /** Asks all guards of a table, in its order. Each returns the reason for its refusal, or undefined. */

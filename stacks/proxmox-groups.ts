@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../config/command-name.ts";
 import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, usesProxmox } from "../config/index.ts";
+import { enforceGuard } from "../facts/guards.ts";
 import { isOfFamily, types } from "../facts/resource-types.ts";
 import { nameOf } from "../facts/urn.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
@@ -43,7 +44,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
     return { groups, former: [] };
   }
   const check = named.length > 0 ? await checkEndpoints(new ProxmoxApi(shared.proxmox)) : undefined;
-  if (check?.problems.length) throw new pulumi.RunError(check.problems.map(describeEndpointProblem).join("\n"));
+  enforceGuard("endpoints", check?.problems.map(describeEndpointProblem).join("\n"), pulumi.RunError);
   const left = stored.filter((old) => !named.some(({ name }) => name === old.name));
   const former = await Promise.all(left.map((old) => formerGroup(old, shared, resources)));
   const removed = new Set(
@@ -63,33 +64,37 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
 }
 
 /** @throws pulumi.RunError if the resources of the group cannot be deleted in order */
-export async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, resources: Resource[]) {
-  const [suffix, hosts] = [suffixOf(old), old.hosts.join(", ")];
+export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: Resource[]) {
   const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
+  enforceGuard("former-endpoints", await formerProblem(old, shared, resources, api), pulumi.RunError);
+  return { suffix: suffixOf(old), api };
+}
+
+async function formerProblem(
+  old: StoredGroup,
+  { proxmox }: SharedConfig,
+  resources: Resource[],
+  api: ProxmoxApi,
+): Promise<string | undefined> {
+  const [suffix, hosts] = [suffixOf(old), old.hosts.join(", ")];
   const placed = resources.filter((each) => old.hosts.includes(hostOf(each) ?? ""));
   const forget = `\`${orrery(`forget-host ${old.hosts.join(" ")}`)}\``;
   if (old.hosts.some((host) => proxmox.hosts[host])) {
     // Its old provider now reaches the other group, whose objects have the same names.
-    if (!resources.some((each) => isOfGroup(each, suffix))) return { suffix, api };
-    throw new pulumi.RunError(
-      `${hosts} had an own endpoint, and the state still has its firewall or its mappings; run ${forget}, then \`up\` again`,
-    );
+    if (!resources.some((each) => isOfGroup(each, suffix))) return undefined;
+    return `${hosts} had an own endpoint, and the state still has its firewall or its mappings; run ${forget}, then \`up\` again`;
   }
   const lost = `if it is lost for good, run ${forget}`;
   const vms = placed.filter(({ type }) => type === types.vm).map(({ urn }) => nameOf(urn));
   if (vms.length > 0) {
-    throw new pulumi.RunError(
-      `${hosts} is no longer in proxmox.hosts, but still has the VMs of ${vms.join(", ")}; add it again until these nodes are removed, or ${lost}`,
-    );
+    return `${hosts} is no longer in proxmox.hosts, but still has the VMs of ${vms.join(", ")}; add it again until these nodes are removed, or ${lost}`;
   }
   const { silent, problems } = await checkEndpoints(api);
   const [reason] = [...silent.values(), ...problems.map(({ message }) => message)];
   if (reason && placed.length > 0) {
-    throw new pulumi.RunError(
-      `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason}); keep it running with its token for this \`up\`, or ${lost}`,
-    );
+    return `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason}); keep it running with its token for this \`up\`, or ${lost}`;
   }
-  return { suffix, api };
+  return undefined;
 }
 
 /** Returns whether a resource is the firewall, a security group or a mapping of the group with a suffix, which can be empty. */

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { enforceGuard } from "../../facts/guards.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { chartKinds } from "../addon.ts";
@@ -19,6 +20,14 @@ export async function refuseRemovedStorage(
   urns: readonly string[],
   kubeconfig: string,
 ): Promise<void> {
+  enforceGuard("removed-storage", await removalProblem(context, urns, kubeconfig), pulumi.RunError);
+}
+
+async function removalProblem(
+  context: Omit<Context, "catalogue">,
+  urns: readonly string[],
+  kubeconfig: string,
+): Promise<string | undefined> {
   const { cluster, addons } = context;
   const removed = catalogue().filter(
     ({ name, namespace, machine, volumeDrivers }) =>
@@ -34,8 +43,7 @@ export async function refuseRemovedStorage(
     const risk = deletionRiskOf({ resource: `${cluster}-${name}`, name }, { ...context, catalogue: catalogue() });
     if (!risk || risk.isAllowed) continue;
     const lost = (await readVolumes(kubeconfig, `cannot remove ${risk.subject}`)).filter(risk.isLost);
-    if (lost.length > 0) {
-      throw new pulumi.RunError(`cannot delete ${risk.subject}: ${describeLoss(lost)}; ${risk.remedy}`);
-    }
+    if (lost.length > 0) return `cannot delete ${risk.subject}: ${describeLoss(lost)}; ${risk.remedy}`;
   }
+  return undefined;
 }

@@ -1,6 +1,7 @@
 /** Chooses the snapshot of etcd and the backup of each item, before a recovery changes anything. */
 import { orrery } from "../../config/command-name.ts";
 import type { NodePlan } from "../../facts/facts.ts";
+import { enforceGuard } from "../../facts/guards.ts";
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import type { Store, StoredSnapshot } from "../../operations/backup/store.ts";
 import { observe } from "../../operations/picture/observation.ts";
@@ -42,10 +43,9 @@ export function journalFor(step: Extract<ClusterStep, { lostNodes: string[] }>, 
   if (earlier && !etcd && lostNodes.length === earlier.lostNodes.length) {
     // The journal of an earlier release has no backups with which to replace a volume.
     const current = earlier.points && !earlier.fates && { wipedNodes };
-    if ((wishes.until ?? earlier.until) === earlier.until) return { line: wishes.line, ...earlier, ...current };
-    throw new Error(
-      `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`,
-    );
+    const problem = `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`;
+    enforceGuard("recover-time", (wishes.until ?? earlier.until) === earlier.until ? undefined : problem);
+    return { line: wishes.line, ...earlier, ...current };
   }
   return {
     etcd: etcd ?? earlier?.etcd,
@@ -89,7 +89,7 @@ export async function withBackups(before: Before, picture: ClusterPicture, store
     }),
   );
   const ids = [...unknown.keys()].sort();
-  if (ids[0]) throw new Error(`cannot choose the backups of ${ids.join(", ")}: ${unknown.get(ids[0])}`);
+  enforceGuard("recover-backups", ids[0] && `cannot choose the backups of ${ids.join(", ")}: ${unknown.get(ids[0])}`);
   return { scheduled: scheduledIn(deployedSteps(picture.deployed)), ...journal };
 }
 

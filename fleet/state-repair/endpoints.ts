@@ -4,6 +4,7 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { enforceGuard } from "../../facts/guards.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf, providerNameOf } from "../../facts/urn.ts";
 import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
@@ -29,7 +30,7 @@ export async function requireRightEndpoints(
   const hadOwn = storedGroups(resourcesOf(stack.opened)).some(({ listsHosts }) => listsHosts);
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
   const { problems, silent } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
-  if (problems.length > 0) throw new Error(problems.map(describeEndpointProblem).join("\n"));
+  enforceGuard("endpoints", problems.map(describeEndpointProblem).join("\n"));
   const skipped = urnsInOfflineGroups(stack, server);
   const refreshed = resourcesOf(stack.opened).filter(({ urn }) => !skipped.includes(urn));
   const down = [...silent].find(([host]) => refreshed.some((each) => hostOf(each) === host));

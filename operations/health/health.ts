@@ -2,6 +2,8 @@
  * Checks whether etcd and the nodes tolerate the absence of a node. Functions return reasons as text; an empty list
  * means yes.
  */
+
+import { waitReasons } from "../../facts/guards.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { alarmReason, isHealthyMember } from "../clients/etcd-status.ts";
@@ -37,6 +39,15 @@ export async function quorumReasons(
   leaving: GateNode,
   talosctl: Talosctl,
   interrupts = true,
+): Promise<string[]> {
+  return waitReasons("quorum", await quorumProblems(etcd, leaving, talosctl, interrupts));
+}
+
+async function quorumProblems(
+  etcd: EtcdHealth[],
+  leaving: GateNode,
+  talosctl: Talosctl,
+  interrupts: boolean,
 ): Promise<string[]> {
   const witnesses = etcd.filter(({ healthy }) => healthy).map(({ node }) => node);
   const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];

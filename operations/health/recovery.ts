@@ -4,6 +4,7 @@
  */
 import type { HealthCheck } from "../../config/health-check.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { waitReasons } from "../../facts/guards.ts";
 import { offlineNames } from "../../facts/offline.ts";
 import type { Unmet } from "../../machines/wait.ts";
 import type { RecoveryOptions } from "../clients/cluster-tools.ts";
@@ -44,7 +45,10 @@ export class Recovery {
   async reasons(kubectl: Kubectl): Promise<Unmet[]> {
     const { healthChecks = [], storageChecks = false } = this.options;
     const own = healthChecks.map((check, index) => ownReasons(check, `rollout.healthChecks[${index}]`, kubectl));
-    const reasons = (await Promise.all([storageChecks ? this.storageReasons(kubectl) : [], ...own])).flat();
+    const reasons = waitReasons(
+      "replicas",
+      (await Promise.all([storageChecks ? this.storageReasons(kubectl) : [], ...own])).flat(),
+    );
     return reasons.length > named ? [...reasons.slice(0, named), `${reasons.length - named} more`] : reasons;
   }
 

@@ -1,3 +1,4 @@
+import { waitReasons } from "../../facts/guards.ts";
 import { tryUntil, type Unmet } from "../../machines/wait.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -97,7 +98,8 @@ export class Tolerance {
     const unready = readinessReasons(expected, nodes, changing);
     // Replicas on a node that is down cannot recover before it is repaired.
     const recovering = nodes.some(({ name, ready }) => name === node.name && ready) ? await recovery : [];
-    const reasons = [await quorum, unready, stopped, crashing.map(({ reason }) => reason), recovering];
+    const readiness = waitReasons("readiness", [...unready, ...stopped, ...crashing.map(({ reason }) => reason)]);
+    const reasons = [await quorum, readiness, recovering];
     return { reasons: reasons.flat(), nodes, pods };
   }
 

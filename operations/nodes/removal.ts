@@ -6,6 +6,7 @@
  */
 
 import { cli, settingsPlace } from "../../config/command-name.ts";
+import { waitReasons } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { offlineNames } from "../../facts/offline.ts";
@@ -190,7 +191,7 @@ export class Removal extends Operation<RemovalOptions> {
       );
       const member = isTakenOver ? undefined : members.find(({ hostname }) => hostname === shortName(node.name));
       found = { witness, member };
-      return member ? quorumProblems(member, members, talosctl, cluster) : [];
+      return member ? waitReasons("removal-quorum", await quorumProblems(member, members, talosctl, cluster)) : [];
     });
     if (!alarm) return bootstrapped ? found : undefined;
     await removeCorruptMember(node, this.options, talosctl);

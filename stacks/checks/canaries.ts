@@ -4,11 +4,13 @@
  */
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber } from "../../config/compatibility.ts";
-import { clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
+import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import { type Canaries, describeCanaries } from "../../facts/canaries.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
+import { decided } from "../../facts/guards.ts";
+import { allowed, refused } from "../../facts/verdict.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 import { checkCluster } from "../plan/plan.ts";
@@ -41,12 +43,24 @@ export async function pauseAtCanaries(
   deployed: Deployed,
   staged?: Hold,
 ): Promise<Pause> {
+  const pause = await planPause(stack, files, available, deployed, staged);
+  decided("canary-pause", pause.problems.length > 0 ? refused(new ConfigError(pause.problems).message) : allowed);
+  return pause;
+}
+
+async function planPause(
+  stack: string,
+  files: StackFiles,
+  available: SharedFacts,
+  deployed: Deployed,
+  staged?: Hold,
+): Promise<Pause> {
   const unpaused = { held: staged, problems: [] };
   const { release: name = "", rollout, downstream } = files.clusters[stack] ?? {};
   const { release: before, upgradingTo } = deployed;
   const { nodes: wanted = [], release } =
     (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
-  // Without a record of the release, `refuseUnpausedUpgrade` asks the nodes.
+  // Without a record of the release, `unpausedUpgradeVerdict` asks the nodes.
   if (!release || !before?.since || isSameRelease(before, release)) return unpaused;
   const refuse = (message: string, hint = "remove it to upgrade all nodes"): Pause => ({
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),

@@ -4,9 +4,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
-import { type GuardName, guards } from "../../facts/guards.ts";
+import { decided, type GuardName, guards } from "../../facts/guards.ts";
 import type { Confirmed, Located } from "../../facts/observed.ts";
-import { refused } from "../../facts/verdict.ts";
+import { refused, stopsRun } from "../../facts/verdict.ts";
 import { historyIn } from "../../operations/backup/retired-keys.ts";
 import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { rejectUnlessDestroyed, warnOfEarlyEnd } from "../../operations/guards/rejection.ts";
@@ -17,6 +17,7 @@ import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/canaries.ts";
 import { checkRetiredKeys } from "../checks/retired-keys.ts";
 import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
+import { settingsVerdict } from "../checks/settings-verdict.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { bucketOf } from "../plan/backups/settings.ts";
@@ -59,7 +60,8 @@ export async function checkedPlan(
   const deployed = await withLocatedMachines(observed, stack, files);
   args.leftovers.nodes = deployed.nodes;
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
-  if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
+  if (stopsRun(decided("reused-vms", settingsVerdict(stack, reused))))
+    throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 
   if (!args.correctsState) watchRefusals();
   const isPreview = pulumi.runtime.isDryRun();

@@ -2,6 +2,7 @@
 import { RunError, type StackReference } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/index.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
+import { enforceGuard } from "../../facts/guards.ts";
 import type { Observed } from "../../facts/observed.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { silentHost } from "../../machines/proxmox/vm-inventory.ts";
@@ -33,8 +34,7 @@ export async function readSurroundings(
     afterRefresh,
   }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
 ): Promise<Surroundings & { reference: StackReference }> {
-  const misread = misreadProblem(stack, deployed, files.shared.proxmox);
-  if (misread) throw new RunError(misread);
+  enforceGuard("misread-vms", misreadProblem(stack, deployed, files.shared.proxmox), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const reference = sharedReference();
   const [outputs, listed] = await Promise.all([

@@ -2,7 +2,7 @@
 import { type GuardEntry, guardGroups, probePrefix, strictVariable } from "../../facts/guards.ts";
 
 export function guardsPage(): string {
-  const { settings, plan, steps, render, recover } = guardGroups;
+  const { settings, plan, steps, health, render, recover } = guardGroups;
   return `# Guards
 
 <!-- \`npm run docs\` generates this page from facts/guards.ts. -->
@@ -46,7 +46,11 @@ ${table(plan)}
 
 ${table(steps)}
 
-The [health checks](rollouts.md#health-checks) also decide before each change of a node.
+## Health
+
+The [health checks](rollouts.md#health-checks) decide before each change of a node. The run waits for them, and fails after \`rollout.healthTimeoutSeconds\`.
+
+${table(health)}
 
 ## \`render\`
 

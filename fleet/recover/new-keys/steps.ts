@@ -3,6 +3,7 @@
  * recovery then drops the old keys from the state, which also has the progress, so any machine can continue.
  */
 import { orrery } from "../../../config/command-name.ts";
+import { enforceGuard } from "../../../facts/guards.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { Backup } from "../../../operations/backup/backup.ts";
 import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
@@ -29,12 +30,25 @@ import type { KeysLook } from "./look.ts";
 import { withDeletion, withRenewalFinished } from "./state.ts";
 import { verifyBackups } from "./verify.ts";
 
+/** The actions that need an engine or a cluster. Tests replace them. */
+const realActions = {
+  runFleet,
+  withStoredCluster,
+  verifyBackups,
+  requireDeletableVms,
+  requireBegunDeletion,
+  deleteMachines,
+};
+
+type Actions = typeof realActions;
+
 /** Deletes the machines of a cluster, once its backups are known to work. */
 export async function takeDown(
   session: Session,
   cluster: string,
   { newKeys, running }: KeysLook,
   deployShared: () => Promise<unknown>,
+  actions: Actions = realActions,
 ): Promise<void> {
   if (!running) return;
   const { request } = session;
@@ -42,22 +56,22 @@ export async function takeDown(
   const machinesOf = (found: ClusterCommand): Machines => machinesIn(found, running.plan, session);
   if (newKeys === "verify") {
     await deployShared();
-    await requireDeployable(session, cluster);
-    await withStoredCluster(cluster, { ...request, action: "rotate" }, terminal, (found) =>
+    await requireDeployable(session, cluster, actions);
+    await actions.withStoredCluster(cluster, { ...request, action: "rotate" }, terminal, (found) =>
       new ClusterLock({ cluster: found.cluster, command: "recover" }).use(async () => {
         const { stack } = found.picture;
-        await requireDeletableVms(machinesOf(found));
+        await actions.requireDeletableVms(machinesOf(found));
         found.log(`saved a snapshot of etcd as ${await new Backup(found).run()}`);
-        await verifyBackups(found, running.data?.items ?? [], request.discard ?? []);
+        await actions.verifyBackups(found, running.data?.items ?? [], request.discard ?? []);
         terminal.options.stop.run.throwIfAborted();
         writeRecord(stack.engine.folders, cluster, "data", running.data);
         await editSecrets(stack, withDeletion);
       }),
     );
   }
-  await withStoredCluster(cluster, request, terminal, async (found) => {
-    if (newKeys === "delete") await requireBegunDeletion(machinesOf(found));
-    await deleteMachines(machinesOf(found));
+  await actions.withStoredCluster(cluster, request, terminal, async (found) => {
+    if (newKeys === "delete") await actions.requireBegunDeletion(machinesOf(found));
+    await actions.deleteMachines(machinesOf(found));
   });
 }
 
@@ -77,17 +91,21 @@ export async function editSecrets(stack: EngineStack, change: (state: ExportedSt
 }
 
 /** A missing secret or chart must not stop the `up` after the deletion. */
-async function requireDeployable({ request, terminal, files, withEngine }: Session, stack: string): Promise<void> {
+async function requireDeployable(
+  { request, terminal, files, withEngine }: Session,
+  stack: string,
+  actions: Actions,
+): Promise<void> {
   const state = await withEngine((engine) => engine.readState(stack));
   // An earlier run has checked it, and the program refuses to run since.
   if (!files.clusters[stack] || earlierKeysIn(resourcesOf(state ?? {}))?.step) return;
-  const outcome = await runFleet(
+  const outcome = await actions.runFleet(
     { ...request, verb: "preview", stacks: [stack], only: true, parallel: 1 },
     terminal.options,
   );
-  if (outcome?.ok) return;
   const causes = outcome?.stacks[0]?.failure?.causes.map(({ message }) => message) ?? [];
-  throw new Error([...causes, `nothing was deleted, because ${orrery(`preview ${stack}`)} fails`].join("\n"));
+  const problem = [...causes, `nothing was deleted, because ${orrery(`preview ${stack}`)} fails`].join("\n");
+  enforceGuard("new-keys-preview", outcome?.ok ? undefined : problem);
 }
 
 function machinesIn(

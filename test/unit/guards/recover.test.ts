@@ -8,7 +8,10 @@ import { fitVerdicts } from "../../../fleet/recover/fit.ts";
 import { firstStep, withoutBackup } from "../../../fleet/recover/new-keys/decide.ts";
 import { withNewKeys } from "../../../fleet/recover/new-keys/look.ts";
 import { backupsVerdict } from "../../../fleet/recover/new-keys/verify.ts";
+import { journalFor, withBackups } from "../../../fleet/recover/plan-data.ts";
 import { machinesVerdict } from "../../../fleet/recover/rehearsal.ts";
+import { deployedOf } from "../../../fleet/state/deployed.ts";
+import { storedCluster } from "../../../operations/picture/stored.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { testGuard, toolReplies } from "../../support/guards.ts";
@@ -43,6 +46,23 @@ describe("the decisions of recover", () => {
     machinesVerdict("x", isHarmful ? { action: "none" } : rebuild),
   );
 
+  testGuard("recover-time", /has begun with the backups of the latest time/, (isHarmful) =>
+    journalFor(
+      { action: "deploy", lostNodes: [] },
+      {
+        earlier: { lostNodes: [] },
+        wishes: isHarmful ? { until: "2026-03-02T00:00:00Z" } : {},
+        stored: { nodes: [] },
+        state: {},
+      },
+    ),
+  );
+  // Without the cluster's secrets, no backup can be read.
+  testGuard("recover-backups", /cannot choose the backups of volume shop\/db/, (isHarmful) => {
+    const items = [{ kind: "volume", namespace: "shop", name: "db", startEmpty: !isHarmful }];
+    return withBackups({ journal: { etcd: noSnapshot }, items, downstream: [] }, pictureWith(), {});
+  });
+
   const fitOf = (picture: object, settings: object, nodes = []) =>
     fitVerdicts(pictureWith(picture), siteWith(settings), check(settings).plan, {
       loss: { vms: [], nodes: [] },
@@ -75,7 +95,19 @@ describe("the decisions of recover", () => {
       return warnings;
     }
     const management = { outputs: { downstream: { clusters: ["media"] } } };
-    const withTenants = { stored: { nodes: [], hasDownstream: true } };
+    const withTenants = {
+      stored: storedCluster(
+        deployedOf({
+          deployment: {
+            resources: [types.talosCluster, types.downstreamClusters].map((type) => ({
+              urn: urnOf({ project: "orrery", stack: "x" }, [type], "x"),
+              type,
+              outputs: {},
+            })),
+          },
+        }),
+      ),
+    };
 
     testGuard("new-keys-start", /all of its nodes, or none/, (isHarmful) =>
       renew({ look: isHarmful ? { ...runs, step: { action: "deploy" } } : runs }),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { refuseRemovedStorage } from "../../../../catalogue/delivery/removed-storage.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
+import { testGuard } from "../../../support/guards.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { configOf, factsOf } from "../facts.ts";
 
@@ -32,6 +33,8 @@ describe("removed storage", () => {
         "cannot delete add-on openebs: 1 claim would lose its volume: shop/data-0; enable openebs again, or permanently delete the data with `allowDataLoss: [openebs]` in the stack file",
     });
   });
+
+  testGuard("removed-storage", /cannot delete add-on openebs/, (isHarmful) => run({}, isHarmful ? [] : ["openebs"]));
 
   it("can be allowed; the cluster is not read if no storage is removed", async () => {
     await run({}, ["openebs"]);

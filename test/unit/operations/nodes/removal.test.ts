@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
+import { testGuard } from "../../../support/guards.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 
 const staying: GateNode[] = [
@@ -84,11 +85,11 @@ describe("removal of nodes", () => {
   }
 
   /** Binds claims to volumes: one that only a node has, and one that can move. */
-  function volumesOn(node: string, isDeleted = false): void {
+  function volumesOn(node: string, isDeleted = false, local?: object): void {
     const expressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: expressions }] } };
     const volumes = [
-      { metadata: { name: "pvc-1" }, spec: { nodeAffinity } },
+      { metadata: { name: "pvc-1" }, spec: { nodeAffinity, local } },
       { metadata: { name: "pvc-2" }, spec: { nfs: {} } },
     ];
     const claims = ["pvc-1", "pvc-2"].map((volumeName) => ({
@@ -190,6 +191,70 @@ describe("removal of nodes", () => {
         logged.at(-1),
         "solcp03 could not leave etcd, so solcp01 removes it: its address now belongs to solcp04",
       );
+    });
+  });
+
+  testGuard("removal-quorum", /needs 2 healthy ones/, (isHarmful) => {
+    if (isHarmful) tools.answer("10.0.0.12", "etcd status", fails("connection refused"));
+    return removal().leave(leavingPlane);
+  });
+
+  describe("that a user replaces", () => {
+    const replaced = { ...leavingWorker, isReplaced: true };
+    const healthChecks = [{ resource: "databases" }];
+    const database = (status: string): void => {
+      const items = [{ metadata: { name: "db" }, status: { conditions: [{ type: "Ready", status }] } }];
+      tools.answer("cluster", "get databases --all-namespaces --output json", JSON.stringify({ items }));
+    };
+
+    testGuard("replicas", /databases db is not Ready/, (isHarmful) => {
+      database(isHarmful ? "False" : "True");
+      return removal({ healthChecks }).leave(replaced);
+    });
+
+    it("only waits for replicas while the node is ready, and `requireReady` is set", async () => {
+      database("False");
+      await assert.rejects(removal({ healthChecks }).leave(replaced), /skips the wait.*run `replace` again$/);
+      assert.deepEqual(tools.calls(changes), []);
+      await removal({ healthChecks, requireReady: false }).leave(replaced);
+      kubernetes(["solcp01", "solwk02"], { solwk02: { ready: false } });
+      await removal({ healthChecks }).leave(replaced);
+      assert.equal(tools.calls(/delete node/).length, 2);
+    });
+
+    it("keeps a node with the only copy of a volume", async () => {
+      volumesOn("solwk02");
+      await assert.rejects(removal().leave(replaced), {
+        message: /^solwk02 was not replaced, because it has the only copy/,
+      });
+      assert.deepEqual(tools.calls(changes), []);
+    });
+
+    it("keeps and uncordons a node that gets such a volume during its drain", async () => {
+      tools.answer("cluster", drain("solwk02"), () => {
+        volumesOn("solwk02");
+        return "";
+      });
+      await assert.rejects(removal().leave(replaced), /it has the only copy/);
+      assert.deepEqual(tools.calls(/uncordon|delete node/), ["kubectl cluster uncordon solwk02"]);
+    });
+
+    it("only erases the system disk if the node reports the volume on another one, without a key in STATE", async () => {
+      volumesOn("solwk02", false, { path: "/var/mnt/data/db" });
+      const leave = (disk: string, lockToState: boolean): Promise<void> => {
+        const volumes = Object.entries({ STATE: "/dev/sda", "u-data": disk }).map(([id, parentLocation]) =>
+          JSON.stringify({ metadata: { id }, spec: { phase: "ready", parentLocation } }, null, 4),
+        );
+        tools.answer("10.0.0.22", "get volumestatus -o json", volumes.join("\n"));
+        const plannedConfiguration = async () =>
+          JSON.stringify({ kind: "UserVolumeConfig", name: "data", encryption: { keys: [{ lockToState }] } });
+        return removal().leave({ ...replaced, keepsDataDisks: { settings: {} }, plannedConfiguration });
+      };
+      await assert.rejects(leave("/dev/sda", false), /because its system disk has the only copy/);
+      await assert.rejects(leave("/dev/sdb", true), /its system disk has the key/);
+      assert.deepEqual(tools.calls(changes), []);
+      await leave("/dev/sdb", false);
+      assert.equal(tools.calls(/delete node/).length, 1);
     });
   });
 

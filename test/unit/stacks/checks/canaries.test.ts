@@ -3,6 +3,7 @@ import { readStackFiles, releaseSchema } from "../../../../config/index.ts";
 import { describe as describeProblem } from "../../../../config/problems.ts";
 import { pauseAtCanaries } from "../../../../stacks/checks/canaries.ts";
 import { fleet } from "../../../support/fleet.ts";
+import { testGuard } from "../../../support/guards.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("a release with canaries", () => {
@@ -44,6 +45,11 @@ describe("a release with canaries", () => {
     assert.match((await pause(next, { cluster, state })).text, /is empty while the upgrade pauses/);
     assert.equal((await pause(next, { cluster })).text, "");
     assert.equal((await pause(next, { cluster: { rollout: {} }, state })).text, "");
+  });
+
+  testGuard("canary-pause", /has begun for all nodes/, async (isHarmful) => {
+    const state = isHarmful ? { upgradingTo: { ...releaseWith(patch), schematic: "abc" } } : {};
+    return (await pause(patch, { state })).text;
   });
 
   it("refuses an unknown node", async () => {

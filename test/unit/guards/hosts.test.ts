@@ -1,0 +1,67 @@
+import { mock } from "node:test";
+import { types } from "../../../facts/resource-types.ts";
+import { urnOf } from "../../../facts/urn.ts";
+import { deployedOf } from "../../../fleet/state/deployed.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { checkedPlan } from "../../../stacks/cluster/checked-plan.ts";
+import { readSurroundings } from "../../../stacks/cluster/surroundings.ts";
+import { connectGroups, formerGroup } from "../../../stacks/proxmox-groups.ts";
+import { testGuard } from "../../support/guards.ts";
+import { runMocked } from "../../support/mocks.ts";
+
+describe("the guards against the wrong hosts and VMs", () => {
+  const endpoint = "https://c.invalid:8006";
+  const sharedWith = (hosts: object) => ({ proxmox: { insecure: false, hosts } });
+  const resource = (chain: string[], name: string, outputs: object) => ({
+    urn: urnOf({ project: "p", stack: "x" }, chain, name),
+    type: chain.at(-1),
+    outputs,
+  });
+  const vmOn = (nodeName: string, name = "xwk01") =>
+    resource([types.talosCluster, types.vm], "xwk01", { vmId: 100, name, nodeName });
+  const stack = resource([types.stack], "p-x", { nodes: [{ name: "xwk01", role: "worker", host: "a", vmId: 100 }] });
+  const configuration = resource([types.talosCluster, types.configurationApply], "xwk01", { node: "192.0.2.21" });
+  const deployedWith = (vm: object) => deployedOf({ deployment: { resources: [stack, configuration, vm] } });
+
+  let answeringHost: string;
+  beforeEach(() => {
+    answeringHost = "c";
+    mock.method(ProxmoxApi.prototype, "reply", async () => ({ data: [{ node: answeringHost }] }));
+  });
+  afterEach(() => mock.reset());
+
+  /** Ends `work` when it reads `key`, which only the code after the guard needs. */
+  async function untilRead(key: string, values: object, work: (values: object) => Promise<unknown>): Promise<void> {
+    const passed = new Error("the guard has passed");
+    const get = (): never => {
+      throw passed;
+    };
+    await work(Object.defineProperty(values, key, { get })).catch((error) => {
+      if (error !== passed) throw error;
+    });
+  }
+
+  testGuard("endpoints", /the endpoint of c has no host with this name/, async (isHarmful) => {
+    if (isHarmful) answeringHost = "other";
+    await runMocked(() => connectGroups(sharedWith({ c: { endpoint } }), {}));
+  });
+
+  testGuard("former-endpoints", /still has the VMs of xwk01/, async (isHarmful) => {
+    await formerGroup({ name: "proxmox-c", hosts: ["c"], endpoint }, sharedWith({ a: {} }), [
+      vmOn(isHarmful ? "c" : "a"),
+    ]);
+  });
+
+  testGuard("misread-vms", /mistaken VM 100/, (isHarmful) =>
+    untilRead("clusters", { shared: sharedWith({ a: {}, c: { endpoint } }) }, (files) =>
+      readSurroundings("x", files, { deployed: deployedWith(vmOn(isHarmful ? "c" : "a", "web")) }),
+    ),
+  );
+
+  testGuard("reused-vms", /the VM ID of xwk01 is now used/, (isHarmful) => {
+    const guests = [{ kind: "VM", vmId: 100, name: isHarmful ? "web" : "xwk01", host: "a" }];
+    return untilRead("correctsState", { leftovers: {} }, (run) =>
+      checkedPlan("x", { clusters: {} }, { guests, deployed: deployedWith(vmOn("a")) }, run),
+    );
+  });
+});
