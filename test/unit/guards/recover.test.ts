@@ -113,6 +113,12 @@ describe("the decisions of recover", () => {
       renew({ look: isHarmful ? { ...runs, step: { action: "deploy" } } : runs }),
     );
     testGuard("new-keys-protected", /it is protected/, (protect) => renew({ settings: { protect } }));
+    it("take `protect` from the stack file, and without one from the settings that a program has stored", async () => {
+      await assert.rejects(renew({ settings: { protect: true }, picture: { settings: clusterWith({}) } }), /protected/);
+      const session = { request: { newKeys: true }, files: { shared: sharedWith(), clusters: {} } };
+      const { step } = await withNewKeys(runs, pictureWith({ settings: clusterWith({ protect: true }) }), session);
+      assert.match(step.reason, /it is protected/);
+    });
     testGuard("new-keys-offline", /xwk01 would keep the old keys/, (isHarmful) =>
       renew({ picture: { running: async () => ({ [isHarmful ? "offline" : "nodes"]: [{ name: "xwk01" }] }) } }),
     );
