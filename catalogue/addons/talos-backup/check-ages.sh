@@ -3,11 +3,22 @@
 # of the files that its backups write.
 set -eu
 
+recent() {
+  rclone lsf "$FOLDER$subfolder" --recursive --files-only --include "$pattern" --max-age "$1"h </dev/null
+}
+
 printf '%s\n' "$BACKUPS" | {
   missing=
-  while read -r hours folder pattern; do
-    found=$(rclone lsf "$FOLDER$folder" --recursive --files-only --include "$pattern" --max-age "$hours"h </dev/null)
-    if [ -z "$found" ]; then missing="$missing, $folder has none from the last $hours hours"; fi
+  while read -r hours subfolder pattern; do
+    found=$(recent "$hours")
+    if [ -z "$found" ]; then missing="$missing, $subfolder has none from the last $hours hours"; fi
+    # Restic also saves a snapshot if it fails to read a file. VolSync then repeats the job until it succeeds.
+    if [ "$pattern" = '/*/snapshots/*' ]; then
+      found=$(recent 1)
+      if [ "$(printf '%s\n' "$found" | wc -l)" -ge 6 ]; then
+        missing="$missing, $subfolder has six or more attempts from the last hour, so its job keeps failing"
+      fi
+    fi
   done
   if [ -n "$missing" ]; then
     echo "backups are missing$missing" >&2

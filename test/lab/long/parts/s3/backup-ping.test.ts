@@ -80,6 +80,10 @@ describe("the job of backup.ping in examples/platform, with rclone, curl and Sea
       await upload(key);
     assert.equal(await check(), "0");
     assert.match(await check({ FOLDER: ":s3:missing/" }), /^[1-9]/);
+    for (const id of "cdef") await upload(`${volume}/1/snapshots/${id}`, 0.5);
+    assert.equal(await check(), "0");
+    await upload(`${volume}/1/snapshots/g`);
+    assert.match(await check(), /^1 .*plex has six or more attempts from the last hour/);
   });
 
   it("calls the URL as it is, and never prints it", async () => {
