@@ -22,6 +22,7 @@ export class WaitCauses {
   private readonly read: Read;
   private readonly show: Show;
   private readonly waits = new Map<string, Wait>();
+  private reading?: { waits: readonly Wait[]; result: Promise<PlatformHealth | undefined> };
   private isWatching = false;
 
   constructor(read: Read, show: Show) {
@@ -42,7 +43,7 @@ export class WaitCauses {
   async fail(urn: string): Promise<string[]> {
     const wait = this.waits.get(urn);
     this.end(urn);
-    const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait]));
+    const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait, ...this.waits.values()]));
     return health ? causesFor(wait, health).map(describeCause) : [];
   }
 
@@ -67,9 +68,17 @@ export class WaitCauses {
     wait.shown = text;
   }
 
-  /** A failed reading must not replace the error of the wait. */
+  /** Waits often fail together, and then share a reading. A failed reading must not replace the error of the wait. */
   private tryRead(waits: readonly Wait[]): Promise<PlatformHealth | undefined> {
-    return this.read(new Set(waits.flatMap(({ addons }) => addons))).catch(() => undefined);
+    const { reading } = this;
+    if (reading && waits.every((wait) => reading.waits.includes(wait))) return reading.result;
+    const result = this.read(new Set(waits.flatMap(({ addons }) => addons)))
+      .catch(() => undefined)
+      .finally(() => {
+        this.reading = undefined;
+      });
+    this.reading = { waits, result };
+    return result;
   }
 }
 

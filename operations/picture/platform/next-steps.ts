@@ -37,7 +37,7 @@ const remedies: [RegExp, string][] = [
   [/couldn't find key/, "add the key, or correct its name"],
   [
     /violates PodSecurity/,
-    "remove these settings from the pod, or allow them in its namespace; for your own add-on, set `podSecurity`",
+    "remove these settings from the pod, or allow them in its namespace; for your own add-on, set `podSecurity` (Kubernetes can then take minutes to retry)",
   ],
   [/exceeded quota|failed quota/, "change the resources of the pod, or the ResourceQuota of its namespace"],
   [

@@ -317,8 +317,9 @@ describe("waits for add-ons", () => {
     await pass();
     await pass();
     assert.match(shown.join("\n"), /^urn-a: add-on a: .*exit code 1 \(Error\); last line: cannot use .*$/);
-    waits.end("urn-b");
-    assert.match((await waits.fail("urn-a")).join(), /\n\| cannot use .*\nnext: /);
+    const [ofA, ofB] = await Promise.all([waits.fail("urn-a"), waits.fail("urn-b")]);
+    assert.deepEqual(ofB, []);
+    assert.match(ofA.join(), /\n\| cannot use .*\nnext: /);
     await pass();
     assert.equal(read.mock.callCount(), 3);
   });
