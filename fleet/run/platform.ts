@@ -93,8 +93,9 @@ const knownSecrets = new WeakMap<EngineStack, Promise<string[]>>();
 
 /** Returns the values that no text from the cluster of a stack may contain. */
 export function secretsOf(stack: EngineStack): Promise<string[]> {
-  const found =
-    knownSecrets.get(stack) ?? secretsInConfig(stack).then((own) => [...own, ...secretsInEnvironment(process.env)]);
+  // Hiding a short passphrase inside of a known word would reveal it.
+  const ofEnvironment = secretsInEnvironment(process.env).filter(({ length }) => length >= 8);
+  const found = knownSecrets.get(stack) ?? secretsInConfig(stack).then((own) => [...own, ...ofEnvironment]);
   knownSecrets.set(stack, found);
   return found;
 }

@@ -11,6 +11,7 @@ import type { StackOutcome } from "../../fleet/summary/outcome.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { describeCause } from "../../operations/picture/platform/causes.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import { addProgram } from "../support/add-program.ts";
 import { plainSettings } from "./support/helm-releases.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { busybox } from "./support/pods.ts";
@@ -25,6 +26,7 @@ cluster.editRelease((release) => {
 });
 const git = URL.parse(process.env.ORRERY_TEST_GIT ?? "");
 const password = "only-in-the-secret";
+const missingImage = busybox.replace(/:.*/, ":no-such-tag");
 
 function deployment(container: object = {}, pod: object = {}): object {
   const labels = { app: "web" };
@@ -46,13 +48,12 @@ const named = (kind: string, name: string, rest: object): object => ({
   ...rest,
 });
 const envFrom = [{ secretRef: { name: "login" } }];
+/** Without a probe, a container is ready for a moment before each crash, which Helm can take for a success. */
+const readinessProbe = { tcpSocket: { port: 80 } };
 const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "fast" };
 
 const faults: Record<string, [addon: object, cause: RegExp]> = {
-  image: [
-    chart(deployment({ image: `${busybox}-no-such-tag` })),
-    /no-such-tag.*not found\nnext: correct the name and the tag/,
-  ],
+  image: [chart(deployment({ image: missingImage })), /no-such-tag.*not found\nnext: correct the name and the tag/],
   secret: [
     chart(deployment({ envFrom })),
     /secret "login" not found\nnext: create the Secret login in the namespace secret/,
@@ -71,7 +72,7 @@ const faults: Record<string, [addon: object, cause: RegExp]> = {
   crash: [
     chart(
       named("Secret", "login", { stringData: { WORD: password } }),
-      deployment({ envFrom, command: ["sh", "-c", 'echo "cannot log in with $WORD"; exit 3'] }),
+      deployment({ envFrom, readinessProbe, command: ["sh", "-c", 'echo "cannot log in with $WORD"; exit 3'] }),
     ),
     /exit code 3 \(Error\)\n\| cannot log in with \[secret\]\nnext: fix the error/,
   ],
@@ -133,7 +134,7 @@ describe("the causes of broken add-ons on real Talos", () => {
   });
 
   it("are named by status, which only fails with --strict", async () => {
-    await cluster.create([deployment({ command: ["sh", "-c", "exit 1"] })], "apply");
+    await cluster.create([deployment({ readinessProbe, command: ["sh", "-c", "exit 1"] })], "apply");
     const { applications } = await shows(...Object.values(faults).map(([, cause]) => cause));
     assert.deepEqual(
       applications.map(({ object }) => object),
@@ -156,7 +157,7 @@ describe("the causes of broken add-ons on real Talos", () => {
     const working = chart(deployment());
     setAddons({
       image: working,
-      crash: working,
+      crash: chart(deployment({ readinessProbe, command: ["httpd", "-f"] })),
       large: working,
       security: { ...faults.security?.[0], podSecurity: "privileged" },
     });
@@ -183,20 +184,29 @@ describe("the causes of broken add-ons on real Talos", () => {
     await becomesHealthy();
   });
 
-  it("include a node without DNS", async () => {
+  it("include a node without DNS, also under plain pulumi", async () => {
     const [node, file] = ["lunacp01", join(cluster.site.folder, "configuration.yaml")];
     const apply = async (text: string): Promise<void> => {
       writeAtomically(file, text);
       await cluster.talosctl(node, "apply-config", "--mode=no-reboot", "--file", file);
     };
     const working = await cluster.configurationOf(node);
-    const broken = working.replace(/(nameservers:\n)(( +- (?:address: )?).*\n)+/, "$1$310.102.0.253\n");
-    assert.ok(broken !== working);
-    await apply(broken);
+    // In a container, Talos keeps the name servers of the container runtime, so this cuts the routes to them.
+    const servers = [
+      await cluster.talosctl(node, "read", "/etc/resolv.conf"),
+      await cluster.talosctl(node, "get", "resolvers"),
+    ];
+    const addresses = new Set(servers.join().match(/(?<=nameserver |")(?!127\.)\d+(\.\d+){3}/g));
+    const routes = [...addresses].map(
+      (address) => `apiVersion: v1alpha1\nkind: BlackholeRouteConfig\nname: ${address}/32`,
+    );
+    await apply([working, ...routes].join("\n---\n"));
     try {
-      await within(400, () => assert.rejects(cluster.talosctl(node, "image", "pull", `${busybox}-none`), /lookup/));
       setAddons({ image: chart(deployment({ imagePullPolicy: "Always" })) });
-      assert.match(await cluster.fail("up luna --only"), /lookup .*\nnext: .*DNS servers/);
+      addProgram(cluster.site.folder);
+      const { output } = await cluster.dataCenter.pulumi("up --yes --skip-preview --stack luna");
+      assert.match(output, /lookup .*; check that the nodes reach their DNS servers/, "while it waits");
+      assert.match(output, /error: .*lookup .*\n *next: .*DNS servers/);
       assert.match(textOf(platformOf(await cluster.succeed("status luna"))), /lookup .*\nnext: .*DNS servers/);
       await recordReplies(cluster, "dns");
     } finally {

@@ -12,4 +12,15 @@ describe("the result of recover", () => {
       "  warning: etcd is almost full",
     ]);
   });
+
+  it("does not call a cluster recovered while an add-on is missing", () => {
+    const cause = { object: "Application argocd/a", reason: "missing", next: "push", state: "pending", addons: ["a"] };
+    const platform = { state: "degraded", addons: [{ name: "a", state: "pending" }], causes: [cause] };
+    const luna = { cluster: "luna", action: "rebuild", warnings: [], platform };
+    assert.deepEqual(resultLines({ ok: true, states: [], clusters: [luna] }).slice(1, 4), [
+      "luna: the nodes run, but the cluster is not healthy yet",
+      "  add-ons pending: a",
+      "  pending: add-on a: Application argocd/a: missing\n    next: push",
+    ]);
+  });
 });
