@@ -316,7 +316,14 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     });
     if (!machineOwners.includes(kind)) return resource;
     this.changing.push(resource);
-    if (this.args.wait) this.showMachines(name, `kubernetes:${object.apiVersion}:${kind}`, String(metadata.namespace), resource, dependsOn);
+    if (this.args.wait)
+      this.showMachines(
+        name,
+        `kubernetes:${object.apiVersion}:${kind}`,
+        String(metadata.namespace),
+        resource,
+        dependsOn,
+      );
     return resource;
   }
 

@@ -1,6 +1,7 @@
 /** The types of resources that Orrery searches for in a state. They are part of URNs, so they never change. */
 export const types = {
   stack: "pulumi:pulumi:Stack",
+  stackReference: "pulumi:pulumi:StackReference",
   proxmoxProvider: "pulumi:providers:proxmoxve",
   talosProvider: "pulumi:providers:talos",
   kubernetesProvider: "pulumi:providers:kubernetes",

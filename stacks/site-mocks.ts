@@ -36,7 +36,7 @@ export class SiteMocks implements pulumi.runtime.Mocks {
     this.resources.push({ type, name, inputs: revealed(inputs) });
     // Like the Image Factory, which names a schematic after its content.
     if (type === types.schematic) return { id: sha256(inputs.schematic), state: inputs };
-    if (type === "pulumi:pulumi:StackReference") return { id: name, state: { ...inputs, outputs: this.shared } };
+    if (type === types.stackReference) return { id: name, state: { ...inputs, outputs: this.shared } };
     const credentials = type === types.kubeconfig && { kubeconfigRaw: "mocked-kubeconfig" };
     return { id: `${name}-id`, state: { ...inputs, ...credentials } };
   }

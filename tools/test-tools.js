@@ -27,7 +27,11 @@ const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real
 const users = {
   conda: ["test/lab/long", "test/services", "test/talos"],
   etcd: ["test/lab/long", "test/talos"],
-  rclone: ["test/lab/long/snapshot-retention.test.ts", "test/lab/long/parts/s3/access-policy.test.ts"],
+  rclone: [
+    "test/lab/long/snapshot-retention.test.ts",
+    "test/lab/long/parts/s3/access-policy.test.ts",
+    "test/lab/long/parts/s3/backup-ping.test.ts",
+  ],
   chromium: ["test/lab/long/report.test.ts"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
   "older talosctl": otherTests,

@@ -135,9 +135,9 @@ async function preparePulumi(project: string, cwd: string, args: string[], selec
   }
   // The CLI asks for a login before the program can report missing credentials.
   if (operations.includes(command) && !hasLogin(project)) {
-    const inLab = orrery("exec", { lab: true });
+    const inLab = orrery("exec pulumi", { lab: true });
     process.stderr.write(
-      `note: you are not logged in to Pulumi; to use simulated hosts, run pulumi with \`${inLab}\`\n`,
+      `note: you are not logged in to Pulumi; to use simulated hosts, begin the command with \`${inLab}\`\n`,
     );
   }
   if (stack === undefined || !existsSync(join(project, stackFileName(stack)))) return;

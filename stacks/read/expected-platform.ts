@@ -106,5 +106,5 @@ function kindOf({ outputs }: Resource): string {
 }
 
 function isRelease({ type }: Resource): boolean {
-  return type === "kubernetes:helm.sh/v3:Release";
+  return type === types.helmRelease;
 }

@@ -198,7 +198,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   "talos-backup": [
     ...[2, 3, 4, 6, 8, 12].map((everyHours) => ({ ...bucket, everyHours })),
     { ...bucket, everyHours: 24, databases: { generation: 2, restoreFrom: 1 } },
-    { ...bucket, objectLock: false, allowRetiredKeys: false, publicKey: [bucket.publicKey] },
+    { ...bucket, objectLock: false, ping: false, allowRetiredKeys: false, publicKey: [bucket.publicKey] },
     {
       ...bucket,
       objectLock: true,

@@ -4,18 +4,13 @@
  * user's Node.js.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/langruntime_plugin.go and plugin.go.
  */
-import { createRequire } from "node:module";
 import { promisify } from "node:util";
+import grpc from "@grpc/grpc-js";
+import { LanguageRuntimeService, messages, PluginInfo } from "../../operations/sdk-patches/language-protocol.js";
 import { runProgram } from "./run-program.js";
 
 /** @import { sendUnaryData, ServerUnaryCall, ServerWritableStream } from "@grpc/grpc-js" */
-/** @import { RunRequest, RunResponse } from "@pulumi/pulumi/proto/language_pb.js" */
-
-const require = createRequire(import.meta.url);
-const grpc = require("@grpc/grpc-js");
-const { LanguageRuntimeService } = require("@pulumi/pulumi/proto/language_grpc_pb.js");
-const messages = require("@pulumi/pulumi/proto/language_pb.js");
-const { PluginInfo } = require("@pulumi/pulumi/proto/plugin_pb.js");
+/** @import { RunRequest, RunResponse } from "../../operations/sdk-patches/language-protocol.js" */
 
 /** The address follows the CLI's flags for logging and tracing. */
 const engine = process.argv.at(-1) ?? "";

@@ -6,9 +6,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import path from "node:path";
+import { runner } from "../../operations/sdk-patches/language-protocol.js";
 import { runtimeOptions } from "./runtime-options.js";
 
-/** @import { ProgramInfo, RunRequest } from "@pulumi/pulumi/proto/language_pb.js" */
+/** @import { ProgramInfo, RunRequest } from "../../operations/sdk-patches/language-protocol.js" */
 
 /** Exit code of a program that has already sent its error to the engine. */
 const errorWasReported = 32;
@@ -51,7 +52,7 @@ export async function runProgram(request, engine, signal) {
  */
 function findRunner(folder) {
   try {
-    return createRequire(path.join(folder, "index.js")).resolve("@pulumi/pulumi/cmd/run");
+    return createRequire(path.join(folder, "index.js")).resolve(runner);
   } catch {
     throw new Error(`the package @pulumi/pulumi is not installed in ${folder}; run npm install`);
   }

@@ -66,7 +66,8 @@ export function lookAt(reason: string, object: ObjectName, { pod, claim }: Evide
 
 /** Returns the step for an add-on that lacks objects, or has outdated ones. */
 export function deployAgain({ fromGit }: ExpectedAddon): string {
-  if (fromGit) return `run ${stackFileCommand(`render ${hintedStack()}`)}, then commit and push the files`;
+  if (fromGit)
+    return `run ${stackFileCommand(`render ${hintedStack()} --to <folder>`)}, then commit and push the files`;
   return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
 }
 
