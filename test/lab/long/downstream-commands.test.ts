@@ -62,6 +62,19 @@ describe("commands for a downstream cluster", () => {
     );
   });
 
+  it("names the cause of an add-on that has stopped in it", async () => {
+    const needSecrets = (needsSecrets: string[]): void =>
+      site.changeWorld(({ parts }) => {
+        const [, inside] = Object.entries(parts.kubernetes?.clusters ?? {}).find(([id]) => id.endsWith("media")) ?? [];
+        Object.assign(inside?.workloads["Deployment.apps/kube-system/cilium-operator"] ?? {}, { needsSecrets });
+      });
+    needSecrets(["gone"]);
+    const text = fleet("status media --strict", 1);
+    needSecrets([]);
+    await site.pass(60);
+    assert.match(text, /problem: downstream cluster media: add-on cilium: .* secret "gone" not found/);
+  });
+
   it("drills that snapshot", () => {
     const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
     assert.ok(kinds.namespaces > 0);
