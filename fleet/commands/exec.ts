@@ -4,7 +4,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { orrery } from "../../config/command-name.ts";
 import { clusterStacksIn, readStackFiles, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
@@ -135,10 +134,7 @@ async function preparePulumi(project: string, cwd: string, args: string[], selec
   }
   // The CLI asks for a login before the program can report missing credentials.
   if (operations.includes(command) && !hasLogin(project)) {
-    const inLab = orrery("exec pulumi", { lab: true });
-    process.stderr.write(
-      `note: you are not logged in to Pulumi; to use simulated hosts, begin the command with \`${inLab}\`\n`,
-    );
+    process.stderr.write("note: you are not logged in to Pulumi; to use simulated hosts, put --lab after exec\n");
   }
   if (stack === undefined || !existsSync(join(project, stackFileName(stack)))) return;
   if (["config", ...operations].includes(command)) requireYaml(project, stackFileName(stack));
