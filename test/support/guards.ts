@@ -1,5 +1,6 @@
 /** Tests of guards. test/unit/guards/list.test.ts fails for a guard that has none. */
 import assert from "node:assert/strict";
+import { delimiter, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { setStackResource } from "@pulumi/pulumi/runtime/state.js";
 import { decisions, type GuardName } from "../../facts/guards.ts";
@@ -83,8 +84,12 @@ export async function withHooks(
 export function toolReplies(): Map<RegExp, unknown> {
   const replies = new Map<RegExp, unknown>();
   let restore: () => void;
+  let path: string | undefined;
   beforeEach(() => {
     replies.clear();
+    // Operations check that both tools are installed. These files are never started.
+    path = process.env.PATH;
+    process.env.PATH = [resolve(import.meta.dirname, "../../lab/bin"), path].join(delimiter);
     restore = replaceTools((program, args) => {
       const line = args.join(" ");
       const nothing = /--ignore-not-found|--output name/.test(line) ? "" : [];
@@ -100,7 +105,10 @@ export function toolReplies(): Map<RegExp, unknown> {
       return processOf({ code: 0, stdout, stderr: "" });
     }, /(talosctl|kubectl)$/);
   });
-  afterEach(() => restore());
+  afterEach(() => {
+    restore();
+    process.env.PATH = path;
+  });
   return replies;
 }
 

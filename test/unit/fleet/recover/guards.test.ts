@@ -17,11 +17,12 @@ import {
 import { rehearsalProblem } from "../../../../stacks/checks/rehearsal.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
-import { apiWith, testGuard } from "../../../support/guards.ts";
+import { apiWith, testGuard, toolReplies } from "../../../support/guards.ts";
 import { freePort } from "../../../support/ports.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("the guards of recover", () => {
+  toolReplies();
   const env = { PROXMOX_VE_API_TOKEN: "token" };
   let host: { url: string; close: () => void };
   let replies: Record<string, object>;
