@@ -1,4 +1,4 @@
-/** What a user's program knows of its cluster, and passes to the four components. */
+/** The plan of a cluster, which a user's program passes to the four components. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../catalogue/addon.ts";
 import type { ClusterConfig } from "../config/index.ts";

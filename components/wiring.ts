@@ -1,4 +1,4 @@
-/** Lets a component get its complete arguments from the stack that has made its plan. */
+/** Gives a component its complete arguments from the stack that has made its plan. */
 import * as pulumi from "@pulumi/pulumi";
 import { acceptHooksInMocks } from "../operations/sdk-patches/mock-monitor.ts";
 import type { ComposedArgs, ComposedOptions, StackPlan } from "./stack-plan.ts";

@@ -98,7 +98,7 @@ export const guardGroups = {
     "downstream-namespace": warns("the deletion of a namespace with machines or volumes"),
     "downstream-objects": { refuses: "the deletion of an object that a downstream cluster still needs" },
   },
-  /** They are asked repeatedly before a node changes, until they allow it or the time is up. */
+  /** These run repeatedly before a node changes, until they allow it or the time is up. */
   health: {
     quorum: { refuses: "a change of a node without which etcd has no quorum" },
     readiness: { refuses: "a change of a node while another node, its kubelet or a static pod is not ready" },

@@ -1,5 +1,5 @@
 /**
- * Runs a stack in a test with Pulumi's mocks. The stack counts as new, and no running system is asked, even if the
+ * Runs a stack in a test with Pulumi's mocks. The stack counts as new, and no running system is queried, even if the
  * environment has credentials. Nothing is downloaded or written.
  */
 import * as pulumi from "@pulumi/pulumi";

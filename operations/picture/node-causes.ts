@@ -18,7 +18,7 @@ export interface NodeCause {
   problem: string;
   /** The error in the words of Talos. @default none */
   error?: string;
-  /** What the user can do. */
+  /** The user's next step. */
   next: string;
 }
 
@@ -39,7 +39,7 @@ export interface DiagnosisOptions {
 
 const quick = { timeoutSeconds: 10 };
 
-/** Number of nodes that are asked at once. Further ones usually have the same cause. */
+/** Number of nodes that are queried at once. Further ones usually have the same cause. */
 const mostNodes = 3;
 
 /** Age of an error, relative to the end of the log, at which Talos would have repeated it if it lasted. */

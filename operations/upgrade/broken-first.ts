@@ -1,4 +1,4 @@
-/** Lets another patch release repair the nodes that the running one has broken. */
+/** Allows another patch release to repair the nodes that the running one has broken. */
 import { minorOf } from "../../config/compatibility.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";

@@ -7,7 +7,7 @@ import type { ExpectedAddon } from "../../operations/picture/platform/types.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { expectedPlatform } from "../read/expected-platform.ts";
 
-/** @param changed add-ons that the result is asked for */
+/** @param changed names of the add-ons whose changes wait for that cluster */
 export function readStaging(name: string, deployed: Deployed, changed: readonly string[]): Promise<StagingProblem> {
   return observeStaging(name, deployed, expectedPlatform(deployed), (cluster) =>
     downstreamAddons(deployed, cluster, changed),

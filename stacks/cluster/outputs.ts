@@ -17,7 +17,7 @@ import type { Components } from "./component-args.ts";
 
 export interface Composed extends Components {
   canaries?: Canaries;
-  /** What the function `compose` has returned. */
+  /** Result of the function `compose`. */
   outputs: Outputs;
 }
 
