@@ -223,4 +223,13 @@ describe("the causes of broken add-ons on real Talos", () => {
     await cluster.succeed("up luna --only");
     await shows();
   });
+
+  it("include the deleted DNS server of Talos", async () => {
+    await kubectl("delete deployment coredns --namespace=kube-system");
+    await shows(/kube-system\/coredns: it does not exist.*\nnext: .*coredns: true/);
+    setAddons({ coredns: true });
+    await vendorLocalCharts(cluster);
+    await cluster.succeed("up luna --only");
+    await becomesHealthy();
+  });
 });

@@ -1,4 +1,6 @@
 /** Turns what was seen in a cluster into the states of its add-ons and the first causes. Pure functions. */
+
+import { lostDnsFinding } from "./cluster-dns.ts";
 import { absenceFindings, type Finding, memberFindings, nodeFindings, unpushed } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
 import { membersOf, versionOf } from "./members.ts";
@@ -24,6 +26,7 @@ export function judgePlatform(
   const clean = foreignText(secrets);
   const all = [
     ...nodeFindings(expected, seen),
+    ...(seen.hasLostDns ? [lostDnsFinding(expected)] : []),
     ...members.flatMap((member) => memberFindings(member, expected, seen)),
     ...(expected.isInstalling ? [] : expected.addons.flatMap((each) => absenceFindings(each, objectsOf(each), seen))),
   ]

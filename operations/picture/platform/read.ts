@@ -5,6 +5,7 @@ import { type Kubectl, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
 import { observe } from "../observation.ts";
 import { judgePlatform } from "./causes.ts";
+import { hasLostDns } from "./cluster-dns.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
@@ -82,6 +83,7 @@ export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform)
   const seen: SeenPlatform = {
     objects: [...broken, ...builtIn, ...(custom.isKnown ? custom.value : [])],
     customFailure: custom.isKnown ? undefined : custom.reason,
+    hasLostDns: expected.withControlPlane && (await hasLostDns(kubectl, expected, builtIn)),
     evidence: {},
     nowMs: Date.now(),
   };

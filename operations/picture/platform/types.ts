@@ -41,7 +41,7 @@ export interface ExpectedPlatform {
   downstream?: string;
   /** Whether the add-ons are being installed. Objects can then be missing, and applications are not examined. */
   isInstalling?: boolean;
-  /** Whether the static pods of the control plane count. @default false */
+  /** Whether the static pods of the control plane and Talos' own DNS server count. @default false */
   withControlPlane?: boolean;
 }
 
@@ -137,6 +137,8 @@ export interface SeenPlatform {
   releases?: string[];
   /** Why the custom resources could not be listed. */
   customFailure?: string;
+  /** Whether the Service for DNS exists, but no workload for it. */
+  hasLostDns?: boolean;
   nowMs: number;
 }
 
