@@ -82,10 +82,10 @@ describe("the installed package", function () {
 
     it("runs the test of the example with the four components, as its page describes", () => {
       const own = install("components", join(root, tarball));
-      for (const example of ["fleet", "components"]) {
-        cpSync(join(own, "node_modules/orrery/examples", example), own, { recursive: true });
-      }
+      const copy = (example) => cpSync(join(own, "node_modules/orrery/examples", example), own, { recursive: true });
+      copy("fleet");
       orrery(own, "init");
+      copy("components");
       try {
         run(own, npmLine(root, ["install", "--save-dev", "mocha@12.0.3"]));
         assert.match(orrery(own, "exec npx mocha test/luna.test.ts"), /1 passing/);
