@@ -93,8 +93,14 @@ async function main(): Promise<number> {
   }
   const own = [...entryObjects(cases), ...downstreamObjects(makers)];
   if (values.published) {
-    // Only this example has the jobs that provide services to downstream clusters.
-    const services = whole ? [{ entry: "downstream", objects: platformExample().downstream }] : [];
+    // Only this example has the jobs that provide services to downstream clusters, and the one that calls a monitor.
+    const example = whole ? platformExample() : undefined;
+    const services = example
+      ? [
+          { entry: "downstream", objects: example.downstream },
+          { entry: "talos-backup", objects: example.addons.find(({ name }) => name === "talos-backup")?.objects },
+        ]
+      : [];
     await printPublished(charts, [...own, ...services], counts);
   } else {
     const rendered = await checkCharts(charts, read, counts);
