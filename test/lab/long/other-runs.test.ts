@@ -55,13 +55,14 @@ describe("runs beside `up` in the lab", () => {
     const mark = site.mark();
     const { ok, error } = await reboot("lunacp02", [
       { operation: "drain", kind: "meanwhile", happens: second },
-      { operation: "drain", kind: "meanwhile", happens: outage("cut", ["vm/102013"], 600_000) },
+      // The outage must outlast the wait, in which every request advances the lab's clock.
+      { operation: "drain", kind: "meanwhile", happens: outage("cut", ["vm/102013"], 1_800_000) },
     ]);
     assert.match(result, /another run is changing the nodes of cluster luna \(reboot on /);
     assert.deepEqual([ok, changesSince(mark)], [false, ["node.drain lunacp02", "node.uncordon lunacp02"]]);
     assert.match(error ?? "", /without lunacp02 only 1 would be healthy/);
     assert.equal(lease()?.spec.holderIdentity, undefined);
-    await site.pass(700);
+    await site.pass(1900);
   });
 
   it("only repairs nodes in an update, and not in a refresh or a destroy that run the program", async () => {
