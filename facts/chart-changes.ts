@@ -1,0 +1,57 @@
+/** What the installation or upgrade of a chart changes in a cluster. These values contain no secrets. */
+
+export interface ChartObject {
+  apiVersion: string;
+  kind: string;
+  /** Absent for an object of the whole cluster. */
+  namespace?: string;
+  name: string;
+}
+
+export interface FieldChange {
+  /** Items of lists have their name or their index: `spec.template.spec.containers[web].args[0]`. */
+  path: string;
+  /** Text, which can have several lines, or JSON for other values. Absent for a new field. */
+  before?: string;
+  /** Absent for a removed field. */
+  after?: string;
+}
+
+/** Replaces a secret, as a whole value or inside a text. */
+export const hiddenValue = "[secret]";
+
+export interface ObjectChange extends ChartObject {
+  /** `replace` deletes the object and creates it again. `keep` leaves an object that the chart no longer contains. */
+  action: "create" | "update" | "replace" | "delete" | "keep";
+  /** Empty unless the object is updated or replaced. */
+  fields: FieldChange[];
+  /** Whether only the labels with the version of the chart or its application change. @default false */
+  onlyVersionLabels?: true;
+}
+
+export interface ImageChange {
+  /** Image that the same container has now. @default the container is new */
+  from?: string;
+  to: string;
+}
+
+export interface ReleaseChanges {
+  /** Name of the downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+  addon: string;
+  namespace: string;
+  /** Deployed version of the chart. @default the release is new */
+  from?: string;
+  version: string;
+  objects: ObjectChange[];
+  /** Images that the release does not run yet. */
+  images: ImageChange[];
+  /** Existing workloads whose pods are replaced. */
+  restarts: ChartObject[];
+  /** Objects that only differ in values that the chart generates each time. They are not in `objects`. @default none */
+  regenerated?: ChartObject[];
+  /** Jobs and pods that Helm runs as hooks. They are not in `objects`. @default none */
+  hooks?: ChartObject[];
+  /** What was not checked and why, each as a clause: `the chart was not rendered: <reason>`. */
+  unchecked: string[];
+}
