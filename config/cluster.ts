@@ -2,9 +2,9 @@ import { z } from "zod";
 import { clusterAddon, delivery, providedElsewhere } from "./addons.ts";
 import { clusterBackup } from "./backup.ts";
 import { downstreamSchema } from "./downstream.ts";
-import { healthCheck } from "./health-check.ts";
 import { keptSchema } from "./kept.ts";
 import { controlPlanes, metalNode, nodeOverride, nodeSettings, poolName, workerPool } from "./node.ts";
+import { rolloutSchema } from "./rollout.ts";
 import { referenceTo } from "./secret-text.ts";
 import {
   addressRange,
@@ -253,62 +253,7 @@ export const clusterSchema = z.strictObject({
    */
   kept: keptSchema.optional(),
   /** Rollout of changes to running nodes. */
-  rollout: z
-    .strictObject({
-      /**
-       * Number of workers that change at the same time. @default a tenth of the workers, all on the same host or in the
-       * same zone, and at most half of a pool
-       */
-      workersAtOnce: z.number().int().min(1).optional(),
-      /**
-       * Names of the nodes that get the Talos system of a new release. The rest of the release waits until you remove this
-       * setting: [staging.md](staging.md#canary-nodes). @default none
-       */
-      canaries: z.array(z.string()).optional(),
-      /**
-       * Changes a node only while all others are ready, and removes one only after its pods have moved. Set it to
-       * false to repair a cluster with nodes that are not ready. The quorum of etcd is always required.
-       * @default true
-       */
-      requireReady: z.boolean().default(true),
-      /** Time for a node to become healthy again, and for storage and `healthChecks` to recover, in seconds. @default 900 */
-      healthTimeoutSeconds: z.number().int().min(30).max(86_400).default(900),
-      /** Time for draining a node, in seconds. @default 300 */
-      drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),
-      /**
-       * Disruption budgets whose pods a drain deletes if it cannot evict them, as `<namespace>/<name>`; `*` matches any
-       * text: [rollouts.md](rollouts.md#disruption-budgets). @default none
-       */
-      overrideBudgets: z
-        .array(
-          z
-            .string()
-            .regex(
-              /^[a-z0-9*-]+\/[\w.:*-]+$/,
-              "<namespace>/<name> of a PodDisruptionBudget, such as shop/db or shop/*",
-            ),
-        )
-        .optional(),
-      /**
-       * Objects that must be healthy before a node reboots or loses its network:
-       * `[{ resource: clusters.postgresql.cnpg.io, condition: Ready }]`.
-       */
-      healthChecks: z.array(healthCheck).default([]),
-      /**
-       * Before a node reboots, loses its network or is replaced, waits until Rook's Ceph clusters and Longhorn's volumes
-       * have all their copies.
-       * @default true
-       */
-      storageChecks: z.boolean().default(true),
-      /**
-       * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
-       * `"*"` also allows this while the volumes cannot be read: [volumes.md](volumes.md#other-drivers). @default none
-       */
-      trustedVolumeDrivers: z
-        .array(z.string().regex(/^(\*|[\w.-]+)$/, 'the name of a driver, such as csi.example.net, or "*"'))
-        .optional(),
-    })
-    .prefault({}),
+  rollout: rolloutSchema.prefault({}),
   /**
    * Your own data for the site's backups: [backups.md](backups.md). With `false`, the cluster does not use `backup` of
    * `orrery:shared`. @default etcd, OpenBAO and the databases of add-ons

@@ -4,6 +4,7 @@ import { clusterBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
 import { databaseAccess } from "./database-access.ts";
 import { downstreamPlanes, downstreamWorkers, machineSizes, ownAddresses } from "./downstream-nodes.ts";
+import { downstreamRolloutSchema } from "./rollout.ts";
 import {
   apiUrl,
   bridgeName,
@@ -163,6 +164,8 @@ const downstreamCluster = z.strictObject({
    * @default none
    */
   replace: z.array(z.string()).default([]),
+  /** [Rollout of changes](downstream-repairs.md#rollout-settings) to its machines. @default the management cluster's */
+  rollout: downstreamRolloutSchema.optional(),
   /** Labels that select add-ons. Its objects have them too. */
   labels: labels.default({}),
   /**

@@ -35,16 +35,17 @@ interface Rule {
 const isFalse = (value: unknown): boolean => value === false;
 const ofAddons = (path: string): string[] =>
   ["addons", "downstream.addons", "downstream.clusters.*.addons"].map((addons) => `${addons}.*.${path}`);
+const ofRollouts = (key: string): string[] => [`rollout.${key}`, `downstream.clusters.*.rollout.${key}`];
 
 const overrides: Rule[] = [
   { paths: ["allowDataLoss"], allows: "its permanent deletion, with its data" },
   { paths: ["adopt"], allows: "a takeover of objects that another tool has installed" },
   { paths: ["allowNetworkPluginChange"], allows: "a change of the network plugin, which interrupts all pods" },
   { paths: ["backup.startEmpty"], allows: "a start without the data from its backup" },
-  { paths: ["rollout.requireReady"], applies: isFalse, allows: "changes to a node while others are not ready" },
-  { paths: ["rollout.storageChecks"], applies: isFalse, allows: "reboots while Ceph or Longhorn lacks copies" },
-  { paths: ["rollout.overrideBudgets"], allows: "the deletion of pods despite their disruption budget" },
-  { paths: ["rollout.trustedVolumeDrivers"], allows: "the removal of a node without a check of these volumes" },
+  { paths: ofRollouts("requireReady"), applies: isFalse, allows: "changes to a node while others are not ready" },
+  { paths: ofRollouts("storageChecks"), applies: isFalse, allows: "reboots while Ceph or Longhorn lacks copies" },
+  { paths: ofRollouts("overrideBudgets"), allows: "the deletion of pods despite their disruption budget" },
+  { paths: ofRollouts("trustedVolumeDrivers"), allows: "the removal of a node without a check of these volumes" },
   {
     paths: ["rollout.workersAtOnce"],
     applies: (count) => Number(count) > 1,
@@ -84,7 +85,7 @@ const overrides: Rule[] = [
 const optionalGuards: Rule[] = [
   { paths: ["protect"], allows: "a destroy of the cluster" },
   { paths: ["after"], allows: "a release that the other cluster has not run" },
-  { paths: ["rollout.healthChecks"], allows: "reboots without this check" },
+  { paths: ofRollouts("healthChecks"), allows: "reboots without this check" },
 ];
 
 /** Paths of all settings that a preview can list. docs/overrides.md must describe each. */
@@ -99,7 +100,10 @@ export function overridesIn(config: StackConfig, stored?: GuardSettings): Overri
   const enabled = matches(optionalGuards, config);
   const removed = optionalGuards.flatMap(({ paths, allows }) =>
     stored.optionalGuards
-      .filter((guard) => paths.includes(guard.setting) && lacks(enabled, guard))
+      .filter(
+        (guard) =>
+          paths.includes(guard.setting.replace(/(?<=^downstream\.clusters\.)[^.]+/, "*")) && lacks(enabled, guard),
+      )
       .map(({ setting, value }) => ({ setting, value: `no longer ${value}`, allows, isNew: true })),
   );
   return [...removed, ...set.map((override) => ({ ...override, isNew: lacks(stored.overrides, override) }))];

@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutStack } from "../../config/hint-context.ts";
+import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
@@ -25,8 +26,10 @@ import { type Inputs, replacedOfTenants } from "./new-machines.ts";
 import type { StepInputs } from "./step-inputs.ts";
 
 export interface RolloutArgs {
+  /** Has the `rollout` of each cluster. @default the default settings */
+  policy?: RolloutSource;
   /** The management cluster with its settings. @default the provider replaces control planes */
-  management?: Pick<ControlPlaneRequest, "rollout"> & { cluster: BackupOptions["cluster"]; snapshots: SnapshotPlace };
+  management?: { cluster: BackupOptions["cluster"]; snapshots: SnapshotPlace };
 }
 
 /** `before` belongs to the steps that change machines, and the others to a step after all of them. */
@@ -43,13 +46,14 @@ export function controlPlaneHooks(
 
   const roll = async (plan: DownstreamPlan, request: Partial<ControlPlaneRequest>): Promise<boolean> => {
     if (!management) return true;
-    const { cluster, snapshots, rollout } = management;
+    const { cluster, snapshots } = management;
+    const rollout = downstreamRollout(settings.policy, plan.name);
     const store = async () => {
       const access = await snapshots.store?.();
       return access && { ...access, prefix: downstreamPrefix(access.prefix, plan.name) };
     };
     const place = { snapshotFolder: join(snapshots.folder, stack, plan.name), store };
-    const { allowDataLoss, trustedVolumeDrivers } = settings;
+    const { allowDataLoss, trustedVolumeDrivers } = { ...settings, ...rollout };
     const limits = { rollout, startTimeoutSeconds: plan.startTimeoutSeconds, allowDataLoss, trustedVolumeDrivers };
     const all = { ...place, ...limits, log, progress, ...request };
     const access = await whenKnown(kubeconfig);

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { downstreamRollout } from "../../config/rollout.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -24,6 +25,7 @@ import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
+import type { RolloutArgs } from "./control-plane-hooks.ts";
 import { groupKeys } from "./crossplane/groups.ts";
 import { plannedDepartures } from "./departures.ts";
 import {
@@ -40,7 +42,11 @@ import type { StepInputs } from "./step-inputs.ts";
 /** Time for the API of a cluster to answer again after an earlier step has replaced its control plane. */
 const answerSeconds = 90;
 
-export function machinesHook(name: string, args: DeletionArgs & LossSettings, inputs: StepInputs): pulumi.ResourceHook {
+export function machinesHook(
+  name: string,
+  args: DeletionArgs & LossSettings & RolloutArgs,
+  inputs: StepInputs,
+): pulumi.ResourceHook {
   const plans = args.downstream?.clusters ?? [];
   const tenants = plans.flatMap(({ tenant }) => tenant ?? []);
   const kubeconfigOf = kubeconfigFor(args.kubeconfig);
@@ -64,7 +70,11 @@ export function machinesHook(name: string, args: DeletionArgs & LossSettings, in
       if (pause.kind !== "allowed") return pause;
       const verdicts = [...found].map(([cluster, departures]) => {
         if (!step.early) for (const departure of departures) announce(cluster, departure);
-        const judge = () => departureVerdict(cluster, departures, () => observe(() => view.volumes(cluster)), args);
+        const judge = () =>
+          departureVerdict(cluster, departures, () => observe(() => view.volumes(cluster)), {
+            ...args,
+            ...downstreamRollout(args.policy, cluster),
+          });
         return isPreview || step.early ? judge() : untilKnown(judge);
       });
       return worstOf(await Promise.all(verdicts));

@@ -8,6 +8,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { checkStackFiles, clusterStacksIn, renameHint, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { downstreamRollout } from "../../config/rollout.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import { identityIn } from "../../operations/backup/identity.ts";
@@ -19,7 +20,7 @@ import { ConditionReader, requireAllowed } from "../conditions/condition-reader.
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import type { ClusterCommand } from "../picture/cluster-command.ts";
 import { storeOf } from "../picture/cluster-files.ts";
-import { downstreamCommand, downstreamRollout } from "../picture/downstream-command.ts";
+import { downstreamCommand } from "../picture/downstream-command.ts";
 import { readPictures } from "../picture/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../picture/program-clusters.ts";
 import type { Terminal } from "../progress/terminal.ts";
@@ -55,7 +56,10 @@ export async function withCluster<T>(
   return withStoredCluster(name, request, terminal, async (found) => {
     const config = cluster ?? found.picture.settings;
     if (!config) throw new ConfigError(missingCluster ? [withoutSettings(missingCluster, stack)] : []);
-    return work({ ...found, config: found.downstream ? { ...config, rollout: downstreamRollout(config) } : config });
+    return work({
+      ...found,
+      config: found.downstream ? { ...config, rollout: downstreamRollout(config, found.downstream.cluster) } : config,
+    });
   });
 }
 

@@ -1,6 +1,5 @@
 /** Gives a command a downstream cluster in the same form as the cluster of a stack. */
 import { join } from "node:path";
-import { type ClusterConfig, clusterSchema } from "../../config/cluster.ts";
 import { messageOf } from "../../facts/message.ts";
 import { backupsIn } from "../../operations/backup/data/record.ts";
 import { downstreamJob } from "../../operations/backup/scheduled-job.ts";
@@ -73,10 +72,4 @@ export function downstreamBackups(
     store: store && new Store({ ...store.access, prefix: downstreamPrefix(store.access.prefix, cluster) }),
     hasJob: backupsIn(picture.outputs, cluster) !== undefined,
   };
-}
-
-/** Only the time limits of the management cluster apply, because its other settings name its own workloads. */
-export function downstreamRollout(config: ClusterConfig | undefined): ClusterConfig["rollout"] {
-  const { healthTimeoutSeconds, drainTimeoutSeconds } = config?.rollout ?? {};
-  return clusterSchema.shape.rollout.parse({ healthTimeoutSeconds, drainTimeoutSeconds });
 }

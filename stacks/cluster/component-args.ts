@@ -150,7 +150,7 @@ export function downstreamArgs(
     component: platform,
     proxmox: plan.apiContext.api,
     allowDataLoss: config.allowDataLoss,
-    trustedVolumeDrivers: config.rollout.trustedVolumeDrivers,
+    policy: config,
     management: managementArgs(plan, talos),
   });
   if (!downstream) return undefined;
@@ -176,12 +176,10 @@ export function downstreamArgs(
 }
 
 function managementArgs(plan: CheckedPlan, talos: Components["talos"]): RolloutArgs["management"] {
-  const { healthTimeoutSeconds, drainTimeoutSeconds, requireReady } = plan.config.rollout;
   const store = backupStoreOf(plan);
   return {
     cluster: runningCluster(plan.facts, talos.talosconfig),
     snapshots: { folder: snapshotFolder(plan.folder), store: async () => store && whenKnown(store) },
-    rollout: { healthTimeoutSeconds, drainTimeoutSeconds, requireReady },
   };
 }
 

@@ -37,6 +37,7 @@ import {
   unknownName,
 } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
+import { downstreamRollout } from "../../../config/rollout.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import { factoryMirror } from "../../../facts/factory-mirror.ts";
@@ -164,10 +165,10 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));
-  const services = planServices(planned, platform.addons, site, {
-    ...config.rollout,
+  const services = planServices(planned, platform.addons, site, (name) => ({
+    ...downstreamRollout(config, name),
     allowDataLoss: config.allowDataLoss,
-  });
+  }));
   const [base] = planned;
   const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
   const router = downstreamRouterOf(config, shared);

@@ -55,7 +55,7 @@ export function planServices(
   clusters: readonly DownstreamCluster[],
   addons: Readonly<Record<string, readonly AddonPlan[]>>,
   site: Site,
-  loss: LossSettings,
+  lossOf: (cluster: string) => LossSettings,
 ): Services {
   const { downstream, offers } = site;
   const sources = new Map<string, Source>();
@@ -88,7 +88,7 @@ export function planServices(
     const objects = [
       ...(downstream.takesOver ? pushedLocally(credentials, use(stackSource(credentials))) : []),
       ...(downstream.takesOver && offers["network-policies"] ? [allowEgress(name)] : []),
-      ...machineLoop(name, loss, machineTask(cluster, own), downstream.platform === "sveltos"),
+      ...machineLoop(name, lossOf(name), machineTask(cluster, own), downstream.platform === "sveltos"),
       ...(withAccess.length > 0 ? [...clusterAccess(name), ...withAccess] : []),
     ];
     return [name, distinct(objects)] as const;
