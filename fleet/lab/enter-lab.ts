@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
@@ -17,7 +17,7 @@ export type LabSettings = Pick<LabOptions, "faults" | "seed" | "kubeconfig">;
 export async function enterLab(
   folders: Folders,
   files: StackFiles,
-  { faults, seed, kubeconfig }: LabSettings,
+  { faults, seed, kubeconfig = realKubeconfig() }: LabSettings,
 ): Promise<Pick<Lab, "env" | "secretsProvider" | "close">> {
   // Imported on demand, because runs on real hosts do not need it.
   const { openLab } = await import("../../lab/lab.ts");
@@ -51,6 +51,12 @@ export async function enterLab(
       await lab.close();
     },
   };
+}
+
+/** Returns the kubeconfig with which a test gives the lab of a command a real Kubernetes API. */
+function realKubeconfig(): string | undefined {
+  const file = process.env.ORRERY_LAB_KUBECONFIG;
+  return file ? readFileSync(file, "utf8") : undefined;
 }
 
 /** Sets environment variables of this process, and returns a function that restores them. */
