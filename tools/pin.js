@@ -8,18 +8,21 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { toolModule } from "./setup/places.js";
 
-const [tool, version = "", ...others] = process.argv.slice(2);
+const modules = new Map([
+  ["talosctl", "github.com/siderolabs/talos"],
+  ["pulumi", "github.com/pulumi/pulumi/pkg/v3"],
+  ["helm", "helm.sh/helm/v3"],
+]);
+
+const [tool = "", version = "", ...others] = process.argv.slice(2);
+const source = modules.get(tool);
 const number = version.replace(/^v/, "");
-if ((tool !== "talosctl" && tool !== "pulumi") || !/^\d+\.\d+\.\d+(-[a-z]+\.\d+)?$/.test(number)) {
-  console.error("usage: npm run pin -- talosctl|pulumi <version> [[<module>=]<module>@<version> ...]");
+if (!source || !/^\d+\.\d+\.\d+(-[a-z]+\.\d+)?$/.test(number)) {
+  console.error("usage: npm run pin -- talosctl|pulumi|helm <version> [[<module>=]<module>@<version> ...]");
   process.exit(2);
 }
 
-const name = tool === "talosctl" ? `talosctl-v${number}` : "pulumi";
-const [source, command] =
-  tool === "talosctl"
-    ? ["github.com/siderolabs/talos", "cmd/talosctl"]
-    : ["github.com/pulumi/pulumi/pkg/v3", "cmd/pulumi"];
+const name = tool === "talosctl" ? `talosctl-v${number}` : tool;
 const folder = toolModule(name);
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
@@ -41,7 +44,7 @@ go("mod", "init", `orrery.invalid/tools/${name}`);
 go("mod", "edit", "-go=1.26");
 for (const replacement of replacements()) go("mod", "edit", `-replace=${replacement}`);
 for (const module of others) go("mod", "edit", `${module.includes("=") ? "-replace" : "-require"}=${module}`);
-go("get", "-tool", `${source}/${command}@v${number}`);
+go("get", "-tool", `${source}/cmd/${tool}@v${number}`);
 
 /**
  * Copies the tool's own `replace` directives, which Go ignores in a dependency. Without them, talosctl is built with
@@ -51,9 +54,11 @@ go("get", "-tool", `${source}/${command}@v${number}`);
  */
 function replacements() {
   const { GoMod } = JSON.parse(go("mod", "download", "-json", `${source}@v${number}`));
-  /** @type {{ Replace?: { Old: Target, New: Target }[] }} */
-  const { Replace = [] } = JSON.parse(go("mod", "edit", "-json", GoMod));
-  const used = Replace.filter(({ Old, New }) => New.Version && Old.Path !== "github.com/containerd/containerd/v2");
+  /** @type {{ Replace?: { Old: Target, New: Target }[] | null }} */
+  const { Replace } = JSON.parse(go("mod", "edit", "-json", GoMod));
+  const used = (Replace ?? []).filter(
+    ({ Old, New }) => New.Version && Old.Path !== "github.com/containerd/containerd/v2",
+  );
   return used.map((line) => `${text(line.Old)}=${text(line.New)}`);
 }
 

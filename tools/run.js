@@ -6,7 +6,7 @@
 import { launch } from "./launch.js";
 import { inTests } from "./setup/in-tests.js";
 import { exampleFolder, frrFolder, platformFolder, projectFolder } from "./setup/places.js";
-import { basicTools, installTestTools, needsOf } from "./test-tools.js";
+import { basicTools, helmForTests, installTestTools, needsOf } from "./test-tools.js";
 
 const fleet = "fleet/main.ts";
 const [entry = fleet, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [fleet, "setup"];
@@ -28,6 +28,7 @@ if (entry === fleet) {
   if (needsOlder) folders.push(frrFolder, platformFolder);
   await launch(entry, args, folders, forLab, {
     ...(isMocha ? { [inTests]: "1" } : {}),
+    ...(isMocha || isOnTalos ? { ORRERY_HELM: helmForTests(needs) } : {}),
     ...(isShortTest ? { ORRERY_TOOLS: basicTools(folders, process.env) } : {}),
   });
 }

@@ -15,6 +15,7 @@ import { requiredVersions } from "./setup/talosctl.js";
 const environments = {
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
+  helm: ["kubernetes-helm=3.19.0"],
   rclone: ["rclone=1.73.3"],
 };
 
@@ -27,6 +28,7 @@ const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real
 const users = {
   conda: ["test/lab/long", "test/services", "test/talos"],
   etcd: ["test/lab/long", "test/talos"],
+  helm: ["test/lab/long", "test/services", "test/talos"],
   rclone: [
     "test/lab/long/snapshot-retention.test.ts",
     "test/lab/long/parts/s3/access-policy.test.ts",
@@ -73,7 +75,7 @@ function overlaps([part, ...pattern], [name, ...place]) {
 export function installTestTools(needs) {
   return needs.flatMap((need) => {
     try {
-      if (need === "conda" || need === "etcd" || need === "rclone") install(need);
+      if (isEnvironment(need)) install(need);
       if (need === "chromium") installChromium();
       return [];
     } catch (error) {
@@ -106,17 +108,34 @@ export function basicTools(stackFolders, env) {
 
 /**
  * Returns the path of a program from conda-forge.
- * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "rclone"} name
+ * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "helm" | "rclone"} name
  * @throws {Error} if it is not installed, so that a test fails and is not skipped
  */
 export function testTool(name) {
-  const environment = name === "etcd" || name === "rclone" ? name : "conda";
+  const environment = isEnvironment(name) ? name : "conda";
   if (!isInstalled(environment)) {
     throw new Error(
       `${name} is not installed, and a test must not install it; put micromamba on the PATH, and run: node tools/test-tools.js`,
     );
   }
   return path.join(prefixOf(environment), "bin", name);
+}
+
+/**
+ * Returns the value of `ORRERY_HELM` for tests. Only those that need Helm get it.
+ * @param {Need[]} needs
+ * @returns {string}
+ */
+export function helmForTests(needs) {
+  return needs.includes("helm") ? process.env.ORRERY_HELM || path.join(prefixOf("helm"), "bin", "helm") : "";
+}
+
+/**
+ * @param {string} name
+ * @returns {name is keyof typeof environments}
+ */
+function isEnvironment(name) {
+  return name in environments;
 }
 
 /** @param {keyof typeof environments} environment */
@@ -148,7 +167,7 @@ function install(environment) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problems = installTestTools(["conda", "etcd", "rclone", "chromium"]);
+  const problems = installTestTools(["conda", "etcd", "helm", "rclone", "chromium"]);
   for (const problem of problems) console.error(`set-up: ${problem}`);
   process.exitCode = problems.length > 0 ? 1 : 0;
 }

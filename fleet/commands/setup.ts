@@ -1,5 +1,7 @@
+import { planHelm } from "../../tools/setup/helm.js";
 import { missingPlugins } from "../../tools/setup/plugins.js";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { installHelm } from "../context/install-tools.ts";
 
 const { lab, folder } = commonOptions;
 
@@ -13,8 +15,11 @@ export default defineCommand({
   ],
   options: { lab, folder },
   async run({ options }) {
+    if (!options.lab) await installHelm();
     const missing = options.lab ? [] : missingPlugins(process.env).map(({ name }) => name);
-    const result = missing.length === 0 ? "complete" : `complete except for these plugins: ${missing.join(", ")}`;
+    const gaps = missing.length === 0 ? [] : [`these plugins: ${missing.join(", ")}`];
+    if (!options.lab && (await planHelm(process.env)).task) gaps.unshift("Helm");
+    const result = gaps.length === 0 ? "complete" : `complete except for ${gaps.join(" and ")}`;
     process.stdout.write(`set-up: ${result}; the tools are in ${process.env.ORRERY_TOOLS}\n`);
     return exitCodes.ok;
   },

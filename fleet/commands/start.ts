@@ -16,6 +16,8 @@ export default defineCommand({
   async run({ names, options }) {
     const stacks = names.length > 0 ? names : [firstCluster(options.folder)];
     const { useInHints } = await import("../context/invocation.ts");
+    const { skipHelmInstallation } = await import("../../machines/tools/helm.ts");
+    skipHelmInstallation();
     useInHints({ ...options, lab: true, stacks });
     return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },

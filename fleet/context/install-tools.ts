@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { environmentWithTools, isMissingTools, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
+import { environmentWithTools, isMissingTools, setUpHelm, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
 import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
 import { fileBackend } from "../backend/cli.ts";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
@@ -29,6 +29,23 @@ const pulumiWithPlugins = ["destroy", "import", "preview", "refresh", "up"];
 export function usesPlugins(command: string, [program, ...args]: readonly string[]): boolean {
   if (command !== "exec") return commandsWithPlugins.includes(command);
   return program === "pulumi" && args.some((word) => pulumiWithPlugins.includes(word));
+}
+
+/**
+ * Installs Helm, for which other commands only wait when they have a chart to render.
+ * @throws SetupInterrupted
+ */
+export async function installHelm(): Promise<void> {
+  const stopped = new AbortController();
+  const stop = (): void => stopped.abort();
+  process.on("SIGINT", stop).on("SIGTERM", stop);
+  try {
+    await setUpHelm(process.env, stopped.signal);
+  } catch (error) {
+    throw stopped.signal.aborted ? new SetupInterrupted("interrupted") : error;
+  } finally {
+    process.off("SIGINT", stop).off("SIGTERM", stop);
+  }
 }
 
 /**

@@ -6,6 +6,7 @@ import { delimiter, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { fittingHelm, planHelm, recentHelmFailure } from "../../tools/setup/helm.js";
 import { kubectlOnPath } from "../../tools/setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
 import { localBackendProblem } from "../backend/local-backend.ts";
@@ -40,10 +41,23 @@ export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = pr
         `\`${cliWithoutStack("pulumi")} plugin install resource ${plugin.name} ${plugin.version} --file ${file}\``,
     );
   });
+  findings.push(...(await checkHelm(env)));
   const kubectl = await kubectlOnPath(env, folder);
   if (!kubectl || kubectl.works) return findings;
   const fix = "select a version for this folder in your version manager, or install it: kubernetes.io/docs/tasks/tools";
   return [error(`${kubectl.file} does not run in ${folder}`, fix), ...findings];
+}
+
+/** A missing Helm is only a problem if the first preview cannot install it. */
+export async function checkHelm(env: NodeJS.ProcessEnv): Promise<Finding[]> {
+  const { task, reason } = await planHelm(env);
+  const effect = "previews do not look inside charts";
+  if (reason && env.ORRERY_HELM && env.ORRERY_HELM !== "none") {
+    return [warning(`${effect}: ${reason}`, "correct or remove ORRERY_HELM")];
+  }
+  const failure = task && recentHelmFailure(env)?.split("\n")[0];
+  const fix = `run \`${orrery("setup")}\`, or put ${fittingHelm} on the PATH`;
+  return failure ? [warning(`Helm is not installed, so ${effect}: ${failure}`, fix)] : [];
 }
 
 function isExecutable(file: string): boolean {

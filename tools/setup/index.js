@@ -1,5 +1,6 @@
 import path from "node:path";
 import { dependenciesTask } from "./dependencies.js";
+import { planHelm } from "./helm.js";
 import { refuseInTests } from "./in-tests.js";
 import { planKubectl } from "./kubectl.js";
 import { installLanguageHost, languageHost } from "./language-host.js";
@@ -46,6 +47,15 @@ export async function setUpTools(env, signal, stackFolders, forLab) {
  */
 export function setUpPlugins(env, signal, project) {
   return runAll(planPlugins(env, project), env, signal);
+}
+
+/**
+ * Installs Helm before a chart needs it, also after a failed attempt.
+ * @param {NodeJS.ProcessEnv} env
+ * @param {AbortSignal} signal stops builds and downloads
+ */
+export async function setUpHelm(env, signal) {
+  await runAll([(await planHelm(env)).task], env, signal);
 }
 
 /**

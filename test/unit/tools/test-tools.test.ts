@@ -35,7 +35,7 @@ describe("tools while tests run", () => {
     const needs = (script: string) => needsOf(scripts[script].replaceAll('"', "").split(" ").slice(3));
     assert.deepEqual(needs("test:unit"), []);
     assert.deepEqual(needs("test"), []);
-    const long = ["conda", "etcd", "Crossplane's functions", "older talosctl"];
+    const long = ["conda", "etcd", "helm", "Crossplane's functions", "older talosctl"];
     assert.deepEqual(needs("test:long").sort(), [...long, "chromium", "rclone", "talosctl for real nodes"].sort());
     assert.deepEqual(needs("test:lab"), needs("test:long"));
     assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), long);
@@ -45,7 +45,10 @@ describe("tools while tests run", () => {
     const files = globSync(join(projectFolder, "test/**/*.test.ts")).filter((file) => file !== import.meta.filename);
     const uncovered = files.flatMap((file) =>
       [...readFileSync(file, "utf8").matchAll(/testTool\("(\w+)"\)/g)]
-        .filter(([, tool]) => !needsOf([file]).includes(tool === "etcd" || tool === "rclone" ? tool : "conda"))
+        .filter(
+          ([, tool]) =>
+            !needsOf([file]).includes(tool === "etcd" || tool === "helm" || tool === "rclone" ? tool : "conda"),
+        )
         .map(([, tool]) => `${file}: ${tool}`),
     );
     assert.deepEqual(uncovered, []);

@@ -63,6 +63,7 @@ describe("the plugins of the providers", () => {
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_IGNORE_AMBIENT_PLUGINS: "true",
       ORRERY_GITHUB: mirror.url,
+      ORRERY_HELM: "none",
     };
   });
   afterEach(() => {
