@@ -77,6 +77,9 @@ export class ClusterApi {
     if (kind.kind === "PersistentVolume" && !before)
       stored.spec = { persistentVolumeReclaimPolicy: "Retain", ...stored.spec };
     this.state.objects[key] = stored;
+    const deleted = this.state.deletedWorkloads?.[key];
+    if (deleted && stored.metadata.annotations?.[releaseAnnotation]) this.state.workloads[key] = deleted;
+    delete this.state.deletedWorkloads?.[key];
     if (kind.kind === "CustomResourceDefinition") this.define(definedBy(stored));
     this.world.touch();
     return stored;
@@ -247,6 +250,9 @@ export class ClusterApi {
   }
 
   private remove(key: string): void {
+    const workload = this.state.workloads[key];
+    if (workload)
+      this.state.deletedWorkloads = { ...this.state.deletedWorkloads, [key]: { ...workload, readyAtMs: undefined } };
     delete this.state.objects[key];
     delete this.state.workloads[key];
     delete this.state.byKubectl?.[key];
@@ -270,6 +276,8 @@ function sortedKeys(state: ClusterState): Map<string, string[]> {
 
 /** Time to delete an empty namespace. */
 const terminationMs = 10_000;
+
+const releaseAnnotation = "meta.helm.sh/release-name";
 
 const definitionKind = "CompositeResourceDefinition.apiextensions.crossplane.io";
 
@@ -309,7 +317,7 @@ function nameProblem(kind: Kind, name: unknown): string | undefined {
  * changes.
  */
 export function withoutSecrets(object: KubernetesObject): KubernetesObject {
-  // Helm's records contain no values in the lab, and programs read them.
+  // Programs read Helm's records.
   if (object.kind !== "Secret" || object.type === recordType) return object;
   const { stringData: _, ...rest } = object;
   // Controllers and programs read the keys of downstream clusters, which only open simulated machines.

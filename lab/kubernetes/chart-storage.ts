@@ -97,6 +97,12 @@ export function storageObjects(
   return [...objects.map(mark), ...(claimsByChart[chart]?.(values, namespace) ?? [])];
 }
 
+/** Returns the objects that are part of the chart's manifest. Longhorn creates its storage class itself. */
+export function ownStorageObjects(chart: string, values: Values, namespace: string): KubernetesObject[] {
+  const objects = objectsByChart[chart]?.(values, namespace) ?? [];
+  return objects.filter(({ kind }) => chart !== "longhorn" || kind !== "StorageClass");
+}
+
 function claim(name: string, namespace: string, storageClass: unknown, size?: unknown): KubernetesObject {
   const spec = {
     accessModes: ["ReadWriteOnce"],

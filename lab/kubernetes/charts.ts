@@ -9,6 +9,7 @@ import { minorNumber } from "../../config/compatibility.ts";
 import type { Release } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
+import type { KubernetesObject } from "../talos/interface.ts";
 
 /** Data that the lab's Helm needs of a chart. */
 type ChartSource = Pick<
@@ -35,6 +36,10 @@ export interface LabChart {
   definitions: Record<string, boolean>;
   /** Workload that registers the definitions; absent if they are in the chart. */
   definitionsFrom?: string;
+  /** Whether Orrery has packed it from manifests, which the lab only simulates. @default false */
+  isPacked?: boolean;
+  /** Objects that Helm has rendered from its real files. @default the lab only simulates the chart */
+  rendered?: KubernetesObject[];
 }
 
 const autoscaler: ChartSource = {
@@ -125,7 +130,15 @@ function labChart(source: ChartSource, name: string, version: string): LabChart 
     ...definitionsOf(source),
     ...(hasTlsRoute && { "gateway.networking.k8s.io/v1/TLSRoute": true }),
   };
-  return { name, version, level, workloads, definitions, definitionsFrom };
+  return {
+    name,
+    version,
+    level,
+    workloads,
+    definitions,
+    definitionsFrom,
+    ...(source.chart?.manifests && { isPacked: true }),
+  };
 }
 
 /** Returns top-level values that a chart does not support. Helm would ignore them silently. */

@@ -12,6 +12,10 @@ export interface HelmRecord {
   chart: Record<string, string>;
   /** Field manager that has created it. */
   manager?: string;
+  /** Values that the client has passed. @default none */
+  values?: Record<string, unknown>;
+  /** Objects of the chart as YAML. Labs of earlier releases did not store them. */
+  manifest?: string;
 }
 
 export const recordType = "helm.sh/release.v1";
@@ -23,15 +27,15 @@ export const recordType = "helm.sh/release.v1";
  * @param manager field manager of the client
  */
 export function recordOf(
-  release: { name: string; namespace: string },
+  release: { name: string; namespace: string } & Pick<HelmRecord, "values" | "manifest">,
   chart: Record<string, string>,
   revision: number,
   status: string,
   manager = "pulumi-kubernetes",
 ): KubernetesObject {
-  const { name, namespace } = release;
+  const { name, namespace, values: config, manifest } = release;
   const metadata = { name: chart.chart, ...chart };
-  const content = { name, namespace, version: revision, info: { status }, chart: { metadata } };
+  const content = { name, namespace, version: revision, info: { status }, chart: { metadata }, config, manifest };
   return {
     apiVersion: "v1",
     kind: "Secret",
@@ -55,6 +59,8 @@ export function readRecord({ metadata, data }: KubernetesObject): HelmRecord {
     revision: content.version,
     status: content.info.status,
     chart,
+    ...(content.config && { values: content.config }),
+    ...(content.manifest && { manifest: content.manifest }),
     manager: (metadata.managedFields as { manager: string }[] | undefined)?.[0]?.manager,
   };
 }

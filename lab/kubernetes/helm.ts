@@ -6,12 +6,16 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
-import { storageObjects } from "./chart-storage.ts";
+import { ownStorageObjects, storageObjects } from "./chart-storage.ts";
 import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
 import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
+import { documentsIn, placed } from "./documents.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
 import { noteProvider, providerManager } from "./managers.ts";
+import { renderChart } from "./rendered-chart.ts";
+import { serverSideApplied } from "./server-side-apply.ts";
+import { immutableProblem } from "./validation.ts";
 import { setUpZitadel } from "./zitadel.ts";
 
 /** Inputs of a release that affect the lab. */
@@ -27,6 +31,7 @@ export interface ReleaseInputs {
   skipAwait?: boolean;
   takeOwnership?: boolean;
   maxHistory?: number;
+  resetValues?: boolean;
 }
 
 export type ReleaseId = Pick<ReleaseInputs, "name" | "namespace">;
@@ -35,11 +40,14 @@ export type ReleaseId = Pick<ReleaseInputs, "name" | "namespace">;
 export interface Owner {
   mark(object: KubernetesObject): KubernetesObject;
   owns(object: KubernetesObject): boolean;
+  /** Whether an upgrade leaves an object that the chart no longer has. @default as Argo CD decides */
+  keeps?(object: KubernetesObject): boolean;
 }
 
 /** Result of an installation or upgrade; `failure` is the reason if it did not become ready. */
 export type Outcome = {
   status: Record<string, unknown>;
+  values?: Values;
   failure?: string | undefined;
 };
 
@@ -78,19 +86,67 @@ export async function installRelease(api: ClusterApi, release: ReleaseInputs, ag
   for (const definition of definitionsIn(release.chart) as KubernetesObject[]) {
     if (!api.live(definition)) noteProvider(api, api.create(definition));
   }
-  return roll(api, release, chart, 1, "pending-install", again);
+  return roll(api, release, await withObjects(api, release, chart), 1, "pending-install", again);
 }
 
 /** @throws Error if there is no release or another operation is in progress */
-export async function upgradeRelease(api: ClusterApi, release: ReleaseInputs, again: () => Connection) {
-  const chart = readChart(release);
-  const last = newestRevision(api, release);
-  if (!last || last.status === "uninstalled") throw new Error(`"${release.name}" has no deployed releases`);
+export async function upgradeRelease(api: ClusterApi, given: ReleaseInputs, again: () => Connection) {
+  const chart = readChart(given);
+  const last = newestRevision(api, given);
+  if (!last || last.status === "uninstalled") throw new Error(`"${given.name}" has no deployed releases`);
   if (last.status.startsWith("pending")) {
     throw new Error("another operation (install/upgrade/rollback) is in progress");
   }
+  // Source: github.com/helm/helm, v3.20.2: pkg/action/upgrade.go (`prepareUpgrade`, `reuseValues`).
+  const current = records(api, given).findLast(({ status }) => status === "deployed") ?? last;
+  const keepsValues = !given.resetValues && Object.keys(given.values ?? {}).length === 0;
+  const release = keepsValues ? { ...given, values: current.values } : given;
   assertSameClaims(api, release, chart);
-  return roll(api, release, chart, last.revision + 1, "pending-upgrade", again);
+  const next = await withObjects(api, release, chart, current);
+  return roll(api, release, next, last.revision + 1, "pending-upgrade", again, objectsOf(current));
+}
+
+/** Adds the objects of the chart's real files. @throws Error if Helm cannot render or apply them */
+async function withObjects(
+  api: ClusterApi,
+  release: ReleaseInputs,
+  chart: LabChart,
+  current?: HelmRecord,
+): Promise<LabChart> {
+  if (chart.isPacked) return chart;
+  const objects = await api.world.clock.hold(renderChart(api, release, current !== undefined));
+  const rendered = objects?.map((object) => placed(api, object, release.namespace));
+  for (const object of rendered ?? []) {
+    const { kind, metadata } = object;
+    const live = api.live(object);
+    const problem = live && immutableProblem(live, object);
+    if (problem)
+      throw new Error(
+        `cannot patch "${metadata.name}" with kind ${kind}: ${kind} "${metadata.name}" is invalid: ${problem}`,
+      );
+  }
+  return { ...chart, rendered };
+}
+
+function objectsOf({ manifest = "" }: HelmRecord): KubernetesObject[] {
+  return documentsIn(manifest);
+}
+
+/** Returns the manifest of a record. The workloads of a simulated chart only have names. */
+function manifestOf({ namespace, values = {} }: ReleaseInputs, chart: LabChart): string {
+  const objects = chart.rendered ?? [
+    ...ownStorageObjects(chart.name, values, namespace),
+    ...chart.workloads(values).map(({ kind, name, namespace: own = namespace }) => ({
+      apiVersion: "apps/v1",
+      kind,
+      metadata: { name, namespace: own },
+    })),
+  ];
+  return objects.map((object) => `---\n${JSON.stringify(object)}\n`).join("");
+}
+
+function isKept({ metadata }: KubernetesObject): boolean {
+  return metadata.annotations?.["helm.sh/resource-policy"] === "keep";
 }
 
 /** @throws Error if there is no release */
@@ -102,7 +158,11 @@ export async function uninstallRelease(api: ClusterApi, release: ReleaseInputs):
     removeRecords(api, release);
     return;
   }
-  removeObjects(api, helmOwner(release));
+  const listed = objectsOf(last);
+  for (const object of owned(api, helmOwner(release), listed)) {
+    // An uninstallation reads the policy from the manifest, and an upgrade from the cluster.
+    if (!isKept(listed.find((each) => api.live(each) === object) ?? object)) api.deleteObject(object);
+  }
   await api.world.clock.sleep(removeMs);
   removeRecords(api, release);
   api.world.record("helm.uninstall", `${release.namespace}/${release.name}`);
@@ -124,7 +184,12 @@ export function newestRevision(api: ClusterApi, release: ReleaseId): HelmRecord 
 export function releaseState(api: ClusterApi, release: ReleaseInputs): Outcome | undefined {
   const { name, namespace } = release;
   const last = newestRevision(api, release);
-  return last && { status: { name, namespace, revision: last.revision, status: last.status, ...last.chart } };
+  return (
+    last && {
+      status: { name, namespace, revision: last.revision, status: last.status, ...last.chart },
+      values: last.values,
+    }
+  );
 }
 
 async function roll(
@@ -134,13 +199,14 @@ async function roll(
   revision: number,
   pending: string,
   again: () => Connection,
+  previous: KubernetesObject[] = [],
 ): Promise<Outcome> {
   const id = `${release.namespace}/${release.name}`;
   writeRevision(api, release, chart, revision, pending, providerManager);
   // If the provider is killed here, the record stays pending.
   await api.world.leave({ provider: "helm", operation: pending, token: "", subject: id });
   await api.world.clock.sleep(applyMs);
-  const workloads = applyChart(api, release, chart);
+  const workloads = applyChart(api, release, chart, helmOwner(release), previous);
   api.world.record(revision === 1 ? "helm.install" : "helm.upgrade", id, {
     chart: chart.name,
     version: chart.version,
@@ -165,22 +231,36 @@ export function applyChart(
   release: ReleaseInputs,
   chart: LabChart,
   owner = helmOwner(release),
+  previous: KubernetesObject[] = [],
 ): string[] {
   const { namespace, values = {} } = release;
+  const { rendered = [] } = chart;
+  for (const object of rendered) {
+    const live = api.live(object);
+    const before = previous.find((each) => live && api.live(each) === live);
+    noteProvider(api, api.apply(serverSideApplied(live, before, owner.mark(object))));
+  }
   const storage = storageObjects(chart.name, values, namespace, owner.mark);
   const workloads = chart.workloads(values).map((workload) => {
-    const object = objectOf(workload, release, owner, api);
+    const bare = objectOf(workload, release, owner, api);
+    const object = (chart.rendered && api.live(bare)) || bare;
     return { ...workload, object, key: api.keyFor(object) };
   });
   const keys = workloads.map(({ key }) => key);
-  const present = [...keys, ...storage.map((object) => api.keyFor(object))];
-  for (const old of owned(api, owner)) if (!present.includes(api.keyFor(old))) api.deleteObject(old);
+  const present = [...keys, ...[...storage, ...rendered].map((object) => api.keyFor(object))];
+  for (const old of owned(api, owner, chart.rendered ? previous : [])) {
+    const stays = owner.keeps
+      ? owner.keeps(old)
+      : old.metadata.annotations?.["argocd.argoproj.io/sync-options"]?.includes("Prune=false");
+    if (!stays && !present.includes(api.keyFor(old))) api.deleteObject(old);
+  }
   for (const object of storage) {
     const live = api.live(object);
     // Adopts objects of another delivery. Most fields of claims and storage classes cannot change.
     if (live) Object.assign(live.metadata, mergeValues(live.metadata, object.metadata));
     else api.create(object);
     if (live?.apiVersion === "ceph.rook.io/v1") live.spec = object.spec;
+    if (live?.kind === "ConfigMap") live.data = object.data;
   }
   const needsSecrets = expectedSecrets(values);
   const kept = chart.name === "cluster-autoscaler" ? { values } : {};
@@ -232,11 +312,19 @@ export function writeRevision(
 ): void {
   for (const record of records(api, release)) {
     if (record.revision < revision && record.status === "deployed" && status === "deployed") {
-      api.apply(recordOf(release, record.chart, record.revision, "superseded", record.manager));
+      api.apply(
+        recordOf(
+          { ...release, values: record.values, manifest: record.manifest },
+          record.chart,
+          record.revision,
+          "superseded",
+          record.manager,
+        ),
+      );
     }
   }
   const described = { chart: chart.name, version: chart.version, appVersion: chart.version.replace(/^v/, "") };
-  api.apply(recordOf(release, described, revision, status, manager));
+  api.apply(recordOf({ ...release, manifest: manifestOf(release, chart) }, described, revision, status, manager));
   const { maxHistory: kept = 0 } = release;
   if (kept === 0 || status.startsWith("pending")) return;
   for (const record of records(api, release)) {
@@ -257,8 +345,10 @@ function records(api: ClusterApi, { name, namespace }: ReleaseId): HelmRecord[] 
     .sort((a, b) => a.revision - b.revision);
 }
 
-function owned(api: ClusterApi, owner: Owner): KubernetesObject[] {
-  return types.flatMap((type) => api.all(type)).filter(owner.owns);
+/** @param listed objects of a manifest, which can have any type */
+function owned(api: ClusterApi, owner: Owner, listed: KubernetesObject[] = []): KubernetesObject[] {
+  const all = [...types.flatMap((type) => api.all(type)), ...listed.flatMap((each) => api.live(each) ?? [])];
+  return [...new Set(all)].filter(owner.owns);
 }
 
 /**
@@ -288,6 +378,7 @@ export function helmOwner({ name, namespace }: ReleaseId): Owner {
       const labels = { ...object.metadata.labels, "app.kubernetes.io/managed-by": "Helm" };
       return annotated({ ...object, metadata: { ...object.metadata, labels } }, annotations);
     },
+    keeps: isKept,
     owns: ({ metadata }) => Object.entries(annotations).every(([key, value]) => metadata.annotations?.[key] === value),
   };
 }

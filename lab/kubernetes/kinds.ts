@@ -56,6 +56,10 @@ export class Kinds {
     return this.byName.get(`${apiVersion.includes("/") ? "" : "/"}${apiVersion}/${name}`);
   }
 
+  apiVersions(): string[] {
+    return [...new Set([...this.byName.keys()].map((key) => key.replace(/^\/|\/[^/]+$/g, "")))];
+  }
+
   all(): Kind[] {
     return [...this.byName.values()];
   }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { changedKeys, isRecord, type Properties, secretValue } from "../protocol/properties.ts";
+import { changedKeys, containsUnknown, isRecord, type Properties, secretValue } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceType } from "../protocol/provider.ts";
 import { failuresOf } from "../schema/check-inputs.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
@@ -9,6 +9,7 @@ import { type Connect, encodedData, reachable } from "./api.ts";
 import { ApiError } from "./errors.ts";
 import { noteProvider } from "./managers.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
+import { assertDeclared } from "./validation.ts";
 import { isNeverPending, waitFor } from "./wait-for.ts";
 
 /** Number of retries if an object's kind or namespace does not exist. The delay doubles each time. */
@@ -41,9 +42,15 @@ export function objectType(world: World, connect: Connect): ResourceType {
       return { changed, replaces, deleteBeforeReplace: replaces.length > 0 };
     },
 
+    dryRun(inputs, context) {
+      const api = containsUnknown(inputs) ? undefined : connect(context).api;
+      if (api) assertDeclared(api, inputs as KubernetesObject);
+    },
+
     async create(inputs, context) {
       const api = connected(context);
       const object = inputs as KubernetesObject;
+      assertDeclared(api, object);
       for (let attempt = 0; ; attempt += 1) {
         try {
           const before = api.live(object);
@@ -76,6 +83,7 @@ export function objectType(world: World, connect: Connect): ResourceType {
     async update(_id, oldInputs, _outputs, news, context) {
       const api = connected(context);
       const object = news as KubernetesObject;
+      assertDeclared(api, object);
       const live = api.apply(serverSideApplied(api.live(object), oldInputs, object));
       noteProvider(api, live);
       return (await settled(live, news, "", context)).outputs;

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { filesIn } from "../../catalogue/charts/archive.ts";
+import { mergeValues } from "../../catalogue/merge.ts";
 import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../protocol/provider.ts";
 import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
@@ -97,8 +98,16 @@ export function releaseType(connect: Connect): ResourceType {
 }
 
 /** Returns the state of a release. @throws PartialFailure if it did not become ready */
-function settled(id: string, inputs: Properties, { status, failure }: Outcome, what = "", context = ""): ResourceState {
-  const state = { id, outputs: { ...inputs, status, __inputs: inputs } };
+function settled(
+  id: string,
+  inputs: Properties,
+  { status, values, failure }: Outcome,
+  what = "",
+  context = "",
+): ResourceState {
+  // The provider adds the values in Helm's record to its outputs.
+  const merged = values && { values: mergeValues(inputs.values ?? {}, values) };
+  const state = { id, outputs: { ...inputs, ...merged, status, __inputs: inputs } };
   if (failure === undefined) return state;
   throw new PartialFailure(
     `Helm release "${id}" ${what}. Use Helm CLI to investigate: ${context}failed to become available within allocated timeout. Error: Helm Release ${id}: ${failure}`,

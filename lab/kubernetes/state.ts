@@ -123,6 +123,8 @@ export interface ClusterState {
   objects: Record<string, KubernetesObject>;
   /** By the key of the object. */
   workloads: Record<string, WorkloadState>;
+  /** The objects of simulated charts do not describe their pods, so a workload that is created again gets this state. */
+  deletedWorkloads?: Record<string, WorkloadState>;
   /** Custom resource definitions as `<group>/<version>/<Kind>` with true for namespaced kinds. */
   definitions: Record<string, boolean>;
   /** Definitions that a workload registers when it starts, by the workload's key. */

@@ -43,6 +43,8 @@ export interface ResourceType {
   diff(id: string, oldInputs: Properties, oldOutputs: Properties, news: Properties, context: CallContext): DiffResult;
   /** Outputs in a preview for a resource that does not exist yet. @default the inputs */
   previewCreate?(inputs: Properties): Properties;
+  /** Runs in the preview of a creation or an update. @throws Error if the server would refuse the inputs */
+  dryRun?(inputs: Properties, context: CallContext): void;
   create(inputs: Properties, context: CallContext): Promise<ResourceState>;
   /** Returns undefined if the object no longer exists. */
   read(id: string, inputs: Properties, outputs: Properties, context: CallContext): Promise<ResourceState | undefined>;

@@ -140,6 +140,7 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
       const { properties, secretKeys } = read(request.getProperties());
       const context = contextOf(request);
       if (request.getPreview()) {
+        type.dryRun?.(properties, context);
         const outputs = type.previewCreate?.(properties) ?? properties;
         return message(messages.CreateResponse, { Properties: writeOutputs(type, outputs, secretKeys) });
       }
@@ -166,6 +167,7 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
       const context = contextOf(request);
       const id: string = request.getId();
       if (request.getPreview()) {
+        type.dryRun?.(news, context);
         // Outputs that the update computes are unknown before.
         const { changed } = type.diff(id, oldInputs, olds, news, context);
         const computed = changed

@@ -5,6 +5,7 @@ import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
 import { runPsql } from "../../kubernetes/databases.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
+import { placed } from "../../kubernetes/documents.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
 import { qualifiedPlural } from "../../kubernetes/kinds.ts";
@@ -23,13 +24,14 @@ import { goDuration } from "../table.ts";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { authorize } from "./authorization.ts";
 import { evictable } from "./drain.ts";
+import { getFile, writeFile } from "./files.ts";
 import { printTable } from "./print.ts";
 import { rawList } from "./raw-lists.ts";
 import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server tls-server-name context patch subresource container verbs replicas`,
+    cascade field-manager server tls-server-name context patch subresource container verbs replicas dry-run validate`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite namespaced server-side force-conflicts`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -52,6 +54,7 @@ type Verb = (command: Command, words: string[]) => ToolResult | string | Promise
 const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["get", get],
   ["api-resources", apiResources],
+  ["api-versions", ({ kubernetes, clusterId }) => `${kubernetes.api(clusterId).kinds.apiVersions().join("\n")}\n`],
   ["cordon", (command, nodes) => nodes.map((node) => cordon(command, node, true)).join("")],
   ["uncordon", (command, nodes) => nodes.map((node) => cordon(command, node, false)).join("")],
   ["drain", drain],
@@ -61,6 +64,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["label", (command, words) => mark(command, words, "labels")],
   ["annotate", (command, words) => mark(command, words, "annotations")],
   ["create", create],
+  ["replace", (command) => writeFile(command.kubernetes.api(command.clusterId), command, "replace")],
   ["apply", apply],
   ["delete", remove],
   ["exec", exec],
@@ -81,7 +85,8 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
     const cluster = etcd.of(command.clusterId).find((each) => etcd.health(each).quorum);
     const refusal =
       cluster &&
-      !["get", "api-resources", "wait", "exec"].includes(name) &&
+      !lastOf(parsed, "dry-run") &&
+      !["get", "api-resources", "api-versions", "wait", "exec"].includes(name) &&
       writeError(part, cluster, name === "delete");
     if (refusal) throw new ToolFailure(`Error from server: ${refusal}`);
     try {
@@ -200,6 +205,7 @@ function apiResources({ kubernetes, clusterId, parsed }: Command): string {
 
 /** `get <type>[,<type>...]`: prints one table per type, or one list. */
 function get(command: Command, words: string[]): ToolResult | string {
+  if (lastOf(command.parsed, "filename")) return getFile(command.kubernetes.api(command.clusterId), command);
   const [types = "", ...names] = words;
   const isList = names.length === 0 && lastOf(command.parsed, "output") === "json";
   if (!types.includes(",") || isList) return getType(command, words);
@@ -391,12 +397,13 @@ function mark(command: Command, words: string[], part: "labels" | "annotations")
 }
 
 /** `create --filename <file>`: creates an object from JSON or YAML. */
-function create({ kubernetes, clusterId, parsed, files }: Command): string {
+function create({ kubernetes, clusterId, parsed, files }: Command): ToolResult | string {
+  if (lastOf(parsed, "dry-run")) return writeFile(kubernetes.api(clusterId), { parsed, files }, "create");
   const path = lastOf(parsed, "filename") ?? "";
   const text = files[path];
   if (text === undefined) throw new ToolFailure(`error: the path "${path}" does not exist`);
-  const object = parse(text) as KubernetesObject;
   const api = kubernetes.api(clusterId);
+  const object = placed(api, parse(text), lastOf(parsed, "namespace") ?? "default");
   const created = api.create(object);
   const manager = lastOf(parsed, "field-manager");
   if (manager === providerManager) noteProvider(api, created);
