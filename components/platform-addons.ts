@@ -8,8 +8,9 @@ import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
-import { keptNamespaceResource, objectResourceName } from "../catalogue/delivery/object-names.ts";
+import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
 import { isKeptNamespace, namespacesOf } from "../catalogue/plan/namespaces.ts";
+import { entryOf } from "../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
 import { groupOf } from "../facts/facts.ts";
@@ -170,14 +171,14 @@ export class PlatformAddons extends pulumi.ComponentResource {
       ...this.resourcesOf(name),
       ...(name === "cilium" ? nodes.map(resourceOf) : []),
     ]);
-    const secrets = addon.secrets.map((secret) => this.createSecret(secret));
+    const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
     if (addon.fromGit) {
       // Pulumi cannot detect when it is ready, and none of the add-ons that Pulumi applies depend on it.
       this.applied.set(addon.name, before);
       return;
     }
     before.push(...(this.backups?.before(addon.name) ?? []));
-    const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets];
+    const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets, ...this.firstSecrets(addon)];
     const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
     const chart = this.createChart(addon, [...ready, ...early, ...this.afterNodes(addon)]);
     const dependsOn = chart.length > 0 ? chart : [...ready, ...early];
@@ -223,15 +224,25 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return handed ? this.createHanded(addon, handed, dependsOn) : [this.createRelease(addon, addon.chart, dependsOn)];
   }
 
-  private createSecret(secret: ExpectedSecret): Secret {
+  /** Returns the Secrets of all `manifests` if the add-on can start GitOps: it is a delivery, or the user's own. */
+  private firstSecrets({ name, provides }: AddonPlan): Secret[] {
+    if (entryOf(name) && !provides.some((capability) => capability.startsWith("delivery:"))) return [];
+    return this.args.addons.flatMap((addon) =>
+      addon.secrets.filter(({ manifest }) => manifest).map((secret) => this.createSecret(addon, secret)),
+    );
+  }
+
+  private createSecret(addon: AddonPlan, secret: ExpectedSecret): Secret {
     const { name, namespace } = secret;
     const place = `${namespace}/${name}`;
     const shared = this.secrets.get(place);
     if (shared) return shared;
-    const made = new Secret(`${this.name}-secret-${namespace}-${name}`, secretInputs(secret, this.args.secrets), {
+    const made = new Secret(secretResourceName(this.name, secret), secretInputs(secret, this.args.secrets), {
       ...this.opts,
       dependsOn: this.inNamespace(namespace),
       hooks: this.hooks.secrets,
+      // Without references to secret keys, the same manifest is an ordinary object of its add-on.
+      ...(secret.manifest && { aliases: [{ name: objectResourceName(this.name, addon, secret.manifest) }] }),
       // With `existingSecrets`, the key can be in the cluster only. A removed add-on loses it with its namespace.
       retainOnDelete: secret.encrypts !== undefined,
     });

@@ -82,7 +82,7 @@ export const clusterAddon = addonSettings.extend({
       path: z.string().optional(),
     })
     .optional(),
-  /** Kubernetes objects of your own add-on, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after its chart. */
+  /** Kubernetes objects of your own add-on, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after its chart, except [Secrets from secret keys](own-charts.md#create-the-first-secret). */
   manifests: z.array(z.union([manifest, z.string()])).optional(),
   /** Namespace of the add-on, which is created if necessary. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),

@@ -432,6 +432,8 @@ export interface ExpectedSecret {
   namespace: string;
   /** Keys of the Secret with their text, in which {@link secretPlaceholder} is replaced with the value. */
   keys: Record<string, string>;
+  /** A Secret from `manifests`, which replaces `keys` and can refer to further secret keys. @default none */
+  manifest?: KubernetesObject;
   labels?: Record<string, string>;
   /**
    * Data that is encrypted with the value, which therefore cannot change, and the lengths of valid values: the add-on has

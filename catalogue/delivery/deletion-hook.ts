@@ -56,7 +56,9 @@ export function isAddonResource({ urn, type, name }: Step): boolean {
     /-(helmrepository|ocirepository|configmap)$/.test(name) ||
     /-cilium-cilium/.test(name) ||
     isKeptNamespaceResource(name);
-  return isPartOf(urn, types.platformAddons) && isOfFamily(type, "kubernetes") && !isWithoutHooks;
+  // The name of a Helm release is that of its add-on, which can contain these words.
+  const hasHooks = type === types.helmRelease || !isWithoutHooks;
+  return isPartOf(urn, types.platformAddons) && isOfFamily(type, "kubernetes") && hasHooks;
 }
 
 /** @param isAhead whether nothing is deleted between the steps, so that one read and one verdict serve several */

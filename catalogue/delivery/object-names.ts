@@ -15,3 +15,46 @@ export function keptNamespaceResource(cluster: string, namespace: string): strin
 export function isKeptNamespaceResource(name: string): boolean {
   return /-namespace-[^.]+\.kept$/.test(name);
 }
+
+/** Add-ons can share a Secret, so the name of its resource contains no add-on. */
+export function secretResourceName(cluster: string, { name, namespace }: Omit<ResourceContent, "kind">): string {
+  return `${cluster}-secret-${namespace}-${name}`;
+}
+
+/** Endings of the further profiles, ConfigMaps, Kustomizations and Applications that deliver an add-on. */
+export const partEndings: readonly string[] = ["-before", "-namespace", "-objects", "-values"];
+
+/** The object of a resource. A Helm release has no kind. */
+interface ResourceContent {
+  kind?: string | undefined;
+  name?: string | undefined;
+  namespace?: string | undefined;
+}
+
+/**
+ * Returns the add-on of a resource, even if the stack file no longer has it; undefined for the namespaces and Secrets that
+ * add-ons can share. The beginning of the name is not enough, because `flux-operator` begins with `flux`.
+ */
+export function addonOfResource(cluster: string, resource: string, content: ResourceContent): string | undefined {
+  const { kind, name, namespace } = content;
+  if (kind === "Secret" && resource === secretResourceName(cluster, content)) return undefined;
+  if (kind === "Namespace" && resource === `${cluster}-namespace-${name}`) return undefined;
+  const places = [name, `${namespace}-${name}`, ""];
+  return splitResourceName(cluster, resource, kind).find(({ place }) => places.includes(place))?.addon;
+}
+
+/** Returns each way to read a name as `<cluster>-<add-on>-<kind>-<place>`. The resources of a chart have no place. */
+export function splitResourceName(
+  cluster: string,
+  resource: string,
+  kind?: string,
+): { addon: string; place: string }[] {
+  if (!resource.startsWith(`${cluster}-`)) return [];
+  const words = resource.slice(cluster.length + 1).split("-");
+  if (kind === undefined) return [{ addon: words.join("-"), place: "" }];
+  return words.flatMap((word, index) =>
+    index > 0 && word === kind.toLowerCase()
+      ? { addon: words.slice(0, index).join("-"), place: words.slice(index + 1).join("-") }
+      : [],
+  );
+}

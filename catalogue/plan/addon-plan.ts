@@ -13,8 +13,10 @@ import { type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
 import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
+import { nameCollisions } from "./name-collisions.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
-import { builtInGroups, withOwnAddons } from "./own-addons.ts";
+import { builtInGroups, builtInNamespaces, withOwnAddons } from "./own-addons.ts";
+import { secretNamespaceProblems } from "./own-secrets.ts";
 import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
@@ -109,6 +111,11 @@ export function planAddons(
     problems.push(...undefinedKinds(addon, addon.objects.filter(needsAddon), defined, rest));
   }
   problems.push(...secretConflicts(addons));
+  // The add-ons of downstream clusters are not resources of Pulumi, and have their own checks.
+  if (!isDownstream) {
+    const existing = [...builtInNamespaces, ...chosen.map(({ namespace }) => namespace.name)];
+    problems.push(...nameCollisions(addons, known), ...secretNamespaceProblems(addons, existing));
+  }
   return { addons, problems };
 }
 
@@ -163,8 +170,8 @@ function secretConflicts(addons: readonly AddonPlan[]): Problem[] {
   const known = new Map<string, { addon: string; content: string }>();
   const problems: Problem[] = [];
   for (const addon of addons) {
-    for (const { configKey, name, namespace, keys, labels = {} } of addon.secrets) {
-      const content = JSON.stringify([configKey, keys, labels]);
+    for (const { configKey, name, namespace, keys, labels = {}, manifest } of addon.secrets) {
+      const content = JSON.stringify([configKey, keys, labels, manifest]);
       const before = known.get(`${namespace}/${name}`);
       known.set(`${namespace}/${name}`, before ?? { addon: addon.name, content });
       if (!before || before.content === content) continue;

@@ -1,6 +1,10 @@
 /** Keys of add-ons that cannot work in a downstream cluster, where an engine of the management cluster installs them. */
+
 import { type ClusterConfig, type Problem, pathOf, problemIf } from "../../config/index.ts";
+import { downstreamReference } from "../../config/plain-secrets.ts";
 import type { Addon } from "../addon.ts";
+import { secretKeysOf } from "./own-secrets.ts";
+import { placedObjects } from "./own-sources.ts";
 
 /** Returns problems with paths that begin with `addons`. */
 export function downstreamKeyProblems({ addons }: ClusterConfig, catalogue: readonly Addon[]): Problem[] {
@@ -31,6 +35,14 @@ export function downstreamKeyProblems({ addons }: ClusterConfig, catalogue: read
         message: "cannot be set for an add-on of the catalogue in a downstream cluster",
         allowed: usual,
       }),
+      // The loader refuses the references in the stack file itself.
+      ...placedObjects(name, addon).flatMap(({ path, subject, object }) =>
+        problemIf(subject && secretKeysOf(object).length > 0, {
+          ...downstreamReference,
+          path: `${at()}.${path}`,
+          message: subject + downstreamReference.message,
+        }),
+      ),
       ...problemIf(addon.keepNamespace, {
         path: at("keepNamespace"),
         message: "cannot be set in a downstream cluster, where the engine creates the namespace and never deletes it",

@@ -2,12 +2,14 @@
  * Determines which volumes a deletion loses, and whether the stack file allows it.
  * Volumes with the reclaim policy `Retain` count like all others.
  */
+
 import { settingsPlace } from "../../config/command-name.ts";
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../facts/facts.ts";
 import type { Volume } from "../../operations/clients/persistent-volumes.ts";
 import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
+import { addonOfResource } from "../delivery/object-names.ts";
 import { builtInNamespaces } from "./own-addons.ts";
 
 /** A resource that Pulumi is about to delete. */
@@ -50,11 +52,9 @@ export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRi
   const { cluster, catalogue, addons } = context;
   // Add-ons that the stack file defines are only in the plan.
   const own = addons.filter(({ name }) => !catalogue.some((entry) => entry.name === name));
-  const found = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)].filter(({ name }) =>
-    `${deletion.resource}-`.startsWith(`${cluster}-${name}-`),
-  );
-  // `rook-ceph-cluster` begins with `rook-ceph`.
-  const [addon] = found.sort((a, b) => b.name.length - a.name.length);
+  const owner = addonOfResource(cluster, deletion.resource, deletion);
+  const all = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)];
+  const addon = all.find(({ name }) => name === owner);
   return addon ? addonThreat(deletion, addon, context) : namespaceThreat(deletion, context);
 }
 

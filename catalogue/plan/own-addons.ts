@@ -1,10 +1,12 @@
 /** Add-ons that a stack file defines with a chart or manifests. */
+
 import type { ClusterAddon } from "../../config/addons.ts";
 import { type Problem, pathOf, problemIf, suggestion, unknownName } from "../../config/index.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { type Addon, type KubernetesObject, noSettings } from "../addon.ts";
 import { withoutLaterKinds } from "./own-addons.compat.ts";
 import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
+import { ownSecretProblems, ownSecrets, secretKeysOf } from "./own-secrets.ts";
 import { chartOf, chartProblems, placedObjects, podSecurityInFiles } from "./own-sources.ts";
 
 /** Namespaces that Kubernetes creates. */
@@ -69,6 +71,8 @@ export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
       namespace: namespaceOf(namespace, definition, catalogue),
       settings: noSettings,
       objects: () => objectsOf(name, definition).map((object) => inNamespace(object, namespace, catalogue)),
+      // The plan of a downstream cluster refuses them.
+      secrets: ({ clusterApi }) => (clusterApi ? [] : ownSecrets(placedObjects(name, definition), namespace)),
       needs: () =>
         [...(early.has(name) ? [] : ["cni"]), ...needs.map((other) => `add-on ${other}`)].map((capability) => ({
           capability,
@@ -95,8 +99,9 @@ function dependenciesOf(name: string, { addons, provided }: OwnConfig, catalogue
   return [...new Set([...(definition.after ?? []), ...definers])];
 }
 
+/** Omits the Secrets with secret keys, which no delivery must get. */
 function objectsOf(name: string, definition: ClusterAddon): KubernetesObject[] {
-  return placedObjects(name, definition).map(({ object }) => object);
+  return placedObjects(name, definition).flatMap(({ object }) => (secretKeysOf(object).length > 0 ? [] : object));
 }
 
 function definerOf({ apiVersion, kind }: KubernetesObject, catalogue: readonly Addon[]): Addon | undefined {
@@ -154,8 +159,6 @@ function definitionProblems(
 ): Problem[] {
   const { chart, values, after = [], namespace = name, podSecurity } = definition;
   const objects = placedObjects(name, definition);
-  // Guards find the add-on of a resource by the beginning of its name.
-  const prefix = catalogue.find((addon) => name.startsWith(`${addon.name}-`));
   const places = objects.map(
     ({ object: { kind, metadata } }) => `${kind} ${metadata.namespace ?? namespace}/${metadata.name}`,
   );
@@ -165,11 +168,6 @@ function definitionProblems(
       message: "is not a valid name",
       keyFault: "invalid",
       allowed: "up to 53 lower-case letters, digits and dashes",
-    }),
-    ...problemIf(prefix, {
-      path: "",
-      message: `begins with the name of the add-on ${prefix?.name}`,
-      hint: `use another name, such as my-${name}`,
     }),
     ...chartProblems(
       definition,
@@ -184,7 +182,8 @@ function definitionProblems(
       message: `has no effect, because Orrery or Kubernetes manages the namespace ${namespace}`,
     }),
     ...after.flatMap((other, index) => unknownName(`after[${index}]`, other, "add-on", names)),
-    ...objects.flatMap(({ path, subject, object: { kind, metadata, data, stringData } }, index) => {
+    ...objects.flatMap(ownSecretProblems),
+    ...objects.flatMap(({ path, subject, object: { kind, metadata } }, index) => {
       return [
         ...problemIf(places.indexOf(places[index] ?? "") < index, {
           path,
@@ -194,11 +193,6 @@ function definitionProblems(
           path,
           message: "is the add-on's namespace, which Orrery creates",
           hint: "remove it",
-        }),
-        ...problemIf(kind === "Secret" && (data ?? stringData), {
-          path,
-          message: `${subject}is a Secret in plain text`,
-          hint: "use an ExternalSecret or, except in a downstream cluster, a chart value that refers to a secret key",
         }),
       ];
     }),

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { parse, stringify } from "yaml";
 import { secretReference } from "../../config/secret-text.ts";
-import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
+import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../facts/facts.ts";
 
 /** Values of the stack's secret keys, by name. */
 export type SecretKeys = Record<string, pulumi.Output<string>>;
@@ -32,19 +32,44 @@ export function resolveValues<T>(value: T, secrets: SecretKeys): pulumi.Input<T>
 }
 
 /** Returns the inputs of a Secret. All keys are secret, because the engine encrypts the map as a whole. */
-export function secretInputs({ configKey, name, namespace, labels, keys }: ExpectedSecret, secrets: SecretKeys) {
+export function secretInputs(secret: ExpectedSecret, secrets: SecretKeys) {
+  const { configKey, name, namespace, labels, keys, manifest } = secret;
+  if (manifest) return manifestInputs(manifest, namespace, secrets);
   // Missing values were reported before the first resource.
   const value = secrets[configKey] as pulumi.Output<string>;
   const stringData = pulumi.secret(value).apply((plain): Record<string, string> => {
-    const entries = Object.entries(keys).map(([key, text]) => [key, withSecret(text, plain)]);
+    const entries = Object.entries(keys).map(([key, text]) => [
+      key,
+      text.replaceAll(secretPlaceholder, () => escapedFor(text, plain)),
+    ]);
     return Object.fromEntries(entries);
   });
   return { metadata: { name, namespace, labels }, stringData };
 }
 
-/** Replaces the placeholder. In a JSON document, it is inside a string, so the secret is escaped. */
-function withSecret(text: string, secret: string): string {
-  return text.replaceAll(secretPlaceholder, () => (isJson(text) ? JSON.stringify(secret).slice(1, -1) : secret));
+function manifestInputs(manifest: KubernetesObject, namespace: string, secrets: SecretKeys) {
+  const resolve = (texts: unknown, insert: typeof escapedFor): pulumi.Output<Record<string, string>> | undefined => {
+    if (!texts) return undefined;
+    const keys = keysIn(JSON.stringify(texts));
+    return pulumi.secret(keys.map((key) => secrets[key])).apply((values) => {
+      const fill = (text: string): string =>
+        text.replace(secretReference, (_, key) => insert(text, values[keys.indexOf(key)] ?? ""));
+      return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, fill(text)]));
+    });
+  };
+  return {
+    metadata: { ...manifest.metadata, namespace },
+    type: manifest.type as string | undefined,
+    immutable: manifest.immutable as boolean | undefined,
+    // The program `base64` breaks its output into lines.
+    data: resolve(manifest.data, (_, secret) => secret.replace(/\s/g, "")),
+    stringData: resolve(manifest.stringData, escapedFor),
+  };
+}
+
+/** In a JSON document, a secret is inside a string, so it is escaped. */
+function escapedFor(text: string, secret: string): string {
+  return isJson(text) ? JSON.stringify(secret).slice(1, -1) : secret;
 }
 
 function isJson(text: string): boolean {

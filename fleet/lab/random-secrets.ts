@@ -23,6 +23,7 @@ export async function setLabSecrets(stack: string, folders: Folders, plan: Clust
   // Imported on demand, because runs on real hosts do not need it.
   const { stackEncrypter } = await import("../../lab/vault/transit.ts");
   const encrypt = stackEncrypter(folders.root, file.encryptedkey);
-  for (const key of missing) file.config[key] = { secure: encrypt(randomBytes(24).toString("base64url")) };
+  // The value is also valid base64, which `data` of a Secret requires.
+  for (const key of missing) file.config[key] = { secure: encrypt(randomBytes(16).toString("hex")) };
   writeAtomically(path, stackYaml(file, text), 0o600);
 }

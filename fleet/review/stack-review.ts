@@ -1,9 +1,10 @@
 /** Selects from the preview of a stack what a reviewer must know. */
 
+import { splitResourceName } from "../../catalogue/delivery/object-names.ts";
 import { describeOverride } from "../../config/overrides.ts";
 import { describeChange, type EffectKind, type PlannedChange } from "../../facts/effects.ts";
 import { types } from "../../facts/resource-types.ts";
-import { isPartOf, nameOf } from "../../facts/urn.ts";
+import { fullTypeOf, isPartOf, nameOf, typeOf } from "../../facts/urn.ts";
 import { labeled } from "../progress/labels.ts";
 import { type Comparison, newChartVersions, type StackView, type Versions, viewOf } from "../summary/comparison.ts";
 import { reported, type StackOutcome } from "../summary/outcome.ts";
@@ -135,10 +136,12 @@ function leavingMetal({ before, after }: Comparison, wiped: string[]): string[] 
 
 function addonsOf({ changes, moves }: StackOutcome, { cluster, before, after }: Comparison): string[] {
   const names = sorted([...before.addons, ...after.addons].map(({ name }) => name));
-  // `rook-ceph-cluster` begins with `rook-ceph`, and is sorted after it.
   const changed = changes
     .filter(({ urn }) => isPartOf(urn, types.platformAddons))
-    .map(({ urn }) => names.findLast((name) => `${nameOf(urn)}-`.startsWith(`${cluster}-${name}-`)));
+    .map(({ urn }) => {
+      const kind = fullTypeOf(urn) === types.helmRelease ? undefined : typeOf(urn);
+      return splitResourceName(cluster ?? "", nameOf(urn), kind).findLast(({ addon }) => names.includes(addon))?.addon;
+    });
   return names.flatMap((name) => {
     const [old, next] = [before, after].map(({ addons }) => addons.find((addon) => addon.name === name));
     if (!next) return `${name}: removed`;

@@ -2,7 +2,7 @@
 
 import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { objectResourceName } from "../../catalogue/delivery/object-names.ts";
+import { addonOfResource, objectResourceName } from "../../catalogue/delivery/object-names.ts";
 import {
   type InstalledChart,
   isNetworkChart,
@@ -81,7 +81,8 @@ export function uninstalledPluginProblems(
   );
   const objects = platform.flatMap(({ name, outputs }) => {
     const { kind, metadata } = outputs as Partial<KubernetesObject>;
-    if (!isNetworkObject(outputs, name.startsWith(`${cluster}-${cniAddon}-${kind?.toLowerCase()}-`))) return [];
+    const isMarked = cniAddon !== undefined && addonOfResource(cluster, name, { kind, ...metadata }) === cniAddon;
+    if (!kind || !isNetworkObject(outputs, isMarked)) return [];
     const next = planned.get(name)?.metadata;
     return problemIf(!next || (metadata?.namespace && metadata.namespace !== next.namespace), {
       path: "addons",

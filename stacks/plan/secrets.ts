@@ -1,4 +1,6 @@
+import { z } from "zod";
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { secretKeysOf } from "../../catalogue/plan/own-secrets.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
@@ -15,6 +17,8 @@ export interface Expected extends Pick<ExpectedSecret, "configKey" | "descriptio
   neededBy: string;
   /** The Secret that receives the value. @default none */
   secret?: ExpectedSecret;
+  /** Whether the value must be in base64. @default false */
+  isBase64?: boolean;
 }
 
 export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
@@ -24,7 +28,7 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
   const routers = new Set([own, ofDownstream].filter((router) => router !== undefined));
   const key = { configKey: routerKey, description: "private SSH key of the router's user" };
   return [
-    ...[...secretReferences(config)].map(([configKey, path]) => ({
+    ...[...secretReferences(withoutManifests(config))].map(([configKey, path]) => ({
       configKey,
       description: `the text that replaces ${referenceTo(configKey)}`,
       neededBy: `${clusterKey}.${path}`,
@@ -36,13 +40,43 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
   ];
 }
 
+/** The Secrets of the plan have the references in manifests. */
+function withoutManifests(config: ClusterPlan["config"]): object {
+  const addons = Object.entries(config.addons).map(([name, addon]) => [
+    name,
+    typeof addon === "object" ? { ...addon, manifests: [], manifestFiles: {} } : addon,
+  ]);
+  return { ...config, addons: Object.fromEntries(addons) };
+}
+
 function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] {
-  return secrets.map((secret) => ({
-    configKey: secret.configKey,
-    description: secret.description,
-    neededBy: user,
-    secret,
-  }));
+  return secrets.flatMap((secret): Expected[] => {
+    const { configKey, description, manifest } = secret;
+    if (!manifest) return [{ configKey, description, neededBy: user, secret }];
+    return secretKeysOf(manifest).map((key) => {
+      const isBase64 = secretReferences(manifest.data).has(key);
+      return { configKey: key, description: description + (isBase64 ? ", in base64" : ""), neededBy: user, isBase64 };
+    });
+  });
+}
+
+/** Reports the values that Kubernetes would refuse in `data` of a Secret. */
+export function encodingProblems(
+  expected: Expected[],
+  stack: string,
+  read: (key: string) => string | undefined,
+): Problem[] {
+  return expected
+    .filter(
+      ({ configKey, isBase64 }) => isBase64 && !z.base64().safeParse(read(configKey)?.replace(/\s/g, "") ?? "").success,
+    )
+    .map(({ configKey, description }) => ({
+      file: stackFileName(stack),
+      path: `orrery:${configKey}`,
+      message: "is not in base64",
+      allowed: description,
+      hint: `move ${referenceTo(configKey)} from data to stringData`,
+    }));
 }
 
 /** Returns the keys whose values a cluster takes from the stack `shared`, unless it has its own. */

@@ -1,4 +1,5 @@
 /** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
+
 import type { AddonPlan, Workload } from "../../catalogue/addon.ts";
 import {
   engineReports,
@@ -6,6 +7,7 @@ import {
   knownWorkloads,
   workloadNames,
 } from "../../catalogue/delivery/expected-addons.ts";
+import { addonOfResource } from "../../catalogue/delivery/object-names.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -86,13 +88,9 @@ function renderedWorkloads(resourceNames: unknown): Workload[] {
 
 /** Returns the add-on in the name of a resource; empty text for namespaces, Secrets and steps. */
 function addonOf(resource: Resource, cluster: string): string {
-  const rest = resource.name.slice(cluster.length + 1);
-  if (isRelease(resource)) return rest;
   const [object] = objectsOf(resource);
-  if (!object || ["Namespace", "Secret"].includes(object.kind)) return "";
-  const [kind, { name, namespace }] = [kindOf(resource), object.metadata];
-  const ending = [`-${kind}-${name}`, `-${kind}-${namespace}-${name}`, `-${kind}`].find((each) => rest.endsWith(each));
-  return ending ? rest.slice(0, -ending.length) : "";
+  if (!isRelease(resource) && (!object || ["Namespace", "Secret"].includes(object.kind))) return "";
+  return addonOfResource(cluster, resource.name, { kind: object?.kind, ...object?.metadata }) ?? "";
 }
 
 function objectsOf({ outputs }: Resource): ObjectName[] {

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../config/problems.ts";
-import { type Expected, missingSecrets } from "../plan/secrets.ts";
+import { type Expected, encodingProblems, missingSecrets } from "../plan/secrets.ts";
 
 /**
  * Returns the values of secrets by configuration key. They are top-level secret keys of the stack file, because Pulumi
@@ -17,6 +17,7 @@ export function readSecrets(
   const keys = new Set(expected.map(({ configKey }) => configKey));
   const present = [...keys].filter((key) => (config.getSecret(key) ?? inherited[key]) !== undefined);
   const problems = missingSecrets(expected, stack, present, Object.keys(inherited));
+  problems.push(...encodingProblems(expected, stack, (key) => config.get(key)));
   if (problems.length > 0) throw new ConfigError(problems);
   return Object.fromEntries(
     present.map((key) => [key, config.getSecret(key) ?? (inherited[key] as pulumi.Output<string>)]),

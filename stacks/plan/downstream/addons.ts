@@ -1,7 +1,9 @@
 /**
  * Add-on settings of a downstream cluster, and their paths in the stack file: for all clusters, or only for this one.
  */
+
 import type { Addon, AddonPlan } from "../../../catalogue/addon.ts";
+import { partEndings } from "../../../catalogue/delivery/object-names.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
 import type { ClusterAddon } from "../../../config/addons.ts";
@@ -32,9 +34,6 @@ function mergeSettings(below: Settings[string] | undefined, above: Settings[stri
   return merged;
 }
 
-/** Endings of the profiles, ConfigMaps and Applications of an add-on. */
-const endings: readonly string[] = ["", "-before", "-namespace", "-objects", "-values"];
-
 /** Rejects own add-ons whose objects in the management cluster, `<cluster>-<add-on>`, could replace those of another. */
 export function ownNameProblems(
   clusters: Readonly<Record<string, readonly AddonPlan[]>>,
@@ -45,7 +44,7 @@ export function ownNameProblems(
       cluster,
       name,
       isOwn: template?.isPrivate,
-      objects: endings.map((ending) => `${cluster}-${name}${ending}`),
+      objects: ["", ...partEndings].map((ending) => `${cluster}-${name}${ending}`),
     })),
   );
   const users = Map.groupBy(

@@ -52,7 +52,14 @@ describe("own add-ons", () => {
     [{ own: { chart, after: ["cilum"] } }, /^addons.own.after\[0\]: .*cilium/],
     [{ a: { chart, after: ["b"] }, b: { chart, after: ["a"] } }, /dependency cycle: a -> b -> a/],
     [{ reloader: { chart } }, /^addons.reloader.chart.repository: is only for your own add-ons/],
-    [{ "minio-backup": { chart } }, /begins with the name of the add-on minio/],
+    [{ reloader: true, "reloader-objects": { chart } }, /needs for a part of the add-on reloader/],
+    [
+      {
+        a: { manifests: [object("v1", "Service", { metadata: { name: "b-service-a" } })] },
+        "a-service-b": { manifests: [object("v1", "Service")] },
+      },
+      /its Service a-service-b\/a would have the same name in Pulumi's state as the Service a\/b-service-a of a/,
+    ],
     [{ My_Chart: { chart, namespace: "a" } }, /is not a valid name/],
     [{ own: { manifests: [], values: {} } }, /values: has no effect without chart/],
     [{ own: { manifests: [object("v1", "Secret", { data: { a: "b" } })] } }, /is a Secret in plain text/],
@@ -67,6 +74,24 @@ describe("own add-ons", () => {
       assert.match(problems[0], message);
     });
   }
+
+  it("can begin with the name of an add-on of the catalogue", () => {
+    const own = { "flux-operator": { chart, namespace: "flux-system" }, "cert-manager-webhook-example": { chart } };
+    assert.deepEqual(plan({ ...own, "cert-manager": true, "minio-objects": { chart } }).problems, []);
+  });
+
+  it("do not lose their volumes with the add-on whose name they begin with", () => {
+    const context = { cluster: "sol", addons: plan({}).addons, catalogue: catalogue(), allowDataLoss: ["minio"] };
+    const volume = { isBound: true, claim: { namespace: "own", name: "data" } };
+    for (const deletion of [
+      { resource: "sol-minio-backup", name: "minio-backup" },
+      { resource: "sol-cilium-extras", name: "cilium-extras" },
+      { resource: "sol-minio-cluster-cluster-db", kind: "Cluster", name: "db" },
+    ]) {
+      const risk = deletionRiskOf({ ...deletion, namespace: "own" }, context);
+      assert.deepEqual([risk.subject, risk.isLost(volume), risk.isAllowed], ["namespace own", true, false]);
+    }
+  });
 
   it("keep their volumes after their definition was removed, also in a namespace that stays", () => {
     const context = { cluster: "sol", addons: plan({}).addons, catalogue: catalogue(), allowDataLoss: [] };
