@@ -78,7 +78,10 @@ export const commonOptions = {
 } as const satisfies Options;
 
 /** For the commands that wait for nodes. */
-export const verbose = { type: "boolean", description: "show the errors of requests while waiting" } as const;
+export const verbose = {
+  type: "boolean",
+  description: "show the changed fields of charts, and the errors of requests while waiting",
+} as const;
 
 export const yesOption = { type: "boolean", short: "y", description: "do not ask for confirmation" } as const;
 

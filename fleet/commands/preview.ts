@@ -17,6 +17,7 @@ for a pull request, and the exit code is 1 if up would refuse a change.`,
   examples: [
     ["Show the changes of all stacks", "preview"],
     ["Include changes that were made to the cluster luna outside Orrery", "preview luna --refresh"],
+    ["Show the fields that change in the objects of charts", "preview luna --verbose"],
     ["Print a comment for a pull request", "preview --format markdown"],
   ],
   options: {

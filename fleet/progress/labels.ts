@@ -22,6 +22,14 @@ export function labelOf(urn: string): string {
   return `${words[type] ?? typeOf(urn).replace(/Legacy$/, "")} ${name}`;
 }
 
+/** Names resources of one type: `VMs lunacp01, lunacp02`. */
+export function labelOfAll(urns: readonly string[]): string {
+  const [first = ""] = urns;
+  return urns.length > 1
+    ? `${words[fullTypeOf(first)] ?? typeOf(first)}s ${urns.map(nameOf).join(", ")}`
+    : labelOf(first);
+}
+
 /** Returns a message with the resource that it is about, if it has one. */
 export function labeled(urn: string | undefined, text: string): string {
   return urn ? `${labelOf(urn)}: ${text}` : text;

@@ -1,9 +1,11 @@
 /** Formats a preview for a pull request. The text has no times or paths, so the same plan gives the same text. */
+
 import { ConfigError, describe } from "../../config/problems.ts";
 import { upgradeLines } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
+import { chartSummary, foldedFields } from "./chart-markdown.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";
 import { reviewOf, type StackReview } from "./stack-review.ts";
@@ -79,12 +81,19 @@ export function problemMarkdown(error: unknown): string {
   return `## Orrery: ❌ ${title}\n\n${[...items, ...more].join("\n")}\n`;
 }
 
-/** Omits the lists of resources and then whole stacks, if the text would be too long for a comment. */
+/** If the text is too long for a comment, shortens the charts, then omits the folded parts, and then whole stacks. */
 function fitted(head: string[], stacks: Reviewed[]): string {
   const join = (parts: string[]) => `${parts.join("\n\n")}\n`;
-  const full = join([...head, ...stacks.flatMap((each) => [sectionOf(each), ...resourcesOf(each.outcome)])]);
-  if (full.length <= longest) return full;
-  const parts = [...head, ...stacks.map(sectionOf)];
+  for (const mostLines of [1000, 300, 100, 30]) {
+    const sections = stacks.flatMap((each) => [
+      sectionOf(each, mostLines),
+      ...foldedFields(each.outcome.charts ?? [], mostLines),
+      ...resourcesOf(each.outcome),
+    ]);
+    const text = join([...head, ...sections]);
+    if (text.length <= longest) return text;
+  }
+  const parts = [...head, ...stacks.map((each) => sectionOf(each, 10))];
   while (join(parts).length > longest && parts.length > 1) parts.pop();
   return join([...parts, "This text is shortened. `orrery preview` shows all changes."]);
 }
@@ -110,12 +119,13 @@ function rebootCount({ reboots, unknown, replaced }: StackReview): string {
   return [reboots.length, ...others].filter(Boolean).join(", and ") || "none";
 }
 
-function sectionOf({ outcome, review }: Reviewed): string {
+function sectionOf({ outcome, review }: Reviewed, linesPerChart: number): string {
   const { after, before } = outcome.comparison ?? {};
   const isNew = after?.release && !before?.release;
   const parts = [`### ${sentence(outcome.stack)}${isNew ? " (new cluster)" : ""}`];
   for (const [key, title] of lists) {
     if (review[key].length > 0) parts.push(`**${title}**`, review[key].map(item).join("\n"));
+    if (key === "addons") parts.push(...chartSummary(outcome.charts ?? [], linesPerChart));
     if (key === "versions" && review.reboots.length > 0)
       parts.push("**Nodes that reboot**", item(counted(review.reboots)));
     if (key === "versions" && review.unknown.length > 0)

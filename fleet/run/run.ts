@@ -154,6 +154,8 @@ async function runStack(run: StackRun): Promise<boolean> {
   outcome.seconds = (performance.now() - startedMs) / 1000;
   const { verb } = fleet.request;
   if (run.touched || verb === "preview") outcome.changes = run.changes;
+  const { charts } = run;
+  if (charts.length > 0 && (verb === "preview" || outcome.result === "changed")) outcome.charts = charts;
   if (verb === "preview") addReports(run);
   else if (run.tracker.warningsWith("refused-plan").length > 0) addVerdicts(outcome, run.tracker.reported);
   if (verb !== "destroy") {

@@ -1,3 +1,5 @@
+import type { ReleaseChanges } from "../../facts/chart-changes.ts";
+import { releaseKey, sortedReleases } from "../../facts/chart-text.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -109,6 +111,12 @@ export class StackRun {
     const changes = this.trackers.findLast((tracker) => tracker.resources > 0)?.changes ?? [];
     const earlier = this.earlierChanges.filter(({ urn }) => !changes.some((change) => change.urn === urn));
     return [...earlier, ...changes].filter(({ urn }) => !this.outcome.leftToGit.includes(urn));
+  }
+
+  /** Changes of each chart, from the last operation that has reported it. */
+  get charts(): ReleaseChanges[] {
+    const all = this.trackers.flatMap(({ charts }) => charts);
+    return sortedReleases([...new Map(all.map((release) => [releaseKey(release), release])).values()]);
   }
 
   /** Removes the warnings of earlier phases. A successful deployment repeats those that still apply. */

@@ -1,12 +1,15 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { nameOf, typeOf } from "../../facts/urn.ts";
+import { chartLines, hasChartText, releaseKey } from "../../facts/chart-text.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
+import { isVerbose } from "../../operations/clients/progress.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
-import { labelOf } from "../progress/labels.ts";
+import { labelOf, labelOfAll } from "../progress/labels.ts";
 import { newChartVersions } from "./comparison.ts";
 import { etcdText } from "./etcd-text.ts";
 import { renderFailure, untouched } from "./failure.ts";
@@ -41,13 +44,22 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
   lines.push(...renderMoves(stack.moves, hasPlan(stack)));
   lines.push(...warningLines(stack, outcome.stacks), ...upgradeSteps(stack));
-  for (const { text } of stack.comparison ? newChartVersions(stack.comparison) : []) lines.push(`  chart ${text}`);
+  lines.push(...chartVersionLines(stack));
   if (hasPlan(stack)) lines.push(...changeLines({ ...stack, changes: withoutRefusals(stack) }));
+  const charts = chartLines(stack.charts ?? [], isVerbose(), outcome.verb === "preview" ? "--verbose" : undefined);
+  if (charts.length > 0) lines.push(indent(charts.join("\n")));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   lines.push(...findingLines(stack));
   if (stack.failure) lines.push(renderFailure(stack.failure));
   return lines.join("\n");
+}
+
+/** Returns the new versions of the charts whose objects are unknown. */
+function chartVersionLines({ comparison, charts = [] }: StackOutcome): string[] {
+  const described = charts.filter(hasChartText).map(releaseKey);
+  const versions = comparison ? newChartVersions(comparison) : [];
+  return versions.flatMap(({ key, text }) => (described.includes(key) ? [] : `  chart ${text}`));
 }
 
 /** A preview that has only failed for its refusals has a plan too. */
@@ -111,7 +123,12 @@ function renderLeftToGit({ verb }: FleetOutcome, urns: string[]): string {
 
 const marks = { create: "+", update: "~", replace: "±", delete: "-" };
 
-/** Formats each change, with its known values below it. Sorted, because the engine's order varies. */
+const nodeTypes: readonly string[] = [types.configurationApply, types.vm];
+
+/**
+ * Formats each change, with its known values below it. Equal updates of nodes appear once.
+ * Sorted, because the engine's order varies.
+ */
 export function changeLines(stack: StackOutcome): string[] {
   const order = Object.keys(marks);
   const sorted = stack.changes.toSorted(
@@ -120,10 +137,17 @@ export function changeLines(stack: StackOutcome): string[] {
       typeOf(a.urn).localeCompare(typeOf(b.urn)) ||
       nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
   );
-  return sorted.map(({ urn, operation, properties, effect, values = [] }) => {
+  const described = sorted.map(({ urn, operation, properties, effect, values = [] }) => {
     const summary = effect ?? properties.join(", ");
     const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
-    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOf(urn)}${what}`;
+    return { urn, operation, what };
+  });
+  const groups = Map.groupBy(described, ({ urn, operation, what }, index) =>
+    operation === "update" && nodeTypes.includes(fullTypeOf(urn)) ? fullTypeOf(urn) + what : index,
+  );
+  return [...groups.values()].map((group) => {
+    const { operation, what } = group[0] as (typeof group)[number];
+    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOfAll(group.map(({ urn }) => urn))}${what}`;
   });
 }
 

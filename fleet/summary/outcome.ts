@@ -1,4 +1,5 @@
 import type { Override } from "../../config/overrides.ts";
+import type { ReleaseChanges } from "../../facts/chart-changes.ts";
 import type { Effect } from "../../facts/effects.ts";
 import type { Finding } from "../../facts/verdict.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
@@ -22,6 +23,8 @@ export interface StackOutcome {
   seconds: number;
   /** Changes of the run; in a preview, planned ones. */
   changes: Change[];
+  /** Changes inside new and changed charts, as planned; in a preview, and in an `up` that has succeeded. @default none */
+  charts?: ReleaseChanges[];
   /** Steps of the planned upgrade; only in a preview. */
   upgrade?: string;
   /** Effects of `up` on nodes and data, and all that it refuses; only in a preview. @default none */

@@ -1,0 +1,53 @@
+/** Shows the old and the new value of a field of a Kubernetes object. */
+import type { FieldChange } from "./chart-changes.ts";
+
+/** Old and new values that are longer together get their own lines. */
+const inlineLength = 80;
+
+/** The comparison needs memory for each pair of lines. Beyond this number, all lines count as changed. */
+const mostPairs = 4_000_000;
+
+export function fieldLines({ path, before, after }: FieldChange): string[] {
+  const both = `${before ?? ""}${after ?? ""}`;
+  if (both.length <= inlineLength && !both.includes("\n")) {
+    const [old, next] = [before, after].map((text) => (text === "" ? '""' : (text ?? "(none)")));
+    return [`    ${path}: ${old} -> ${next}`];
+  }
+  return [`    ${path}:`, ...changedLines(before?.split("\n") ?? [], after?.split("\n") ?? [])];
+}
+
+/** Returns the removed and added lines, each with one unchanged line before and after it. */
+function changedLines(before: string[], after: string[]): string[] {
+  const lines = comparedLines(before, after);
+  const isShown = (index: number): boolean => [-1, 0, 1].some((step) => /^[-+]/.test(lines[index + step] ?? ""));
+  return lines.flatMap((line, index) => {
+    if (isShown(index)) return `${line[0]}     ${line.slice(1)}`;
+    return index > 0 && isShown(index - 1) ? "      ..." : [];
+  });
+}
+
+/** Marks each line with `-`, `+` or a space. The unchanged lines are the longest common subsequence. */
+function comparedLines(before: string[], after: string[]): string[] {
+  if (before.length * after.length > mostPairs)
+    return [...before.map((line) => `-${line}`), ...after.map((line) => `+${line}`)];
+  const width = after.length + 1;
+  const lengths = new Uint16Array((before.length + 1) * width);
+  const common = (old: number, next: number): number => lengths[old * width + next] ?? 0;
+  for (let old = before.length - 1; old >= 0; old--) {
+    for (let next = after.length - 1; next >= 0; next--) {
+      lengths[old * width + next] =
+        before[old] === after[next]
+          ? common(old + 1, next + 1) + 1
+          : Math.max(common(old + 1, next), common(old, next + 1));
+    }
+  }
+  const lines: string[] = [];
+  for (let old = 0, next = 0; old < before.length || next < after.length; ) {
+    if (before[old] === after[next]) {
+      lines.push(` ${before[old++]}`);
+      next++;
+    } else if (old < before.length && common(old + 1, next) === common(old, next)) lines.push(`-${before[old++]}`);
+    else lines.push(`+${after[next++]}`);
+  }
+  return lines;
+}
