@@ -194,6 +194,8 @@ export interface ClusterFacts {
   hosts: string[];
   /** True if Cluster API creates the machines, with generated names: `media-workers-x7k2p-9fj4d`. @default false */
   clusterApi?: true;
+  /** True if the autoscaler adds and deletes workers. @default false */
+  hasAutoscaler?: true;
   /** True if ordinary pods also run on control planes. @default false */
   podsOnControlPlanes?: true;
   /** OpenID Connect issuer that the API server accepts. @default none */

@@ -103,3 +103,7 @@ export function inUse(groups: readonly MachineGroup[]): MachineGroup[] {
 export function patchesByGroup(config: DownstreamClusterConfig): DownstreamClusterConfig["patches"][] {
   return inUse(poolsOf(config)).map(({ settings }) => [...config.patches, ...(settings.patches ?? [])]);
 }
+
+export function isAutoscaled(config: Parameters<typeof poolsOf>[0]): boolean {
+  return poolsOf(config).some(({ replicas }) => typeof replicas !== "number");
+}

@@ -56,6 +56,9 @@ export default defineAddon({
         // By default, a node with the last replica of a volume cannot be drained, and with a single node or replica
         // every replica is the last.
         ...(drainsLastReplica ? { nodeDrainPolicy: "allow-if-replica-is-stopped" } : {}),
+        // By default, every node has a disruption budget, so the autoscaler can delete none. With this setting, only the
+        // nodes whose drain Longhorn would block have one. Source: longhorn-manager, instance_manager_controller.go.
+        ...(facts.hasAutoscaler ? { kubernetesClusterAutoscalerEnabled: true } : {}),
         // For the pods that the manager creates.
         taintToleration: tolerations.map(({ key, effect }) => `${key}:${effect}`).join(";") || undefined,
         // By default, volumes keep their engine after an upgrade. Only detached and healthy ones get the new one.

@@ -14,7 +14,7 @@ import { plainVersion } from "../../config/addons.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
-import { poolsOf } from "../../facts/machine-groups.ts";
+import { isAutoscaled } from "../../facts/machine-groups.ts";
 
 export const autoscalerChart = {
   repository: "https://kubernetes.github.io/autoscaler",
@@ -43,7 +43,7 @@ export interface AutoscalerPlan {
 
 /** Returns the autoscaler of a cluster; undefined if the stack file sets the number of workers. */
 export function autoscaler({ name, config, release }: DownstreamCluster): AutoscalerPlan | undefined {
-  if (poolsOf(config).every(({ replicas }) => typeof replicas === "number")) return undefined;
+  if (!isAutoscaled(config)) return undefined;
   const tag = releases[release.kubernetes.split(".").slice(0, 2).join(".")];
   const version = release.charts?.[autoscalerChart.name];
   return {

@@ -30,6 +30,7 @@ import { summaryOf } from "../summary/stack-summary.ts";
 import { excludedBeforeRestore } from "./before-restore.ts";
 import { confirmDeployment } from "./before-up.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
+import { settleKeptMachines } from "./kept-machines.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addPlatform } from "./platform.ts";
@@ -98,6 +99,7 @@ export async function up(run: StackRun): Promise<void> {
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
+  warnings.push(...(await settleKeptMachines(summary)));
   await reportDownstreamAddons(run, stack);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));

@@ -59,8 +59,8 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
     name: string;
     /** State of the machines: `3 of 3 machines ready`. */
     state: string;
-    /** Absent if the management cluster does not answer. */
-    machines?: { ready: number; total: number };
+    /** Absent if the management cluster does not answer. `kept` counts those whose deletion waits for their volumes. */
+    machines?: { ready: number; total: number; kept?: number };
     /** Absent if the management cluster does not answer. */
     addons?: ({ name: string } & Progress)[] | undefined;
     /** Only from `status`, like all that follows. */
@@ -116,7 +116,8 @@ export function clusterSummary(
     const machines = downstreamMachines?.get(name);
     if (!machines) return { name, state: "unknown" };
     const ready = machines.filter((machine) => machine.ready).length;
-    return { name, state: stateOf(machines), machines: { ready, total: machines.length } };
+    const kept = machines.filter(({ isKept }) => isKept).length;
+    return { name, state: stateOf(machines), machines: { ready, total: machines.length, ...(kept > 0 && { kept }) } };
   });
   return { kind: "cluster", ...read.data, nodes, downstream, ...files };
 }

@@ -6,6 +6,7 @@
  * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13: controllers/scale.go;
  * github.com/etcd-io/etcd, server/etcdserver/server.go (`mayAddMember`: only while all members are connected).
  */
+
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
@@ -26,6 +27,7 @@ import {
   release,
   trialAnnotation,
 } from "./control-planes.ts";
+import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { departureVerdict, type LossSettings, readDownstreamVolumes } from "./machine-loss.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine } from "./machines.ts";
@@ -245,8 +247,10 @@ class Rollout {
   /** Its successor can get its memory and its address. */
   private async waitUntilGone(machine: Machine, all: Machine[]): Promise<void> {
     await requireWithin(deletionSeconds, async () => {
-      const left = (await machinesOf(this.kubectl, this.cluster)).filter(({ name }) => name === machine.name);
-      return left.length > 0 ? [`${describeMachines(left)} still exists`] : [];
+      const machines = await machinesOf(this.kubectl, this.cluster);
+      const refusals = await releaseKeptMachines(this.kubectl, machines);
+      const left = machines.filter(({ name }) => name === machine.name);
+      return left.length > 0 ? [`${describeMachines(left)} still exists`, ...refusals] : [];
     });
     const staying = all.filter(({ name }) => name !== machine.name);
     await this.steps.removeRemains(machine, staying);

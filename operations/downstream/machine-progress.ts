@@ -1,15 +1,18 @@
 /** Shows what Cluster API and Talos report about machines. Pulumi's provider waits for them without giving a reason. */
+
 import { setTimeout } from "node:timers/promises";
 import { stoppedBy, stopSignal } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { summarize } from "../clients/progress.ts";
 import { withCauses } from "../health/wait-causes.ts";
 import { describeCause, isFault, type NodeCause } from "../picture/node-causes.ts";
+import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, machinesOf } from "./machines.ts";
 
 /**
- * Reports each change of the machines that are not ready. It never fails, and sends no request if the work ends early.
+ * Reports each change of the machines that are not ready, and releases those that wait for a check of their volumes.
+ * It never fails, and sends no request if the work ends early.
  * @param work ends the reports when it succeeds or fails
  * @param warn receives each fault once, because the provider's timeout does not name it
  */
@@ -38,6 +41,15 @@ export async function reportMachines(
   };
   const poll = withCauses(diagnose, async () => {
     const machines = await withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)).catch(() => []);
+    if (machines.some(({ isKept }) => isKept)) {
+      const refusals = await withKubectl(kubeconfig, cluster, (kubectl) =>
+        releaseKeptMachines(kubectl, machines),
+      ).catch(() => []);
+      for (const text of refusals.filter((each) => !sightings.has(each) && !signal.aborted)) {
+        sightings.set(text, 1);
+        warn(text);
+      }
+    }
     const unready = machines.filter(({ ready }) => !ready);
     return unready.length > 0 ? [describeMachines(unready)] : [];
   });

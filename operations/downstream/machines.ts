@@ -44,6 +44,8 @@ export interface Machine {
   /** Whether the machine is ready and is not being deleted. */
   ready: boolean;
   deleting: boolean;
+  /** True if its deletion waits for a check of its volumes. @default false */
+  isKept?: true;
   /** Whether a user has chosen it for the next scaling down. */
   goesFirst: boolean;
   phase: string;
@@ -97,6 +99,7 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
     address: status?.addresses?.find(({ type }) => type === "InternalIP" || type === "ExternalIP")?.address,
     ready: !deleting && condition("Ready")?.status === "True",
     deleting,
+    ...(deleting && lastCopyHook in (metadata.annotations ?? {}) && { isKept: true }),
     goesFirst: deleteAnnotation in (metadata.annotations ?? {}),
     phase: status?.phase ?? "Pending",
     message: (deleting ? holdOf : exemptionOf)(metadata, spec.clusterName) || (shown?.message ?? ""),
@@ -106,14 +109,14 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
 function holdOf({ name, annotations = {} }: MachineObject["metadata"], cluster: string): string | undefined {
   if (successorHook in annotations) return "it waits for its successor; list it in `replace`, and run `up`";
   const reason = annotations[lastCopyHook];
-  const wayOut = `back up the data and delete the claims, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
+  const wayOut = `run \`up\`, which releases it if no data is lost; otherwise back up the data and delete the claims, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
   return reason && `it is kept, because ${reason}; ${wayOut}`;
 }
 
 function exemptionOf({ name, annotations = {} }: MachineObject["metadata"], cluster: string): string | undefined {
   if (annotations[skipAnnotation] !== "orrery") return undefined;
-  const wayOut = `repair it, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
-  return `it has failed, and is not replaced because it has the only copy of a volume; ${wayOut}`;
+  const wayOut = `repair it, list it in \`replace\` so that \`up\` checks its volumes, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
+  return `it has failed, and is not replaced because it can have the only copy of a volume; ${wayOut}`;
 }
 
 /** Formats machines as text: `media-workers-x7k2p (Deleting: waiting for its volumes)`. */

@@ -12,6 +12,7 @@ import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
 import { describeCause } from "../picture/node-causes.ts";
+import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
@@ -57,6 +58,7 @@ async function replace(
   if (!machine.controlPlane) await setSuccessorHook(kubectl, machine, null);
   const goal = Math.min(before.spec?.replicas ?? 1, others.filter(({ ready }) => ready).length + 1);
   const poll = async () => {
+    await releaseKeptMachines(kubectl, await machinesOf(kubectl, cluster));
     if (await watch(kubectl, [resourceTypes.machine, machine.name, ...place], "delete")) {
       await watch(kubectl, [...owner, ...place], `jsonpath={.status.readyReplicas}=${goal}`);
     }

@@ -17,7 +17,7 @@ import {
 } from "./volume-types.ts";
 
 /** Drivers whose data is on the hypervisor or on a server. A server in the cluster has its own volume. */
-const remoteDrivers: readonly string[] = [
+export const remoteDrivers: readonly string[] = [
   ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
   ...["csi.san.synology.com", "csi.truenas.io", "csi.trident.qnap.io", "csi.trident.netapp.io", "csi.hpe.com"],
   ...["nfs", "iscsi", "fc"],

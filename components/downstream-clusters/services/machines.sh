@@ -1,9 +1,23 @@
 #!/bin/sh
 # Every 20 seconds, calls the functions in its arguments for each machine, and `release` for those that are being deleted.
-# CLUSTER_KUBECONFIG is the path of the downstream cluster's kubeconfig.
+# CLUSTER_KUBECONFIG is the path of the downstream cluster's kubeconfig. The pod runs last-copy.sh before this file.
 set -u
 
 child() { kubectl --kubeconfig "$CLUSTER_KUBECONFIG" --request-timeout=20s "$@"; }
+
+# Prints a line for each object of the type $1 that matches the selector $3: the type, and the fields $2.
+rows() { child get "$1" --all-namespaces --selector "${3-}" --output "jsonpath={range .items[*]}$1,$2{'\\n'}{end}"; }
+has_type() { child get customresourcedefinitions "$1" --ignore-not-found --output name; }
+
+# Prints the rest of the line of $1 that begins with $2.
+rest_of() { printf '%s\n' "$1" | awk -v start="$2," 'index($0, start) == 1 { print substr($0, length(start) + 1) }'; }
+
+# Reads what the loop has written on a machine's node, and fails without that node. It asks once in each round.
+read_node() {
+  [ -n "${marks+read}" ] ||
+    marks=$(rows nodes '{.metadata.name},{.metadata.annotations.cluster-autoscaler\.kubernetes\.io/scale-down-disabled},{.metadata.annotations.orrery/last-copy};{.metadata.labels.topology\.kubernetes\.io/region},{.metadata.labels.topology\.kubernetes\.io/zone},{.metadata.annotations.proxmox\.sinextra\.dev/instance-id}')
+  written=$(rest_of "$marks" "nodes,$node") && [ -n "$written" ]
+}
 
 # Harvester: creates the job that configures a machine from the template JOB, and later gives its node the provider ID.
 configure() {
@@ -24,8 +38,9 @@ label() {
   [ -n "$node" ] || return 0
   found=$(kubectl get proxmoxmachines "$vm" --output 'jsonpath={.status.proxmoxNode},{.spec.virtualMachineID}') || return
   host=${found%%,*} id=${found#*,}
-  [ -z "$id" ] || child annotate node "$node" --overwrite "proxmox.sinextra.dev/instance-id=$id" >/dev/null || return
-  [ -z "$host" ] ||
+  read_node || return
+  [ -n "$host" ] && [ -n "$id" ] && [ "${written#*;}" != "$REGION,$found" ] || return 0
+  child annotate node "$node" --overwrite "proxmox.sinextra.dev/instance-id=$id" >/dev/null &&
     child label node "$node" --overwrite "topology.kubernetes.io/region=$REGION" "topology.kubernetes.io/zone=$host" >/dev/null
 }
 
@@ -37,53 +52,32 @@ hold() {
   [ -z "$node" ] || [ -n "$held" ] || mark "=its volumes have not been checked yet"
 }
 
-# Prints the volumes that have no copy on a node that stays. Those of Rook's Ceph all count if its monitors would lose their
-# quorum, or if the node has an OSD while another node's is missing or a pool has one copy.
-only_copies() {
-  volume='volume,{.metadata.name},{.metadata.deletionTimestamp},{.status.phase},{.spec.persistentVolumeReclaimPolicy},{.spec.claimRef.namespace}/{.spec.claimRef.name},{.spec.csi.driver},{.spec.csi.volumeHandle}'
-  terms='.spec.nodeAffinity.required.nodeSelectorTerms[*]'
-  volumes=$(child get persistentvolumes --output "jsonpath={range .items[*]}$volume,{$terms.matchExpressions[*].values[*]} {$terms.matchFields[*].values[*]}{'\\n'}{end}") || return
-  replicas=
-  case "$volumes" in *,driver.longhorn.io,*)
-    replica='replica,{.spec.volumeName},{.spec.nodeID},{.spec.healthyAt},{.spec.failedAt}'
-    replicas=$(child get replicas.longhorn.io --all-namespaces --output "jsonpath={range .items[*]}$replica{'\\n'}{end}") || return
-    ;;
-  esac
-  ceph=
-  case "$volumes" in *.csi.ceph.com,*)
-    daemon='{.metadata.labels.app},{.spec.template.spec.nodeSelector.kubernetes\.io/hostname},{.status.readyReplicas}'
-    ceph=$(child get deployments --all-namespaces --selector 'app in (rook-ceph-mon,rook-ceph-osd),!mon_canary' --output "jsonpath={range .items[*]}$daemon{'\\n'}{end}") || return
-    ;;
-  esac
-  pools=
-  case "$ceph" in *rook-ceph-osd,*)
-    pools=$(child get cephblockpools.ceph.rook.io --all-namespaces --output "jsonpath={range .items[*]}pool,{.spec.replicated.size}{'\\n'}{end}") || return
-    ;;
-  esac
-  leaving=$(printf '%s\n' "$machines" | awk -F, '$1 != "" { printf "%s ", $6 }')
-  printf '%s\n' "$replicas" "$ceph" "$pools" "$volumes" | awk -F, -v node="$node" -v leaving="$leaving" '
-    function has(list, word) { return word != "" && index(" " list " ", " " word " ") > 0 }
-    $1 == "replica" && $4 != "" && $3 == node { here[$2] = 1 }
-    $1 == "replica" && $4 != "" && $5 == "" && !has(leaving, $3) { elsewhere[$2] = 1 }
-    $1 ~ /^rook-ceph-/ { all[$1]++; if ($2 == node) own[$1] = 1; else if (!($3 > 0) || has(leaving, $2)) missing[$1]++ }
-    $1 == "pool" && $2 == 1 { single = 1 }
-    $1 != "volume" { next }
-    { mon = "rook-ceph-mon"; osd = "rook-ceph-osd" }
-    { harms_ceph = (own[mon] && 2 * (missing[mon] + 1) >= all[mon]) || (own[osd] && (missing[osd] || single)) }
-    $4 != "Bound" && ($5 != "Retain" || $3 != "" || ($4 == "Available" && $7 == "" && $2 !~ /^pvc-/)) { next }
-    split($9, places, " ") > 1 && (has(ENVIRON["TRUSTED"], $7) || has(ENVIRON["TRUSTED"], "*")) { next }
-    has($9, node) || (here[$8] && !elsewhere[$8]) || (harms_ceph && $7 ~ /\.csi\.ceph\.com$/) { printf "%s%s", comma, $4 == "Bound" ? $6 : $2; comma = ", " }'
+nodes_if() { printf '%s\n' "$machines" | awk -F, "$1"' { printf "%s ", $6 }'; }
+
+# Sets `reason` to why a machine must stay: empty if it is safe, or if ALLOWED names it. It asks once in each round.
+judge() {
+  reason=
+  case " ${ALLOWED-} " in *" $machine "*) return 0 ;; esac
+  [ -n "${unsafe+read}" ] || unsafe=$(unsafe_nodes "$(nodes_if 1)" "$(nodes_if '!/^,/')") || unsafe=unknown
+  [ "$unsafe" != unknown ] && reason=$(rest_of "$unsafe" "$node")
 }
 
-is_allowed() { case " ${ALLOWED-} " in *" $machine "*) ;; *) return 1 ;; esac; }
+# Keeps the autoscaler from choosing such a node, which it would drain before the hook acts. The second annotation
+# distinguishes the loop's mark from that of a user.
+protect() {
+  [ -n "$node" ] || return 0
+  read_node && judge || return
+  case "${reason:+unsafe},${written%%;*}" in unsafe,,*) change='=true' ;; ,*,true) change=- ;; *) return 0 ;; esac
+  child annotate node "$node" --overwrite "cluster-autoscaler.kubernetes.io/scale-down-disabled$change" "orrery/last-copy$change" >/dev/null
+}
 
 # Keeps the health check from deleting a failed node with an only copy. The node can return, but nothing undoes a deletion.
 spare() {
   case "$skipped" in '' | orrery) ;; *) return 0 ;; esac
   wanted=
-  if [ -n "$node" ] && [ "$ready" != True ] && ! is_allowed; then
-    copies=$(only_copies) || return
-    wanted=${copies:+orrery}
+  if [ -n "$node" ] && [ "$ready" != True ]; then
+    judge || return
+    wanted=${reason:+orrery}
   fi
   [ "$wanted" != "$skipped" ] || return 0
   if [ -n "$wanted" ]; then change="=$wanted"; else change=-; fi
@@ -93,10 +87,7 @@ spare() {
 # Lets the deletion of a machine continue, if it loses no data or ALLOWED names it. A failed request keeps the hook.
 release() {
   [ -n "$held" ] || return 0
-  if is_allowed; then mark - && return; fi
-  if copies=$(only_copies); then
-    reason=${copies:+"it has the only copy of the volumes of $copies"}
-  else
+  if ! judge; then
     case " ${TRUSTED-} " in *" * "*) reason= ;; *) reason="its volumes are unknown, because the cluster does not answer" ;; esac
   fi
   if [ -z "$reason" ]; then mark -; elif [ "$reason" != "$held" ]; then mark "=$reason"; fi
@@ -121,6 +112,7 @@ fields=$fields',{.status.conditions[?(@.type=="Ready")].status},{.metadata.annot
 fields="$fields,{.metadata.annotations.$(printf %s "$HOOK" | sed 's/\./\\./g')}"
 trap exit TERM
 while true; do
+  # The pipe starts a subshell, so that no answer outlasts its round.
   machines=$(kubectl get machines.cluster.x-k8s.io --output "jsonpath={range .items[*]}$fields{'\\n'}{end}") &&
     printf '%s\n' "$machines" | while IFS=, read -r deleted machine uid vm secret node ready skipped held; do
       [ -n "$machine" ] || continue

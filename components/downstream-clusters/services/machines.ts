@@ -11,14 +11,17 @@
  * Proxmox's cloud controller manager could label the nodes too, but it needs other node names, which would replace the
  * machines.
  */
+
 import { shellScript } from "../../../catalogue/shell-script.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { LossSettings } from "../../../operations/downstream/machine-loss.ts";
 import { lastCopyHook, machineEntry } from "../../../operations/downstream/machines.ts";
+import { remoteDrivers } from "../../../operations/picture/volume-copies.ts";
 import { deployment, environment, grant, podSpec, serviceAccount } from "./objects.ts";
 
 const image = "docker.io/alpine/kubectl:1.35.4";
-const script = shellScript(new URL("machines.sh", import.meta.url));
+export const lastCopyScript: string = shellScript(new URL("last-copy.sh", import.meta.url));
+const script = lastCopyScript + shellScript(new URL("machines.sh", import.meta.url));
 
 /** Further work of the loop. */
 export interface MachineTask {
@@ -68,17 +71,21 @@ function canRead(resource: string): object {
  * @param hasSveltos whether the loop also frees a cluster that moves from its own profiles to shared ones.
  * Source: github.com/projectsveltos/addon-controller, v1.14.0: controllers/clustersummary_controller.go
  * (`areDependentsRemoved`), controllers/handlers_helm.go (`allMatchingProfilesProcessed`).
+ * @param hasAutoscaler whether the loop also marks the nodes that the autoscaler must keep.
+ * Source: github.com/kubernetes/autoscaler (`HasNoScaleDownAnnotation`).
  */
 export function machineLoop(
   namespace: string,
   { allowDataLoss = [], trustedVolumeDrivers = [] }: LossSettings,
   task?: MachineTask,
   hasSveltos = false,
+  hasAutoscaler = false,
 ): KubernetesObject[] {
   const prefix = machineEntry(namespace, "");
   const allowed = allowDataLoss.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
   const variables = {
     HOOK: lastCopyHook,
+    REMOTE: remoteDrivers.join(" "),
     ...(allowed.length > 0 && { ALLOWED: allowed.join(" ") }),
     ...(trustedVolumeDrivers.length > 0 && { TRUSTED: trustedVolumeDrivers.join(" ") }),
     ...(hasSveltos && { SVELTOS: "yes" }),
@@ -88,7 +95,16 @@ export function machineLoop(
   const container = {
     name: "machines",
     image,
-    command: ["sh", "-c", script, "machines", "hold", "spare", ...(task ? [task.name] : [])],
+    command: [
+      "sh",
+      "-c",
+      script,
+      "machines",
+      "hold",
+      "spare",
+      ...(hasAutoscaler ? ["protect"] : []),
+      ...(task ? [task.name] : []),
+    ],
     env: environment({ HOME: "/tmp", CLUSTER_KUBECONFIG: "/cluster/value", ...variables }),
     volumeMounts: [{ name: "cluster", mountPath: "/cluster", readOnly: true }],
   };

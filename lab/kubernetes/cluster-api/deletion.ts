@@ -4,12 +4,12 @@
  * (`reconcileDelete`; neither hooks nor a drain if the cluster is deleted, or the machine has no node).
  */
 import { skipAnnotation } from "../../../operations/downstream/machines.ts";
-import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
-import type { ClusterApi } from "../api.ts";
+import type { KubernetesObject } from "../../talos/interface.ts";
 import { violatesBudget } from "../disruption-budget.ts";
 import { machineLoopOf } from "../downstream/services.ts";
 import type { MachineState } from "../state.ts";
 import type { Context } from "./context.ts";
+import { reasonToKeep } from "./last-copy.ts";
 import { clusterKeyOf, clusterNameOf } from "./talos-machines.ts";
 
 /** Returns whether a machine is being deleted, but keeps its VM for now. */
@@ -37,14 +37,21 @@ function obstacleOf(context: Context, machine: MachineState, object: KubernetesO
   return pod && `Drain not completed yet: cannot evict ${pod.metadata.namespace}/${pod.metadata.name}`;
 }
 
-/** The lab does not run the script of the loop, and only knows volumes whose affinity names a node. */
+/** The lab imitates the annotations that the loop writes on machines. The real script decides about the volumes. */
 export function runMachineLoop(context: Context, machine: MachineState, object: KubernetesObject): void {
   const { metadata, status } = object;
-  const { HOOK: hook, ALLOWED = "" } = machineLoopOf(context.api, clusterNameOf(machine), "HOOK") ?? {};
+  const variables = machineLoopOf(context.api, clusterNameOf(machine), "HOOK") ?? {};
+  const { HOOK: hook, ALLOWED = "" } = variables;
   if (!hook || !status?.nodeRef) return;
+  const judge = (): string | undefined => {
+    const inside = context.inside(clusterNameOf(machine));
+    const machines = Object.entries(context.state.machines);
+    const leaving = machines.flatMap(([name, { deletingSinceMs }]) => (deletingSinceMs === undefined ? [] : name));
+    return reasonToKeep((type) => inside.all(type), metadata.name, leaving, variables);
+  };
   if (machine.deletingSinceMs === undefined) {
     const isAtRisk = machine.unreadySinceMs !== undefined && !ALLOWED.split(" ").includes(metadata.name);
-    spare(context, object, isAtRisk && onlyCopies(context.inside(clusterNameOf(machine)), metadata.name) !== undefined);
+    spare(context, object, isAtRisk && judge() !== undefined);
   }
   const { [hook]: held, ...others } = metadata.annotations ?? {};
   let reason: string | undefined = held;
@@ -52,7 +59,7 @@ export function runMachineLoop(context: Context, machine: MachineState, object: 
   else if (held === undefined || ALLOWED.split(" ").includes(metadata.name)) reason = undefined;
   else if (machine.talos && !context.clusterMachines.hasApi(clusterKeyOf(context, machine)))
     reason = "its volumes are unknown, because the cluster does not answer";
-  else reason = onlyCopies(context.inside(clusterNameOf(machine)), metadata.name);
+  else reason = judge();
   if (reason === held) return;
   metadata.annotations = reason === undefined ? others : { ...others, [hook]: reason };
   context.world.touch();
@@ -63,15 +70,4 @@ function spare({ world }: Context, { metadata }: KubernetesObject, isWanted: boo
   if (value !== (isWanted ? undefined : "orrery")) return;
   metadata.annotations = isWanted ? { ...others, [skipAnnotation]: "orrery" } : others;
   world.touch();
-}
-
-function onlyCopies(inside: ClusterApi, node: string): string | undefined {
-  const isHere = ({ matchExpressions = [] }: Yaml): boolean =>
-    matchExpressions.some(({ values }: Yaml) => values?.includes(node));
-  const volumes = inside
-    .all("persistentvolumes")
-    .filter(({ spec, status }) => status?.phase === "Bound" || spec.persistentVolumeReclaimPolicy === "Retain")
-    .filter(({ spec }) => spec.nodeAffinity?.required.nodeSelectorTerms.some(isHere))
-    .map(({ spec: { claimRef }, metadata }) => (claimRef ? `${claimRef.namespace}/${claimRef.name}` : metadata.name));
-  return volumes.length > 0 ? `it has the only copy of the volumes of ${volumes.join(", ")}` : undefined;
 }

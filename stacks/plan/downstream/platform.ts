@@ -32,7 +32,7 @@ import { describe } from "../../../config/problems.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
-import { patchesByGroup } from "../../../facts/machine-groups.ts";
+import { isAutoscaled, patchesByGroup } from "../../../facts/machine-groups.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
@@ -289,6 +289,7 @@ function factsOf(
     ...(heldCharts ? { heldCharts: Object.fromEntries(held) } : {}),
     name,
     clusterApi: true,
+    ...(isAutoscaled(target.config) ? { hasAutoscaler: true } : {}),
     ...(zone === undefined ? {} : { domain: `${name}.${zone}` }),
     labels,
     release,

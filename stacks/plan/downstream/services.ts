@@ -1,4 +1,5 @@
 /** Plans what a management cluster runs for its downstream clusters: Secrets, logins, DNS records and metrics. */
+
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { clusterApps } from "../../../catalogue/addons/argocd/cluster-apps.ts";
 import { openbaoNames } from "../../../catalogue/addons/openbao/server.ts";
@@ -34,6 +35,7 @@ import { infrastructures } from "../../../config/downstream.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
+import { isAutoscaled } from "../../../facts/machine-groups.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import type { LossSettings } from "../../../operations/downstream/machine-loss.ts";
 import { appsLayoutOf, appsOf, type Site } from "./implied-addons.ts";
@@ -88,7 +90,13 @@ export function planServices(
     const objects = [
       ...(downstream.takesOver ? pushedLocally(credentials, use(stackSource(credentials))) : []),
       ...(downstream.takesOver && offers["network-policies"] ? [allowEgress(name)] : []),
-      ...machineLoop(name, lossOf(name), machineTask(cluster, own), downstream.platform === "sveltos"),
+      ...machineLoop(
+        name,
+        lossOf(name),
+        machineTask(cluster, own),
+        downstream.platform === "sveltos",
+        isAutoscaled(config),
+      ),
       ...(withAccess.length > 0 ? [...clusterAccess(name), ...withAccess] : []),
     ];
     return [name, distinct(objects)] as const;

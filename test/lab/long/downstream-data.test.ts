@@ -91,6 +91,28 @@ describe("a downstream cluster with a local volume", () => {
     assert.ok(!machines().includes(worker));
   });
 
+  it("keeps a deleted machine that the loop cannot judge, until `up` has seen that its volume is on a server", async () => {
+    const name = machines()[1] ?? "";
+    const upWith = async (volumeAttributes: object): Promise<string> => {
+      site.changeWorld((state) => {
+        for (const [key, cluster] of Object.entries(state.parts.kubernetes.clusters)) {
+          const api = new ClusterApi(new World(state, () => undefined), cluster);
+          const spec = { csi: { driver: "my.csi", volumeAttributes }, persistentVolumeReclaimPolicy: "Retain" };
+          if (key.endsWith("media"))
+            api.apply({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "nas" }, spec });
+          else api.delete("cluster.x-k8s.io/v1beta2", "Machine", name, "media");
+        }
+      });
+      await site.pass(300);
+      assert.ok(machines().includes(name));
+      return String((await site.succeed("up sol --only")).sol?.warnings);
+    };
+    assert.match(await upWith({}), /will not release the machine .* my\.csi/);
+    assert.doesNotMatch(await upWith({ server: "192.0.2.9" }), /release/);
+    await site.pass(900);
+    assert.ok(!machines().includes(name));
+  });
+
   it("keeps a chart that was upgraded by hand, if new values would take it back too far", async () => {
     site.changeWorld((state) => {
       const [, media] = Object.entries(state.parts.kubernetes.clusters).find(([key]) => key.endsWith("media"));

@@ -3,32 +3,43 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineLoop } from "../../../../components/downstream-clusters/services/machines.ts";
+import {
+  lastCopyScript,
+  machineLabeler,
+  machineLoop,
+} from "../../../../components/downstream-clusters/services/machines.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { printFields, reasonToKeep } from "../../../../lab/kubernetes/cluster-api/last-copy.ts";
 import type { LossSettings } from "../../../../operations/downstream/machine-loss.ts";
 import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
+import { volumeLoss } from "../../../../operations/guards/volume-loss.ts";
+import { readVolumeCopies, remoteDrivers } from "../../../../operations/picture/volume-copies.ts";
+import { type Situation, situations, typeOf } from "../../../support/volume-table.ts";
 
 /** Answers with the file of a resource type, and fails without one. */
 const kubectl = `#!/bin/sh
 case $1 in --kubeconfig) shift 3 ;; esac
-case $1 in get) cat "$ANSWERS/$2" ;; annotate) echo "$3 $5" >>"$ANSWERS/changes" ;; patch) echo "$3 $7" >>"$ANSWERS/changes" ;; esac`;
+case "$*" in *scale-down-disabled}*) set -- get marks ;; esac
+case $1 in get) cat "$ANSWERS/$2" ;; annotate | label) echo "$3 $5" >>"$ANSWERS/changes" ;; patch) echo "$3 $7" >>"$ANSWERS/changes" ;; esac`;
 
 describe("the script that keeps machines with the only copy of a volume", () => {
   /** Runs one round. Returns the changes of the hook. */
-  function round(machines: string[], answers: Record<string, string[]>, settings: LossSettings = {}): string[] {
+  function round(
+    machines: string[],
+    answers: Record<string, string[]>,
+    settings: LossSettings = {},
+    hasMarks = false,
+  ): string[] {
     const folder = mkdtempSync(join(tmpdir(), "orrery-loop-"));
     try {
       const files = { ...answers, "machines.cluster.x-k8s.io": machines, changes: [] };
       for (const [name, lines] of Object.entries(files)) writeFileSync(join(folder, name), lines.join("\n"));
       writeFileSync(join(folder, "kubectl"), kubectl, { mode: 0o755 });
       writeFileSync(join(folder, "sleep"), '#!/bin/sh\nkill "$PPID"', { mode: 0o755 });
-      const container = valueAt(machineLoop("media", settings, undefined, true).at(-1), [
-        "spec",
-        "template",
-        "spec",
-        "containers",
-        0,
-      ]);
+      const container = valueAt(
+        machineLoop("media", settings, hasMarks ? machineLabeler("site") : undefined, true, hasMarks).at(-1),
+        ["spec", "template", "spec", "containers", 0],
+      );
       const { command, env } = container as { command: string[]; env: { name: string; value: string }[] };
       const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
       const PATH = `${folder}:${process.env.PATH}`;
@@ -39,59 +50,63 @@ describe("the script that keeps machines with the only copy of a volume", () => 
     }
   }
   const deleted = (name: string): string => `2026-01-01T00:00:00Z,${name},,,,${name},False,,unchecked`;
-  const local = (phase = "Bound", policy = "Delete", nodes = "a"): Record<string, string[]> => ({
-    persistentvolumes: [`volume,pvc-1,,${phase},${policy},shop/db,,,${nodes} `],
-  });
-  const longhorn = (...replicas: string[]): Record<string, string[]> => ({
-    persistentvolumes: ["volume,pvc-1,,Bound,Delete,shop/db,driver.longhorn.io,pvc-1, "],
-    "replicas.longhorn.io": replicas.map((replica) => `replica,pvc-1,${replica}`),
-  });
-  const kept = (name = "a", volume = "shop/db"): string =>
-    `${name} hook=it has the only copy of the volumes of ${volume}`;
+  const ofType = (objects: Situation["objects"], type: string) => objects.filter((each) => typeOf(each) === type);
+  function answersOf(title: string): Record<string, string[]> {
+    const { objects } = situations.find((each) => each.title === title) ?? assert.fail(title);
+    const lists = [...lastCopyScript.matchAll(/rows (\S+) '([^']+)'/g)].map(([, type = "", fields]) => [
+      type,
+      [...ofType(objects, type).map((each) => printFields(`${type},${fields}`, each)), ""],
+    ]);
+    return { ...Object.fromEntries(lists), customresourcedefinitions: ["replicas.longhorn.io"] };
+  }
+  const local = () => answersOf("a local volume");
+  const kept = (): string => "a hook=it can have the only copy of the volumes of shop/db";
+
+  for (const { title, verdict, objects, leaving, trusted: trustedVolumeDrivers } of situations) {
+    it(`agrees with the guard and the lab: ${title} (${verdict})`, async () => {
+      const value = await readVolumeCopies(async (_, type = "") => JSON.stringify({ items: ofType(objects, type) }));
+      const loss = volumeLoss({ isKnown: true, value }, { node: "a", leaving, trustedVolumeDrivers });
+      assert.equal(loss !== undefined, verdict === "loss", loss);
+      const variables = { REMOTE: remoteDrivers.join(" "), TRUSTED: trustedVolumeDrivers.join(" ") };
+      const inLab = reasonToKeep((type) => ofType(objects, type), "a", leaving, variables);
+      assert.equal(inLab === undefined, verdict === "safe", inLab);
+      const [change] = round(leaving.map(deleted), answersOf(title), { trustedVolumeDrivers });
+      assert.equal(change, inLab ? `a hook=${inLab}` : "a hook-");
+    });
+  }
 
   it("gives each node the hook once, but not one from which a user has removed it", () => {
     const machines = [",a,,,,a,True,,", ",b,,,,b,True,,unchecked", ",new,,,,,,,", "2026-01-01T00:00:00Z,c,,,,c,,,"];
     assert.deepEqual(round(machines, {}), ["a hook=its volumes have not been checked yet"]);
   });
 
-  it("only releases machines without a local volume that is in use or retained", () => {
-    assert.deepEqual(round([deleted("a"), deleted("aa")], local()), [kept(), "aa hook-"]);
-    assert.deepEqual(round([deleted("a")], local("Bound", "Delete", "zone a")), [kept()]);
-    assert.deepEqual(round([deleted("a")], local("Released", "Retain")), [kept("a", "pvc-1")]);
-    assert.deepEqual(round([deleted("a")], local("Released")), ["a hook-"]);
+  it("marks a node for the autoscaler, only removes its own mark, and writes nothing in an idle round", () => {
+    const changes = (answers: object, marks: string, host = "pve01"): string[] =>
+      round(
+        [",a,,,,a,True,,unchecked"],
+        { ...answers, marks: [`nodes,a,${marks};site,pve01,7`], proxmoxmachines: [`${host},7`] },
+        {},
+        true,
+      );
+    const [mark, none] = ["a cluster-autoscaler.kubernetes.io/scale-down-disabled", answersOf("no volume")];
+    assert.deepEqual(changes(local(), ","), [`${mark}=true`]);
+    assert.deepEqual(changes(none, "true,true"), [`${mark}-`]);
+    for (const marks of ["true,true", "true,"]) assert.deepEqual(changes(local(), marks), []);
+    for (const marks of [",", "true,"]) assert.deepEqual(changes(none, marks), []);
+    assert.deepEqual(changes({}, "true,true"), [], "a failed request changes nothing");
+    assert.equal(changes(none, ",", "pve02").length, 2, "a VM has moved");
   });
 
   it("keeps the health check away from a failed node for as long as it has an only copy", () => {
     const machine = (ready: string, skipped = ""): string[] => [`,a,,,,a,${ready},${skipped},unchecked`];
     const [spared, exposed] = ["=orrery", "-"].map((change) => [`a cluster.x-k8s.io/skip-remediation${change}`]);
     assert.deepEqual(round(machine("Unknown"), local()), spared);
-    assert.deepEqual(round(machine("Unknown"), local("Released")), []);
+    assert.deepEqual(round(machine("Unknown"), answersOf("no volume")), []);
+    assert.deepEqual(round(machine("Unknown"), answersOf("two replicas on failed nodes")), spared);
     assert.deepEqual(round(machine("True", "orrery"), local()), exposed);
     assert.deepEqual(round(machine("False", "orrery"), local(), { allowDataLoss: ["downstream/media/a"] }), exposed);
     assert.deepEqual(round(machine("False", "orrery"), {}), [], "a failed request changes nothing");
     assert.deepEqual(round(machine("True", "by-hand"), local()), []);
-  });
-
-  it("needs a healthy replica of Longhorn on a node that stays", () => {
-    assert.deepEqual(round([deleted("a")], longhorn("a,1,", "b,1,")), ["a hook-"]);
-    assert.deepEqual(round([deleted("a")], longhorn("a,1,", "b,,", "c,1,2")), [kept()]);
-    assert.deepEqual(round([deleted("a"), deleted("b")], longhorn("a,1,", "b,1,")), [kept(), kept("b")]);
-  });
-
-  it("needs the quorum of Ceph, and the OSDs of all other nodes", () => {
-    const ceph = (mons: string[], osds: string[], size = 3): Record<string, string[]> => ({
-      persistentvolumes: ["volume,pvc-1,,Bound,Delete,shop/db,rook-ceph.rbd.csi.ceph.com,1, "],
-      deployments: [...mons.map((each) => `rook-ceph-mon,${each}`), ...osds.map((each) => `rook-ceph-osd,${each}`)],
-      "cephblockpools.ceph.rook.io": [`pool,${size}`],
-    });
-    const [whole, hurt] = [
-      ["a,", "b,1", "c,1"],
-      ["a,1", "b,", "c,1"],
-    ];
-    assert.deepEqual(round([deleted("a")], ceph(whole, whole)), ["a hook-"]);
-    for (const answers of [ceph(hurt, whole), ceph(whole, hurt), ceph(whole, whole, 1), ceph(["a,1"], ["b,1"])])
-      assert.deepEqual(round([deleted("a"), deleted("d")], answers), [kept(), "d hook-"]);
-    assert.deepEqual(round([deleted("a"), deleted("b")], ceph([], ["a,1", "b,1", "c,1"])), [kept(), kept("b")]);
   });
 
   it("takes the dependencies from profiles of Sveltos that are being removed and leave their objects", () => {
@@ -110,7 +125,10 @@ describe("the script that keeps machines with the only copy of a volume", () => 
   it("keeps the hook if a request fails", () => {
     const unknown = ["a hook=its volumes are unknown, because the cluster does not answer"];
     assert.deepEqual(round([deleted("a")], {}), unknown);
-    assert.deepEqual(round([deleted("a")], { persistentvolumes: longhorn().persistentvolumes ?? [] }), unknown);
+    for (const type of Object.keys(local())) {
+      const { [type]: _, ...others } = answersOf("no volume");
+      assert.deepEqual(round([deleted("a")], others), unknown, type);
+    }
     assert.deepEqual(round([deleted("a")], {}, { trustedVolumeDrivers: ["*"] }), ["a hook-"]);
   });
 
