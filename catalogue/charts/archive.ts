@@ -105,3 +105,8 @@ export function filesIn(archive: Buffer, path: RegExp): string[] {
     return [];
   }
 }
+
+/** Returns whether Helm has anything to render. The lab's stand-ins for published charts have nothing. */
+export function hasTemplates(archive: Buffer): boolean {
+  return filesIn(archive, /^[^/]+\/(templates|crds|charts)\/./).length > 0;
+}

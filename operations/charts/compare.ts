@@ -1,0 +1,173 @@
+/** Compares the objects of a chart with those in a cluster. */
+import { valueAt } from "../../config/schema-tree.ts";
+import type { ChartObject, ObjectChange, ReleaseChanges } from "../../facts/chart-changes.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { type Difference, differences, isVersionLabel } from "./differences.ts";
+import { dryRun, type Lookup, readLive } from "./dry-run.ts";
+import { idOf, isBuiltIn, isDefinition, nameOf, normalized, titleOf } from "./manifest.ts";
+import { patched } from "./merge.ts";
+import { type Mask, maskOf, secretsIn, shownField } from "./secrecy.ts";
+import { newImages, restartsPods } from "./workloads.ts";
+
+export interface ChartObjects {
+  /** Namespace of the release. */
+  namespace: string;
+  wanted: readonly KubernetesObject[];
+  /** Objects of the deployed chart. @default nothing is deleted, and every field of `wanted` is compared */
+  previous?: readonly KubernetesObject[];
+  /** Texts to hide, in addition to the content of the chart's Secrets. @default none */
+  secrets?: readonly string[];
+  /** A second rendering, which reveals generated values. @default the chart generates none */
+  repeated?: readonly KubernetesObject[];
+  /** A rendering with other secrets, which reveals the fields that depend on them. @default there are none */
+  withOtherSecrets?: readonly KubernetesObject[];
+  /** Returns whether a live object stays although the chart drops it. @default none does */
+  isKept?: (live: KubernetesObject) => boolean;
+}
+
+/** An object that the API server does not accept. */
+export interface Rejection {
+  object: ChartObject;
+  /** The fields that cannot change, or the error. It contains no secrets. */
+  reason: string;
+  isImmutable: boolean;
+}
+
+/** An object before and after the change. It can contain secrets. */
+export interface Transition {
+  live?: KubernetesObject;
+  /** Absent if the object is deleted. */
+  result?: KubernetesObject;
+}
+
+export interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | "restarts" | "unchecked"> {
+  regenerated: ChartObject[];
+  rejected: Rejection[];
+  /** A function, so that the secrets in these objects cannot appear in logs. */
+  transitions: () => Transition[];
+}
+
+interface Step extends Transition {
+  wanted: KubernetesObject;
+  result: KubernetesObject;
+  error?: string;
+}
+
+/**
+ * Needs one request if nothing differs.
+ * @param kubeconfig undefined for a cluster that does not exist yet
+ * @throws Error if the cluster does not answer
+ */
+export async function compareObjects(kubeconfig: string | undefined, chart: ChartObjects): Promise<Comparison> {
+  const byId = (objects: readonly KubernetesObject[] = []): Map<string, KubernetesObject> =>
+    new Map(objects.map((each) => normalized(each, chart.namespace)).map((each) => [idOf(each), each]));
+  const [wanted, previous] = [byId(chart.wanted), byId(chart.previous)];
+  const all = [...new Map([...previous, ...wanted]).values()];
+  const liveOf: Lookup = kubeconfig ? await readLive(kubeconfig, all) : () => undefined;
+  const secrets = secretsIn([...all, ...all.flatMap((each) => liveOf(each) ?? [])]);
+  const mask = maskOf([...(chart.secrets ?? []), ...secrets]);
+
+  const merged = [...wanted].map(([id, object]): Step => {
+    const live = liveOf(object);
+    return { wanted: object, live, result: live ? patched(live, object, previous.get(id)) : object };
+  });
+  const steps = kubeconfig ? await tried(kubeconfig, merged) : merged;
+  const dropped = all.flatMap((each) => liveOf(each) ?? []).filter((live) => !steps.some((each) => each.live === live));
+  const deleted = dropped.filter((live) => !chart.isKept?.(live));
+  const transitions: Transition[] = [...steps, ...deleted.map((live) => ({ live }))];
+
+  const maskName = maskOf(chart.secrets ?? []);
+  const shown = (object: KubernetesObject): ChartObject => ({
+    ...nameOf(object),
+    name: maskName(String(object.metadata.name)),
+  });
+  const [repeated, withOtherSecrets] = [byId(chart.repeated), byId(chart.withOtherSecrets)];
+  const objects: ObjectChange[] = [];
+  const restarts: ChartObject[] = [];
+  const regenerated: ChartObject[] = [];
+  for (const { wanted: object, live, result } of steps) {
+    if (!live) objects.push({ ...shown(result), action: "create", fields: [] });
+    const changed = live ? differences(live, result) : [];
+    if (changed.length === 0) continue;
+    if (restartsPods(result, changed)) restarts.push(shown(result));
+    const generated = pathsOf(object, repeated.get(idOf(object)));
+    const real = changed.filter(({ path }) => !generated.has(path));
+    if (real.length === 0) {
+      regenerated.push(shown(result));
+      continue;
+    }
+    const other = withOtherSecrets.get(idOf(object));
+    const derived = pathsOf(object, other);
+    const fields = real.map((each) => {
+      const isDerived = other ? derived.has(each.path) : chart.withOtherSecrets !== undefined;
+      return shownField(object.kind, each, mask, isDerived);
+    });
+    const onlyLabels = real.every(isVersionLabel);
+    objects.push({ ...shown(result), action: "update", fields, ...(onlyLabels && { onlyVersionLabels: true }) });
+  }
+  for (const live of dropped)
+    objects.push({ ...shown(live), action: deleted.includes(live) ? "delete" : "keep", fields: [] });
+
+  const images = newImages(transitions).map(({ from, to }) => ({
+    ...(from && { from: maskName(from) }),
+    to: maskName(to),
+  }));
+  return { objects, images, restarts, regenerated, ...failuresOf(steps, mask, shown), transitions: () => transitions };
+}
+
+function pathsOf(object: KubernetesObject, other = object): Set<string> {
+  return new Set(differences(object, other).map(({ path }: Difference) => path));
+}
+
+/** Replaces each changed result with that of the API server, which has its defaults and its spelling of quantities. */
+async function tried(kubeconfig: string, steps: readonly Step[]): Promise<Step[]> {
+  const changed = steps.filter(({ live, result }) => !live || !differences(live, result).every(isVersionLabel));
+  const redefined = changed.flatMap(({ result }) => (isDefinition(result) ? [valueAt(result.spec, ["group"])] : []));
+  // The API server would check these objects against their old definition.
+  const open = changed.filter(({ result }) => !redefined.includes(groupOf(result.apiVersion ?? "")));
+  const resultsOf = (exists: boolean): KubernetesObject[] =>
+    open.flatMap(({ live, result }) => (Boolean(live) === exists ? result : []));
+  const [created, replaced] = await Promise.all([
+    dryRun(kubeconfig, "create", resultsOf(false)),
+    dryRun(kubeconfig, "replace", resultsOf(true)),
+  ]);
+  return steps.map((step) => {
+    const { resultOf, errorOf } = step.live ? replaced : created;
+    return { ...step, result: resultOf(step.result) ?? step.result, error: errorOf(step.result) };
+  });
+}
+
+const immutable = /immutable|updates to .* forbidden|cannot change|may not (be )?change|can ?not be less than/;
+
+/** Other errors can end during the run: it can start a webhook, raise a quota, update a definition or free a port. */
+function failuresOf(
+  steps: readonly Step[],
+  mask: Mask,
+  shown: (object: KubernetesObject) => ChartObject,
+): Pick<Comparison, "rejected" | "unchecked"> {
+  const rejected: Rejection[] = [];
+  const doubts = new Map<string, string[]>();
+  for (const { live, result, error } of steps) {
+    if (!error) continue;
+    const reason = mask(reasonIn(error));
+    const isInvalid = / is invalid|cannot be handled as/.test(error) && !/allocate|denied/.test(error);
+    const isImmutable = live !== undefined && immutable.test(reason);
+    if (isInvalid && (isImmutable || isBuiltIn(result))) rejected.push({ object: shown(result), reason, isImmutable });
+    else doubts.set(reason, [...(doubts.get(reason) ?? []), mask(titleOf(result))]);
+  }
+  const unchecked = [...doubts].map(([reason, titles]) => `the dry run of ${titles.join(", ")} failed: ${reason}`);
+  return { rejected, unchecked };
+}
+
+/** Omits the values that the API server quotes, which can be whole pod templates with their secrets. */
+function reasonIn(error: string): string {
+  const causes = error.split("\n").filter((line, index) => index === 0 || line.startsWith("* "));
+  return causes
+    .map((line) =>
+      line
+        .replace(/^\* |^.*?" is invalid: ?|^Error from server.*?: (error when \w+: )?/, "")
+        .replace(/(Invalid|Unsupported) value: ("(\\.|[^"\\])*"|.*[}\]]): /, ""),
+    )
+    .filter(Boolean)
+    .join("; ");
+}

@@ -1,0 +1,32 @@
+import { gunzipSync } from "node:zlib";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { listObjects, withKubectl } from "../clients/kubectl.ts";
+import { objectsIn, type ParsedDocuments } from "./manifest.ts";
+
+interface HelmRecord {
+  metadata: { labels: { status: string; version: string } };
+  data: { release: string };
+}
+
+/**
+ * Returns the objects that Helm compares an upgrade with: those of the last deployed revision, or else of the newest one.
+ * Source: github.com/helm/helm, v3.20.2: pkg/action/upgrade.go (`prepareUpgrade`).
+ * @returns undefined if the release has no record
+ * @throws Error with the output of kubectl
+ */
+export async function deployedManifest(
+  kubeconfig: string,
+  { name, namespace }: { name: string; namespace: string },
+  parsed?: ParsedDocuments,
+): Promise<KubernetesObject[] | undefined> {
+  const selector = `owner=helm,name=${name},status!=superseded,status!=uninstalled`;
+  const records = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
+    listObjects<HelmRecord>(kubectl, "secrets", "--namespace", namespace, "--selector", selector),
+  );
+  records.sort((a, b) => Number(b.metadata.labels.version) - Number(a.metadata.labels.version));
+  const record = records.find(({ metadata }) => metadata.labels.status === "deployed") ?? records[0];
+  if (!record) return undefined;
+  const zipped = Buffer.from(Buffer.from(record.data.release, "base64").toString("utf8"), "base64");
+  const { manifest = "" } = JSON.parse(gunzipSync(zipped).toString("utf8")) as { manifest?: string };
+  return objectsIn(manifest, parsed);
+}

@@ -1,0 +1,98 @@
+/** Reads and tries the objects of a chart, each with one call of kubectl, which continues after an error. */
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { ToolError } from "../../machines/tools/run-tool.ts";
+import { withKubectl } from "../clients/kubectl.ts";
+import { idOf, itemsOf } from "./manifest.ts";
+
+/** Returns the cluster's version of an object of a chart. */
+export type Lookup = (object: KubernetesObject) => KubernetesObject | undefined;
+
+const unknownKind = /no matches for kind|ensure CRDs are installed/;
+
+/** @throws Error unless the cluster has answered for each object */
+export async function readLive(kubeconfig: string, objects: readonly KubernetesObject[]): Promise<Lookup> {
+  const names = objects.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
+    apiVersion,
+    kind,
+    metadata: { name, namespace },
+  }));
+  const { found, errors, logs } = await send(kubeconfig, names, "get", "--ignore-not-found", "--show-managed-fields");
+  // kubectl also reports an unknown kind if it could not read the kinds of its group.
+  const isUnread = (object: KubernetesObject): boolean =>
+    !found(object) &&
+    logs.some((line) => /API group list/.test(line) || line.includes(` ${groupOf(object.apiVersion)}/`));
+  const failure = errors.find((line) => !unknownKind.test(line) || objects.some(isUnread));
+  if (failure) throw new Error(`cannot read the objects of the chart: ${failure}`);
+  return found;
+}
+
+export interface Trial {
+  /** Returns the object as the API server would store it. */
+  resultOf: Lookup;
+  /** Returns why there is no result; undefined if the cluster lacks the object's kind or namespace. Can contain secrets. */
+  errorOf: (object: KubernetesObject) => string | undefined;
+}
+
+/** Objects that are tried alone, because kubectl's errors do not name them. */
+const mostRetries = 8;
+
+/** Asks the API server to validate objects and to fill in their defaults. It stores nothing. */
+export async function dryRun(
+  kubeconfig: string,
+  verb: "create" | "replace",
+  objects: readonly KubernetesObject[],
+): Promise<Trial> {
+  const attempt = (some: readonly KubernetesObject[]): Promise<Answer> =>
+    send(kubeconfig, some.map(withoutVersion), verb, "--dry-run=server", "--validate=false");
+  const reasonIn = ({ errors }: Answer): string | undefined =>
+    errors.filter((line) => !unknownKind.test(line) && !/namespaces ".*" not found/.test(line)).join("\n") || undefined;
+  const all = await attempt(objects);
+  const failed = reasonIn(all) ? objects.filter((object) => !all.found(object)) : [];
+  const isNamed = ({ metadata }: KubernetesObject): boolean =>
+    all.errors.some((line) => line.includes(`"${metadata.name}" is invalid`));
+  const retried = failed.filter((object, index) => index < mostRetries || isNamed(object));
+  const answers = await Promise.all(retried.map((object) => (failed.length === 1 ? all : attempt([object]))));
+  return {
+    resultOf: (object) => (answers[retried.indexOf(object)] ?? all).found(object),
+    errorOf: (object) => {
+      const answer = answers[retried.indexOf(object)];
+      if (answer) return reasonIn(answer);
+      return failed.includes(object) ? "the dry run has failed for many objects" : undefined;
+    },
+  };
+}
+
+/** A controller can update the status of an object at any time, which would be a conflict. */
+function withoutVersion(object: KubernetesObject): KubernetesObject {
+  const metadata = { ...object.metadata, resourceVersion: undefined, managedFields: undefined };
+  return { ...object, metadata };
+}
+
+interface Answer {
+  found: Lookup;
+  errors: string[];
+  logs: string[];
+}
+
+async function send(
+  kubeconfig: string,
+  objects: readonly KubernetesObject[],
+  verb: string,
+  ...flags: string[]
+): Promise<Answer> {
+  if (objects.length === 0) return { found: () => undefined, errors: [], logs: [] };
+  const { stdout, stderr } = await withKubectl(kubeconfig, "cannot check the chart", async (kubectl, write) => {
+    const file = await write("objects.yaml", objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(""));
+    try {
+      return { stdout: await kubectl(verb, "--filename", file, ...flags, "--output", "json"), stderr: "" };
+    } catch (error) {
+      if (!(error instanceof ToolError) || !error.answer?.stderr.trim()) throw error;
+      return { ...error.answer, stderr: error.stderr.replaceAll(` "${file}"`, "") };
+    }
+  });
+  const printed = stdout.split(/^(?=\{)/m).flatMap((text) => (text.trim() ? itemsOf(JSON.parse(text)) : []));
+  const byId = new Map(printed.map((object) => [idOf(object), object]));
+  const lines = stderr.split("\n").filter((line) => line.trim() && !line.startsWith("Warning:"));
+  const { logs = [], errors = [] } = Object.groupBy(lines, (line) => (/^[IWE]\d{4} /.test(line) ? "logs" : "errors"));
+  return { found: (object) => byId.get(idOf(object)) ?? byId.get(idOf(object, "")), errors, logs };
+}

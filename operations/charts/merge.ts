@@ -1,0 +1,100 @@
+/**
+ * Computes an object after Helm's patch. A dry run of server-side apply would differ: it keeps the fields that the chart
+ * drops, and then rejects changes that Helm can make, such as another type of probe.
+ * Source: github.com/helm/helm, v3.20.2: pkg/kube/client.go (`createPatch`); k8s.io/api (`patchMergeKey`, `retainKeys`).
+ */
+import { isDeepStrictEqual } from "node:util";
+import { isObject } from "../../config/is-object.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { isBuiltIn, isDefinition } from "./manifest.ts";
+
+const mergeKeys = new Map<string, string[]>([
+  ["containers", ["name"]],
+  ["initContainers", ["name"]],
+  ["env", ["name"]],
+  ["volumes", ["name"]],
+  ["imagePullSecrets", ["name"]],
+  ["secrets", ["name"]],
+  ["webhooks", ["name"]],
+  ["volumeMounts", ["mountPath"]],
+  ["hostAliases", ["ip"]],
+  ["ports", ["containerPort", "port"]],
+]);
+
+/** Returns the items of a list by the key that Kubernetes merges them by; undefined if the list is one value. */
+export function itemsByKey(field: string, list: unknown = []): Map<string, unknown> | undefined {
+  const keys = mergeKeys.get(field);
+  if (!keys || !Array.isArray(list)) return undefined;
+  const entries = list.flatMap((item): [string, unknown][] => {
+    const key = keys.map((each) => valueAt(item, [each])).find((each) => each !== undefined);
+    const protocol = valueAt(item, ["protocol"]) ?? "TCP";
+    return key === undefined ? [] : [[protocol === "TCP" ? String(key) : `${key}/${protocol}`, item]];
+  });
+  const items = new Map(entries);
+  return items.size === list.length ? items : undefined;
+}
+
+/** Fields for which a chart only has a first value, if a controller has set them since. */
+const controlledFields = ["replicas", "failurePolicy", "rules"];
+
+const userTools = /^(kubectl|helm|pulumi|orrery|argocd|k9s|headlamp|node-fetch|mozilla|curl|before-first-apply)/i;
+
+/** @param previous the object in the deployed chart; without it, every field of `wanted` is restored */
+export function patched(
+  live: KubernetesObject,
+  wanted: KubernetesObject,
+  previous?: KubernetesObject,
+): KubernetesObject {
+  const isStrategic = isBuiltIn(wanted) && !isDefinition(wanted);
+  const controlled = controlledIn(live);
+
+  const merge = (now: unknown, next: unknown, before: unknown, field: string, parent: string): unknown => {
+    if (isDeepStrictEqual(before, next)) {
+      // For other kinds, Helm only sends the differences between the two manifests.
+      if (previous && !isStrategic) return now;
+      const isSet = controlled.has(field) || (parent === "data" && !next);
+      if (isSet || contains(now, next)) return now;
+    }
+    if (isObject(next) && isObject(now)) {
+      const old = isObject(before) ? before : {};
+      const hasOneKind = isStrategic && (field === "strategy" || parent === "volumes");
+      const kept = Object.entries(now).filter(([key]) => !hasOneKind && !Object.hasOwn(old, key));
+      const own = Object.keys(next).map((key) => [key, merge(now[key], next[key], old[key], key, field)]);
+      const all = Object.entries(Object.fromEntries([...kept, ...own]));
+      return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+    }
+    const [current, planned, old] = [now, next, before ?? []].map((list) => itemsByKey(field, list));
+    if (!isStrategic || !current || !planned || !old) return next ?? undefined;
+    return [
+      ...[...planned].map(([key, item]) => merge(current.get(key), item, old.get(key), "", field)),
+      ...[...current].flatMap(([key, item]) => (planned.has(key) || old.has(key) ? [] : [item])),
+    ];
+  };
+  const result = merge(live, inPlaceOf(live, wanted), inPlaceOf(live, previous ?? wanted), "", "");
+  return result as KubernetesObject;
+}
+
+/** Only the cluster shows whether a custom resource has a namespace. */
+function inPlaceOf(live: KubernetesObject, object: KubernetesObject): KubernetesObject {
+  return { ...object, metadata: { ...object.metadata, namespace: live.metadata.namespace } };
+}
+
+function controlledIn(live: KubernetesObject): Set<string> {
+  const managers = (valueAt(live, ["metadata", "managedFields"]) ?? []) as Record<string, unknown>[];
+  const owned = JSON.stringify(
+    managers.filter(({ manager, subresource }) => subresource !== "status" && !userTools.test(String(manager))),
+  );
+  return new Set(["caBundle", ...controlledFields.filter((field) => owned.includes(`"f:${field}":{}`))]);
+}
+
+/** Returns whether a live value only adds to that of a chart. Kubernetes adds defaults, and omits empty values. */
+function contains(live: unknown, wanted: unknown): boolean {
+  if (wanted === null || wanted === undefined) return true;
+  if (Array.isArray(wanted)) {
+    const items = Array.isArray(live) ? live : [];
+    return items.length === wanted.length && wanted.every((item, index) => contains(items[index], item));
+  }
+  if (isObject(wanted)) return Object.entries(wanted).every(([key, value]) => contains(valueAt(live, [key]), value));
+  return live === wanted || (live === undefined && wanted === "");
+}
