@@ -12,8 +12,10 @@ import { backendUrl, canBeCloud } from "../backend/login.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { removeTornSidecars } from "../backend/sidecars.ts";
 import { type HistoryEntry, StateFolder } from "../backend/state-folder.ts";
+import { currentKey } from "../backend/state-key.ts";
 import type { Folders } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
+import { decryptedState } from "../state/decrypted-states.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type Bag, type ExportedState, outputsIn, recordedOutputs } from "../state/format.ts";
 import { type Lock, locksIn } from "../state/locks.ts";
@@ -279,7 +281,11 @@ export class EngineStack {
   }
 
   private async export({ showSecrets }: ReadOptions): Promise<ExportedState> {
-    if (showSecrets) return JSON.parse(await this.run(["stack", "export", "--show-secrets"]));
+    if (showSecrets) {
+      const encrypted = (await this.engine.stateFolder())?.state(this.name);
+      const decrypt = (): Promise<string> => this.run(["stack", "export", "--show-secrets"]);
+      return decryptedState({ stack: this.name, key: currentKey(this.engine) }, encrypted, decrypt);
+    }
     const state = await this.engine.readState(this.name);
     if (!state) throw new Error(`stack "${this.name}" no longer exists`);
     return state;

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { stackFileName } from "../../config/load.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
+import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
 import { clusterFiles, hasClusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
@@ -13,7 +14,7 @@ import { readNotes, withNotes } from "../state-repair/pending-creations.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { backendName, mapStacks, type States } from "./backend-states.ts";
 import { siteName } from "./destination.ts";
-import { currentPassphrase, fitsSalt, labKeyFile, saltOf } from "./passphrase.ts";
+import { fitsSalt, saltOf } from "./passphrase.ts";
 import { readRecord, textIfAny, writeRecord } from "./records.ts";
 import { versionOf } from "./versions.ts";
 

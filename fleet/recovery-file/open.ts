@@ -8,6 +8,7 @@ import { readYaml } from "../../config/yaml-text.ts";
 import { BucketError } from "../../operations/backup/bucket.ts";
 import { storedCluster } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { currentPassphrase } from "../backend/state-key.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { usableFiles } from "../project/usable-files.ts";
@@ -16,7 +17,7 @@ import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { hasEarlierPassphrase, withPassphrase } from "./earlier-passphrase.ts";
-import { currentPassphrase, fitsSalt } from "./passphrase.ts";
+import { fitsSalt } from "./passphrase.ts";
 import { latestFile } from "./store.ts";
 import type { Conflict, Versions } from "./versions.ts";
 

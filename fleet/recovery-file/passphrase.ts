@@ -3,21 +3,7 @@
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/secrets/passphrase/manager.go, sdk/go/common/resource/config/crypt.go.
  */
 import { createDecipheriv, pbkdf2Sync } from "node:crypto";
-import { join } from "node:path";
-import type { Engine } from "../engine/engine.ts";
 import type { ExportedState } from "../state/format.ts";
-import { textIfAny } from "./records.ts";
-
-/** The lab has a key for its simulated Vault instead of a passphrase. */
-export function labKeyFile({ folders }: Engine): string {
-  return join(folders.root, "vault.key");
-}
-
-/** Returns the passphrase that the CLI would use. */
-export function currentPassphrase(env: NodeJS.ProcessEnv = process.env): string | undefined {
-  const { PULUMI_CONFIG_PASSPHRASE: text, PULUMI_CONFIG_PASSPHRASE_FILE: file } = env;
-  return text ?? (file ? textIfAny(file)?.trim() : undefined);
-}
 
 /** Returns undefined if a state has another secrets provider. */
 export function saltOf({ deployment }: ExportedState): string | undefined {
