@@ -50,6 +50,8 @@ export interface DownstreamClustersArgs
   snapshotsAfter?: pulumi.Resource[];
   /** Returns undefined if no data of a cluster has ever had backups. @default no data has backups */
   dataOf?: (plan: DownstreamPlan) => DataStepsArgs | undefined;
+  /** Changes whenever control planes wait for `up`. @default none has ever waited */
+  round?: Promise<string | undefined>;
   wait: boolean;
   /** Providers of hosts with different endpoints. @default the provider of the component reaches all hosts */
   groups?: readonly GroupProvider[];
@@ -117,9 +119,12 @@ export class DownstreamClusters extends pulumi.ComponentResource {
 
   /** Has a step in each run, until one has finished the change that {@link createStart} has stored. */
   private createFinish(): void {
+    const start = { ORRERY_START: this.start.stdout };
+    const environment =
+      this.args.round?.then((round) => ({ ...start, ...(round && { ORRERY_ROUND: round }) })) ?? start;
     new Command(
       `${this.name}-machines-finish`,
-      { environment: { ORRERY_START: this.start.stdout }, addPreviousOutputInEnv: false },
+      { environment, addPreviousOutputInEnv: false },
       { parent: this, dependsOn: [...this.args.after, ...this.changing], hooks: this.args.removal.finish },
     );
   }

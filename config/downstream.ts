@@ -302,6 +302,12 @@ export const downstreamSchema = z.strictObject({
    * @default false
    */
   takesOver: z.boolean().default(false),
+  /**
+   * What [replaces control planes](downstream-machines.md#control-planes-by-git-or-tenants) after a change by Git or a
+   * tenant: the next `up` with its health gate, or their provider at once and without one.
+   * @default up; provider for clusters that were deployed with it
+   */
+  controlPlaneUpdates: z.enum(["up", "provider"]).optional(),
   /** Makes `up` wait until all machines of a cluster are up to date. @default true */
   wait: z.boolean().default(true),
 });

@@ -44,6 +44,8 @@ export interface DownstreamCluster {
   registered?: Record<string, string>;
   /** True if it runs the add-on argocd-agent. @default false */
   hasAgent?: true;
+  /** Whether control planes that Git or a tenant changes wait for `up`. @default only Pulumi changes them */
+  waitsForUp?: boolean;
   /** Login to its Kubernetes API. @default none */
   oidc?: ClusterConfig["machine"]["oidc"];
   /** Requirements of its add-ons for the machine configuration. */

@@ -41,6 +41,8 @@ export interface DownstreamPlan {
   tenant?: KubernetesObject;
   /** True if a tenant applies that object. @default false */
   isByTenant?: true;
+  /** True if `up` never replaces its control planes itself. @default false */
+  isLeftToProvider?: true;
 }
 
 /** Content of the namespace of the services that all clusters share. Pulumi always creates the Secrets. */

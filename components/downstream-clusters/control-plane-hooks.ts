@@ -1,28 +1,28 @@
 /**
  * Replaces control planes before the step that would make their provider do it. If that fails, the step is not taken,
- * so the provider never gets a specification that does not work.
+ * so the provider never gets a specification that does not work. Those that Git or a tenant has changed are replaced
+ * in the last step.
  */
 
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
-import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { downstreamPrefix } from "../../operations/backup/store.ts";
 import type { ControlPlaneRequest } from "../../operations/downstream/control-plane-rollout.ts";
-import type { ControlPlaneSpec } from "../../operations/downstream/control-planes.ts";
+import { type ControlPlaneSpec, waitsForUp } from "../../operations/downstream/control-planes.ts";
 import type { LossSettings } from "../../operations/downstream/machine-loss.ts";
-import { handOver, rollWith, unfinishedRollouts } from "../../operations/downstream/rollout-steps.ts";
+import { handOver, rollWith, waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { type SnapshotPlace, snapshotOf } from "../../operations/downstream/snapshot.ts";
 import type { Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { statusLog } from "../../operations/hooks/status-log.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./cluster-plan.ts";
-import { type Inputs, replacedOfTenants } from "./new-machines.ts";
+import { type Inputs, replacedBy, replacedOfTenants } from "./new-machines.ts";
 import type { StepInputs } from "./step-inputs.ts";
 
 export interface RolloutArgs {
@@ -38,14 +38,17 @@ export function controlPlaneHooks(
   { downstream, kubeconfig, component, management, ...settings }: DeletionArgs & LossSettings & RolloutArgs,
   inputs: StepInputs,
 ): Record<"before" | "finish" | "snapshot", pulumi.ResourceHook> {
-  const plans = (downstream?.clusters ?? []).filter(isOnProxmox);
+  const plans = downstream?.clusters ?? [];
   const [log, warn, progress] = [hookLog("info"), hookLog("warn"), statusLog(component)];
   const stack = pulumi.getStack();
   /** Rollouts that wait for their specification, by cluster. Each ends with its problem, if it has one. */
   const handOvers = new Map<string, Promise<string | undefined>>();
 
-  const roll = async (plan: DownstreamPlan, request: Partial<ControlPlaneRequest>): Promise<boolean> => {
-    if (!management) return true;
+  const roll = async (
+    plan: Pick<DownstreamPlan, "name" | "startTimeoutSeconds" | "isLeftToProvider">,
+    request: Partial<ControlPlaneRequest>,
+  ): Promise<boolean> => {
+    if (!management || plan.isLeftToProvider) return true;
     const { cluster, snapshots } = management;
     const rollout = downstreamRollout(settings.policy, plan.name);
     const store = async () => {
@@ -72,10 +75,16 @@ export function controlPlaneHooks(
       await roll(replacing, { replace: replacing.replace?.machines });
     }
     const waiting: [string, ControlPlaneSpec][] = [];
-    for (const plan of plans.filter((each) => isConcerned(each, step) && !inputs.hasUnplannedMachines(each))) {
+    for (const plan of plans.filter((each) => isConcerned(each, step))) {
       const planned = inputs.objectsOf(plan);
       const wanted = planned.find(({ kind }) => kind === "TalosControlPlane")?.spec as ControlPlaneSpec;
-      if (!(await roll(plan, { wanted, planned }))) waiting.push([plan.name, wanted]);
+      if (inputs.hasUnplannedMachines(plan)) {
+        // Pulumi would wait for a version that only a later step brings.
+        if (waitsForUp(wanted) && replacedBy(step.oldInputs ?? {}, step.newInputs ?? {}).upgrade)
+          throw new Error(
+            `cannot upgrade the cluster ${plan.name}, because a transform changes its machines; set downstream.controlPlaneUpdates to provider`,
+          );
+      } else if (!(await roll(plan, { wanted, planned }))) waiting.push([plan.name, wanted]);
     }
     // Pulumi waits for the status of the step's object, so the pause must end during the step.
     for (const [cluster, { replicas }] of waiting) {
@@ -90,8 +99,16 @@ export function controlPlaneHooks(
   const finish = resourceHook(`${name}-finish-control-planes`, async () => {
     if (!management || plans.length === 0) return;
     for (const cluster of handOvers.keys()) await handedOver(cluster);
-    const held = await unfinishedRollouts(await whenKnown(kubeconfig));
-    for (const plan of plans.filter((each) => held.includes(each.name))) await roll(plan, {});
+    const problems: string[] = [];
+    // A cluster that fails does not hold back the others.
+    for (const { cluster } of await waitsIn(
+      await whenKnown(kubeconfig),
+      plans.map((plan) => plan.name),
+    )) {
+      const plan = plans.find((each) => each.name === cluster) ?? { name: cluster };
+      await roll(plan, {}).catch((error: unknown) => problems.push(messageOf(error)));
+    }
+    if (problems.length > 0) throw new Error(problems.join("\n"));
   });
   // An older snapshot has machines that no longer exist.
   const snapshot = resourceHook(`${name}-snapshot-machines`, async () => {
@@ -114,10 +131,6 @@ export function machinesDigest({ clusters, delivery }: DownstreamObjects): strin
       .map(({ spec }) => spec),
   ]);
   return sha256(JSON.stringify(parts)).slice(0, 16);
-}
-
-function isOnProxmox({ cluster }: DownstreamPlan): boolean {
-  return valueAt(cluster, ["spec", "infrastructureRef", "kind"]) === "ProxmoxCluster";
 }
 
 function isConcerned({ name, tenant, isByTenant }: DownstreamPlan, { oldInputs, newInputs }: Step): boolean {

@@ -6,7 +6,7 @@ import { type Inputs, replacedBy, replacedOfTenants, withoutDefaults } from "./n
 
 export const renameHint = 'first follow "Rename control planes" in docs/update-orrery.md';
 
-type Planned = Pick<DownstreamObjects, "clusters" | "interfaces">;
+export type Planned = Pick<DownstreamObjects, "clusters" | "interfaces">;
 
 /**
  * Returns the clusters that would get a control plane with the name of its Machine.
@@ -53,6 +53,7 @@ export function getsControlPlane(
   cluster: DownstreamPlan,
   before: readonly Inputs[],
   interfaces: readonly Inputs[],
+  countsFurther = true,
 ): boolean {
   const { name, tenant, isByTenant } = cluster;
   const own = before.filter(({ metadata }) => metadata?.namespace === name);
@@ -65,7 +66,7 @@ export function getsControlPlane(
   if (isRecomposed || !old) return isRecomposed;
   const next: Inputs = tenant && old.kind === tenant.kind ? tenant : controlPlaneOf(cluster);
   const count = ({ spec }: Inputs) => Number(spec?.replicas ?? spec?.controlPlanes);
-  if (count(next) > count(old)) return true;
+  if (countsFurther && count(next) > count(old)) return true;
   const spec = old.kind === "TenantCluster" ? old.spec : withoutDefaults(old.spec, next.spec);
   return old.kind === next.kind && replacedBy({ ...old, spec }, next).controlPlanes !== undefined;
 }

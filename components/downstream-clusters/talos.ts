@@ -27,7 +27,7 @@ export function controlPlane(args: DownstreamCluster, machineTemplate: Kubernete
       replicas: group.replicas,
       infrastructureTemplate: { apiVersion, kind, name: metadata.name, namespace: name },
       controlPlaneConfig: { controlplane: generated(args, group) },
-      rolloutStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } },
+      rolloutStrategy: { type: args.waitsForUp ? "OnDelete" : "RollingUpdate", rollingUpdate: { maxSurge: 1 } },
     },
   };
 }

@@ -1,6 +1,6 @@
 /** Finds lost machines of downstream clusters. No state lists them, so a refresh does not. */
 import type { DownstreamConfig } from "../../config/index.ts";
-import { describeHold, heldClusters } from "../../operations/downstream/control-planes.ts";
+import { describeWait, readWaits } from "../../operations/downstream/control-plane-waits.ts";
 import { describeMachines } from "../../operations/downstream/machines.ts";
 import { describePause, pauseOf, readClusters } from "../../operations/downstream/pause.ts";
 import { quickManagement } from "../../operations/downstream/running-cluster.ts";
@@ -8,18 +8,22 @@ import { readDownstreamMachines } from "../summary/downstream-states.ts";
 
 const wayOut = "see docs/downstream-repairs.md#a-control-plane-is-lost";
 
-/** Describes the clusters that are paused. {@link downstreamDrift} reports a management cluster that does not answer. */
-export async function downstreamPauses(kubeconfig: string, stack: string): Promise<string[]> {
+/** Describes the clusters that are paused or wait for `up`. {@link downstreamDrift} reports a management cluster that does not answer. */
+export async function downstreamPauses(
+  kubeconfig: string,
+  stack: string,
+  listed: readonly string[] = [],
+): Promise<string[]> {
   const { kubectl } = quickManagement("", kubeconfig);
-  const [clusters, held] = await Promise.all([
+  const [clusters, waits] = await Promise.all([
     readClusters(kubectl).catch(() => []),
-    heldClusters(kubectl).catch(() => []),
+    readWaits(kubectl, listed).catch(() => []),
   ]);
   const paused = [...clusters].flatMap(([name, object]) => {
     const cause = pauseOf(object);
     return cause ? describePause(stack, name, cause) : [];
   });
-  return [...paused, ...held.map((name) => describeHold(stack, name))];
+  return [...paused, ...waits.map((wait) => describeWait(stack, wait))];
 }
 
 /** @param kubeconfig path of the management cluster's file */

@@ -136,6 +136,8 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const { clusters: names } = picture.outputs.downstream as { clusters?: string[] };
   const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
   const { drift, failures } = await downstreamDrift(files.kubeconfig, Object.fromEntries(deployed));
-  found.drift.push(...named([...(await downstreamPauses(files.kubeconfig, run.stack)), ...drift]));
+  found.drift.push(
+    ...named([...(await downstreamPauses(files.kubeconfig, run.stack, Object.keys(clusters))), ...drift]),
+  );
   found.failures.push(...named(failures));
 }

@@ -1,7 +1,7 @@
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
-import { onlyControlPlaneProblems } from "../../components/downstream-clusters/only-control-plane.ts";
+import { uncheckedDeletionProblems } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
@@ -32,7 +32,7 @@ export function harmfulCommitProblems(
       ? uninstalledChartProblems(objects(false), addons)
       : []),
     ...(downstream && clusters.length > 0 ? misnamedProblems(clusters, downstream) : []),
-    ...(downstream ? onlyControlPlaneProblems(clusters, downstream) : []),
+    ...(downstream ? uncheckedDeletionProblems(clusters, downstream) : []),
     ...problemIf(config.rollout.canaries?.length && bringsRelease(facts, before, after), {
       path: "rollout.canaries",
       message: `pauses the release "${facts.releaseName}", but these files would upgrade downstream clusters to it`,

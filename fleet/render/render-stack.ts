@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import { pluginCapability } from "../../catalogue/plan/restore-order.ts";
+import { providerWarning, waitingClusters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { withExistingImages } from "../../components/talos-image/late-digests.ts";
 import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
@@ -99,7 +100,7 @@ export function renderStack(
   const charts = plannedCharts(plan);
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
-  warnings.push(...pluginWarnings(plan, again));
+  warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
   return {
     stack,
     to: folder,
@@ -109,6 +110,18 @@ export function renderStack(
     secrets: rendered.flatMap(({ secrets }) => secrets.map(({ namespace, name }) => `${namespace}/${name}`)).sort(),
     ...(warnings.length > 0 ? { warnings } : {}),
   };
+}
+
+function controlPlaneWarnings(stack: string, { downstream, earlier }: RenderPlan): string[] {
+  if (downstream?.delivery !== "git") return [];
+  const before = Object.entries(earlier).flatMap(([path, text]) =>
+    path.includes("/downstream/") ? objectsIn(text) : [],
+  );
+  const next = `when the commit has been applied, run \`${orrery(`up ${stack}`)}\``;
+  return [
+    ...downstream.warnings.filter((text) => text === providerWarning),
+    ...waitingClusters(before, downstream).map((name) => `the control planes of ${name} must be replaced; ${next}`),
+  ];
 }
 
 /** Only `up` can see another installation. @param earlier the files that existed before */

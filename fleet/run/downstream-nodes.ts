@@ -4,7 +4,7 @@ import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { type Coverage, coverageAt } from "../../operations/backup/data/coverage.ts";
 import type { Store } from "../../operations/backup/store.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
-import { describeHold, heldClusters } from "../../operations/downstream/control-planes.ts";
+import { describeWait, readWaits } from "../../operations/downstream/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../../operations/downstream/pause.ts";
 import {
   type Management,
@@ -39,10 +39,13 @@ export async function addDownstreamNodes(
     .flatMap((each) => (each.stack === stack ? each.cluster : []));
   const management = quickManagement(summary.release.talos, summary.kubeconfig);
   const isAvailable = summary.downstream.some(({ machines }) => machines);
-  const [objects, held] = isAvailable
+  const [objects, waits = []] = isAvailable
     ? await Promise.all([
         readClusters(management.kubectl).catch(() => undefined),
-        heldClusters(management.kubectl).catch(() => undefined),
+        readWaits(
+          management.kubectl,
+          summary.downstream.map(({ name }) => name),
+        ).catch(() => undefined),
       ])
     : [];
   const read = async (entry: Entry): Promise<string[]> => {
@@ -71,14 +74,13 @@ export async function addDownstreamNodes(
     ];
     return [
       ...(entry.paused ? [describePause(stack, name, entry.paused)] : []),
-      ...(held?.includes(name) ? [describeHold(stack, name)] : []),
       ...texts.flatMap((text) => (text ? `downstream cluster ${name}: ${text}` : [])),
     ];
   };
   const readings = summary.downstream.map((entry) =>
     aboutStack({ name: fullName({ stack, cluster: entry.name }), hasArguments: false }, () => read(entry)),
   );
-  warnings.push(...(await Promise.all(readings)).flat());
+  warnings.push(...(await Promise.all(readings)).flat(), ...waits.map((wait) => describeWait(stack, wait)));
   for (const name of new Set(named)) {
     if (!summary.downstream.some((entry) => entry.name === name))
       summary.downstream.push({ name, state: "not deployed" });

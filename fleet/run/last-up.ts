@@ -7,14 +7,18 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
+import { hasOtherWriters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { namedTimeServers } from "../../config/default-time-servers.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { deployedSteps, missingItems } from "../../operations/backup/data/step-record.ts";
+import type { Wait } from "../../operations/downstream/control-plane-waits.ts";
+import { waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../engine/stack-secrets.ts";
+import { clusterFiles, hasClusterFiles } from "../picture/cluster-files.ts";
 import type { ExportedState } from "../state/format.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -69,8 +73,20 @@ export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boo
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
   const isSame = age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));
+  if (!isSame || (await waitsOf(run, stack))?.length !== 0) return false;
   // The hosts for downstream machines follow maintenances and outages.
-  return isSame && !(run.plan?.downstream?.templates.length && (await run.fleet.conditions.hasUnavailableHost(stack)));
+  return !(run.plan?.downstream?.templates.length && (await run.fleet.conditions.hasUnavailableHost(stack)));
+}
+
+/** Returns the control planes that Git or a tenant has changed; undefined if the management cluster does not answer. */
+export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: EngineStack): Promise<Wait[] | undefined> {
+  const downstream = plan?.config.downstream;
+  if (!downstream || !hasOtherWriters(downstream)) return [];
+  const { folders } = fleet.engine;
+  const kubeconfig = hasClusterFiles(folders, name, stack.opened)
+    ? textOf(clusterFiles(folders, name).kubeconfig)
+    : String((await stack.outputs()).kubeconfig);
+  return waitsIn(kubeconfig, Object.keys(downstream.clusters)).catch(() => undefined);
 }
 
 /** Returns whether the plan depends on more than the fingerprint. */

@@ -6,6 +6,7 @@ import type { Warning } from "../../facts/effects.ts";
 import { offlineHint, onlineNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
+import { describeWait } from "../../operations/downstream/control-plane-waits.ts";
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
@@ -31,7 +32,7 @@ import { excludedBeforeRestore } from "./before-restore.ts";
 import { confirmDeployment } from "./before-up.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { settleKeptMachines } from "./kept-machines.ts";
-import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
+import { clearLastUp, isUpToDate, recordUp, waitsOf } from "./last-up.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addPlatform } from "./platform.ts";
 import { previewStack } from "./preview.ts";
@@ -100,6 +101,7 @@ export async function up(run: StackRun): Promise<void> {
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
   warnings.push(...(await settleKeptMachines(summary)));
+  if (run.touched) for (const wait of (await waitsOf(run, stack)) ?? []) warnings.push(describeWait(run.stack, wait));
   await reportDownstreamAddons(run, stack);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));

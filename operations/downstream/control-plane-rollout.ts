@@ -1,6 +1,6 @@
 /**
- * Replaces and removes control planes of a downstream cluster, before their provider gets the new specification. The
- * provider would delete a machine that has failed to leave etcd, and never checks the API server of its successor.
+ * Replaces and removes control planes of a downstream cluster: before Pulumi applies a new specification, or after Git
+ * or a tenant has. Their provider would delete a machine that has failed to leave etcd, and never checks the API server of its successor.
  * Each step follows from what runs, so the same call finishes an interrupted rollout, and a call with the earlier
  * specification undoes it.
  * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13: controllers/scale.go;
@@ -26,6 +26,7 @@ import {
   readOwner,
   release,
   trialAnnotation,
+  waitsForUp,
 } from "./control-planes.ts";
 import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
@@ -69,8 +70,14 @@ export async function rollControlPlanes(
 ): Promise<boolean> {
   const { kubectl } = management;
   const owner = await readOwner(kubectl, cluster);
-  // A cluster that has never worked has nothing to lose.
-  if (!owner?.status?.initialized) return true;
+  if (!owner) return true;
+  // A cluster that has never worked has no etcd that a machine could join.
+  if (!owner.status?.initialized) {
+    if (request.wanted || request.replace || !waitsForUp(owner.spec)) return true;
+    throw new Error(
+      `control planes of the cluster ${cluster}: they have not started yet; run \`up\` again when they have, or delete the cluster and create it again`,
+    );
+  }
   const rollout = new Rollout(management, owner, request);
   try {
     await rollout.run();
@@ -80,11 +87,11 @@ export async function rollControlPlanes(
       `control planes of the cluster ${cluster}: ${messageOf(error)}; fix the cause or revert the change, then run \`up\` again`,
     );
   }
-  return release(kubectl, cluster, rollout.wanted.replicas);
+  return release(kubectl, cluster, request.wanted?.replicas);
 }
 
 class Rollout {
-  readonly wanted: ControlPlaneSpec;
+  private readonly wanted: ControlPlaneSpec;
   private readonly kubectl: Kubectl;
   private readonly owner: ControlPlaneObject;
   private readonly cluster: string;
@@ -120,6 +127,8 @@ class Rollout {
     if (await this.steps.reaches(machines)) return false;
     const reason = "this computer does not reach the port 50000 of the control planes";
     const unchecked = "without a snapshot and without the health gate";
+    if (waitsForUp(this.wanted))
+      throw new Error(`${reason} (with \`downstream.controlPlaneUpdates: provider\`, it replaces them ${unchecked})`);
     if (this.options.requireReady)
       throw new Error(`${reason} (with \`rollout.requireReady: false\`, their provider replaces them ${unchecked})`);
     this.options.log(`warning: ${reason} of ${this.cluster}, so their provider replaces them ${unchecked}`);
@@ -127,15 +136,17 @@ class Rollout {
   }
 
   /**
-   * The guard compares specifications, so it misses the machines of an interrupted change that is reverted. These can be
-   * why the cluster does not answer, and the loop over machines then keeps their disks.
+   * The guard of Pulumi's steps compares specifications, so it misses machines that differ from the current one. Those of
+   * an interrupted change can be why the cluster does not answer, and the loop over machines then keeps their disks.
    */
   private async refuseLoss(all: ControlPlane[]): Promise<void> {
     const machines = all.filter((each) => !each.deleting && this.isOld(each) && !each.matches(this.owner.spec));
     const read = () => observe(() => readDownstreamVolumes(this.kubectl, this.cluster));
-    const departure = { machines, cause: "revert of an interrupted change" };
+    const isGoal = waitsForUp(this.owner.spec);
+    const departure = { machines, cause: isGoal ? "change of their settings" : "revert of an interrupted change" };
     const verdict = await departureVerdict(this.cluster, [departure], read, this.request);
-    if (verdict.kind === "refused") throw new Error(verdict.text);
+    if (verdict.kind === "refused" || (verdict.kind === "unknown" && isGoal && !isHeld(this.owner)))
+      throw new Error(verdict.text);
   }
 
   private async saveSnapshot(machines: ControlPlane[]): Promise<void> {

@@ -4,7 +4,7 @@
  * machines match), controllers/taloscontrolplane_controller.go (does nothing for a paused object; `status.initialized`).
  */
 import { isDeepStrictEqual } from "node:util";
-import { orrery } from "../../config/command-name.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listObjects, listType, readObject } from "../clients/kubectl.ts";
@@ -27,7 +27,10 @@ export interface ControlPlaneSpec {
   controlPlaneConfig: { controlplane: object };
 }
 
-export type ControlPlaneObject = NamespacedObject & { spec: ControlPlaneSpec; status?: { initialized?: boolean } };
+export type ControlPlaneObject = NamespacedObject & {
+  spec: ControlPlaneSpec;
+  status?: { initialized?: boolean; version?: string };
+};
 
 export interface ControlPlane extends Machine {
   isOnTrial: boolean;
@@ -80,16 +83,9 @@ export function isHeld({ metadata }: ControlPlaneObject): boolean {
   return metadata.annotations?.[pauseAnnotation] === pausedBy;
 }
 
-/** Returns the names of the clusters whose rollout has not ended. */
-export async function heldClusters(kubectl: Kubectl): Promise<string[]> {
-  const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
-  return owners.filter(isHeld).map(({ metadata }) => metadata.namespace);
-}
-
-/** @param stack of the management cluster */
-export function describeHold(stack: string, cluster: string): string {
-  const next = `run \`${orrery(`up ${stack}`)}\``;
-  return `the replacement of control planes in the downstream cluster ${cluster} has not finished, and their provider is paused; ${next}`;
+/** Returns whether the provider keeps machines that differ from this specification of a TalosControlPlane. */
+export function waitsForUp(spec: unknown): boolean {
+  return valueAt(spec, ["rolloutStrategy", "type"]) === "OnDelete";
 }
 
 /** Pauses the provider. @throws Error if a user or another tool has paused it */
@@ -104,15 +100,16 @@ export async function hold(kubectl: Kubectl, owner: ControlPlaneObject): Promise
 }
 
 /**
- * Ends the pause, unless the provider would then delete a machine. Returns whether it has ended.
- * @param replicas number that the provider must have been given. @default any
+ * Ends the pause, unless the provider would then delete a machine, or add an unchecked one. Returns whether it has ended.
+ * @param replicas number in a specification that the provider must have been given. @default none is expected
  */
 export async function release(kubectl: Kubectl, cluster: string, replicas?: number): Promise<boolean> {
   const owner = await readOwner(kubectl, cluster);
   if (!owner || !isHeld(owner)) return true;
   const { spec } = owner;
   const machines = await readControlPlanes(kubectl, owner);
-  const stays = (machine: ControlPlane): boolean => machine.matches(spec) && !machine.isOnTrial;
+  const keepsOld = replicas === undefined && waitsForUp(spec) && machines.length === spec.replicas;
+  const stays = (machine: ControlPlane): boolean => (keepsOld || machine.matches(spec)) && !machine.isOnTrial;
   if (spec.replicas !== (replicas ?? spec.replicas) || machines.length > spec.replicas || !machines.every(stays))
     return false;
   await setPause(kubectl, owner, null);

@@ -4,7 +4,8 @@ import { throwIfStopped } from "../../machines/tools/run-tool.ts";
 import { pause } from "../../machines/wait.ts";
 import { type Kubectl, kubectlFor } from "../clients/kubectl.ts";
 import { type ControlPlaneRequest, rollControlPlanes } from "./control-plane-rollout.ts";
-import { heldClusters, release } from "./control-planes.ts";
+import { readWaits, type Wait } from "./control-plane-waits.ts";
+import { release } from "./control-planes.ts";
 
 /** Time for Pulumi and Crossplane to apply a specification. */
 const applySeconds = 900;
@@ -33,9 +34,9 @@ export function handOver(kubeconfig: string, cluster: string, replicas: number):
   });
 }
 
-/** Returns the names of the clusters whose rollout has not ended. */
-export function unfinishedRollouts(kubeconfig: string): Promise<string[]> {
-  return use(kubeconfig, heldClusters);
+/** See {@link readWaits}. */
+export function waitsIn(kubeconfig: string, listed: readonly string[]): Promise<Wait[]> {
+  return use(kubeconfig, (kubectl) => readWaits(kubectl, listed));
 }
 
 function use<T>(kubeconfig: string, work: (kubectl: Kubectl) => Promise<T>): Promise<T> {

@@ -25,6 +25,7 @@ import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-
 import { backupArgs } from "./backup-args.ts";
 import { backupStoreOf, secretsOfAddons } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
+import { controlPlaneRound } from "./control-plane-round.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
 import { plannedSystems } from "./planned-systems.ts";
 
@@ -159,6 +160,7 @@ export function downstreamArgs(
     groups,
     proxmox: plan.apiContext.api,
     removal,
+    round: controlPlaneRound(plan),
     secrets,
     kubernetes: platform.kubernetes,
     kubeconfig: talos.kubeconfig,

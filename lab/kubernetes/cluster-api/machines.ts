@@ -32,12 +32,12 @@ export function selectedBy(context: Context, { owner, labels, object }: MachineG
  * @param canCreate whether new machines can be created now
  */
 export function scale(context: Context, group: MachineGroup, canCreate: boolean): void {
-  const { replicas, revision } = group;
+  const { replicas } = group;
   const machines = selectedBy(context, group);
   if (machines.every(([, machine]) => phaseOf(context, machine) === "Running")) auditEtcd(context.world, machines);
   const present = machines.filter(([, { deletingSinceMs }]) => deletingSinceMs === undefined);
-  const current = present.filter(([, machine]) => machine.revision === revision);
-  const old = present.filter(([, machine]) => machine.revision !== revision);
+  const current = present.filter(([, machine]) => !isOutdated(group, machine));
+  const old = present.filter(([, machine]) => isOutdated(group, machine));
   const surge = old.length > 0 ? 1 : 0;
   if (machines.length < replicas + surge && current.length < replicas) {
     if (canCreate) create(context, group);
@@ -51,13 +51,18 @@ export function scale(context: Context, group: MachineGroup, canCreate: boolean)
     const object = context.api.get("cluster.x-k8s.io/v1beta2", "Machine", name, group.object.metadata.namespace);
     return object?.metadata.annotations?.["cluster.x-k8s.io/delete-machine"] !== undefined;
   };
-  const toDelete = old[0] ?? current.find(isChosen) ?? current.at(-1);
+  const toDelete = old[0] ?? current.find(isChosen) ?? current.at(isControlPlane(group) ? 0 : -1);
   if (!toDelete) return;
   const [name, { talos }] = toDelete;
   if (isControlPlane(group)) context.world.record("machine.scale-down", name);
   // The provider deletes the machine even if this fails.
   if (talos && isControlPlane(group)) context.guests?.leave(talos);
   remove(context, name);
+}
+
+/** With `OnDelete`, the provider of control planes treats all machines as current. */
+export function isOutdated({ object, revision }: MachineGroup, machine: MachineState): boolean {
+  return machine.revision !== revision && object.spec.rolloutStrategy?.type !== "OnDelete";
 }
 
 /** etcd must be healthy on all control planes before one of them is removed. */

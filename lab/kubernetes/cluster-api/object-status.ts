@@ -3,7 +3,7 @@ import type { KubernetesObject } from "../../talos/interface.ts";
 import { condition } from "../fields.ts";
 import type { MachineState } from "../state.ts";
 import type { Context, MachineGroup } from "./context.ts";
-import { inNamespace, isControlPlane, isHealthy, isNode, phaseOf, selectedBy } from "./machines.ts";
+import { inNamespace, isControlPlane, isHealthy, isNode, isOutdated, phaseOf, selectedBy } from "./machines.ts";
 
 export function showMachines(context: Context, cluster: string, namespace: string, groups: MachineGroup[]): void {
   const { api, state } = context;
@@ -55,7 +55,7 @@ export function showGroup(context: Context, group: MachineGroup): void {
   const machines = selectedBy(context, group);
   const staying = machines.filter(([, { deletingSinceMs }]) => deletingSinceMs === undefined);
   const ready = staying.filter(([, machine]) => isNode(context, machine));
-  const outdated = machines.some(([, { revision }]) => revision !== group.revision);
+  const outdated = machines.some(([, machine]) => isOutdated(group, machine));
   const settled = machines.length === replicas && staying.length === machines.length && !outdated;
   const observedGeneration = object.metadata.generation;
   if (isControlPlane(group)) {

@@ -78,7 +78,11 @@ function talosControlPlane(object: KubernetesObject): KubernetesObject {
       ...spec,
       replicas: spec.replicas ?? 1,
       version: version.startsWith("v") ? version : `v${version}`,
-      rolloutStrategy: { rollingUpdate: { maxSurge: 1 }, ...spec.rolloutStrategy, type },
+      rolloutStrategy: {
+        ...(type === "RollingUpdate" && { rollingUpdate: { maxSurge: 1 } }),
+        ...spec.rolloutStrategy,
+        type,
+      },
     },
   };
 }

@@ -22,8 +22,13 @@ import {
   tenantCluster,
   tenantClusterDefinition,
 } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { onlyControlPlaneWarnings } from "../../../components/downstream-clusters/only-control-plane.ts";
+import type { Inputs } from "../../../components/downstream-clusters/new-machines.ts";
 import { reservedNameProblems } from "../../../components/downstream-clusters/reserved-names.ts";
+import {
+  hasOtherWriters,
+  providerWarning,
+  withStrategy,
+} from "../../../components/downstream-clusters/rollout-strategy.ts";
 import { snapshotObjects } from "../../../components/downstream-clusters/services/snapshots.ts";
 import { type VyosPlan, vyosCommands } from "../../../components/network/router-vyos.ts";
 import { publishedInstaller } from "../../../components/talos-image/image-names.ts";
@@ -159,9 +164,12 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),
   );
   problems.push(...platform.problems, ...routeProblems(withCapsuleProxy, platform.objects, management));
-  const planned = targets.map((target) =>
-    argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
-  );
+  const earlier = ((hasOtherWriters(downstream) && management.delivered?.()) || []) as readonly Inputs[];
+  const planned = targets
+    .map((target) =>
+      argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
+    )
+    .map((args) => withStrategy(args, apiOf(args.config, downstream) === "tenant-cluster", downstream, earlier));
   problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));
@@ -169,8 +177,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     ...downstreamRollout(config, name),
     allowDataLoss: config.allowDataLoss,
   }));
-  const [base] = planned;
   const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
+  const base = isNeeded && planned[0] ? withStrategy(planned[0], true, downstream, earlier) : undefined;
+  const isUnchecked = !downstream.controlPlaneUpdates && [base, ...planned].some((args) => args?.waitsForUp === false);
   const router = downstreamRouterOf(config, shared);
   const { network } = downstream;
   const free = downstream.crossplane ? unusedAddresses(downstream).map((each) => [each.clusterName, each]) : [];
@@ -196,6 +205,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
           ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),
           ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
           ...(args.config.createdBy === "tenant" ? { isByTenant: true as const } : {}),
+          ...(args.config.infrastructure === "harvester" && downstream.controlPlaneUpdates === "provider"
+            ? { isLeftToProvider: true as const }
+            : {}),
         };
       }),
       services: services.shared,
@@ -204,7 +216,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       templates: machineTemplates(planned, downstream, management),
       platform: [...platform.objects, ...services.apps],
       files: platform.files,
-      interfaces: isNeeded && base ? tenantInterfaces(base, management, downstream) : [],
+      interfaces: base ? tenantInterfaces(base, management, downstream) : [],
       router: vyosCommands(routerPlan),
       routerPlan,
       delivery: downstream.delivery,
@@ -216,7 +228,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         ...platform.warnings,
         ...planned.flatMap(extensionWarnings),
         ...planned.flatMap(talosPlatformWarnings),
-        ...(downstream.delivery === "git" ? planned.flatMap(onlyControlPlaneWarnings) : []),
+        ...(isUnchecked ? [providerWarning] : []),
         ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
         ...targets.flatMap(({ name }) =>
           [

@@ -77,7 +77,7 @@ describe("backups of a downstream cluster that Git manages", function () {
       await site.succeed("status sol");
     }
     const { sol } = await site.succeed("up sol --only");
-    assert.match(sol?.warnings.join("\n") ?? "", /^the cluster media has one control plane, which Git cannot .*$/);
+    assert.deepEqual(sol?.warnings, []);
     assert.ok(find("CronJob.batch/talos-backup/etcd-media"));
     assert.ok(find("ReplicationSource.volsync.backube/default/orrery-backup-files"));
   });

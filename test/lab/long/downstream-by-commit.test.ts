@@ -47,13 +47,15 @@ describe("downstream clusters that Git takes over", () => {
     );
   }
 
+  let release = "stable";
   const both = (workers: unknown) => ({
-    media: { id: 1, workers },
+    media: { id: 1, workers, release },
     games: { id: 3, infrastructure: "harvester", workers },
   });
 
   before(async () => {
     site.edit("shared", (config) => {
+      config.releases.next = { ...config.releases.stable, kubernetes: "1.36.8" };
       const hostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk";
       config.routers = {
         vyos01: { host: "10.0.0.1", hostKey, interface: "eth1", dhcp: { nameServers: ["10.0.0.1"] } },
@@ -96,6 +98,49 @@ describe("downstream clusters that Git takes over", () => {
     assert.deepEqual(machines(), [2, 2]);
     for (const name of ["media", "games"]) assert.ok(objects(name).includes("DaemonSet.apps/kube-system/cilium"), name);
     await assertUpChangesNothing();
+  });
+
+  const names = (): string[] =>
+    objects()
+      .flatMap((key) => /^Machine\.cluster\.x-k8s\.io\/media\/(.*)/.exec(key)?.[1] ?? [])
+      .sort();
+  const status = async (): Promise<string> => String((await site.succeed("status sol")).sol?.warnings);
+  const up = async () =>
+    (await site.run("up sol --only", undefined, { skipUpToDate: true, previewFirst: false })).stacks[0];
+
+  it("keep their control plane if a commit has a wrong flag of the API server", async () => {
+    const planes = () => names().filter((name) => name.includes("control-plane"));
+    const old = planes();
+    const patches = [{ cluster: { apiServer: { extraArgs: { "event-tll": "2h" } } } }];
+    await commit({ ...both(1), media: { ...both(1).media, patches } });
+    assert.match(JSON.stringify((await up())?.failure), /does not work: the API server on .*it was removed/);
+    assert.match(await status(), /cluster media waits for `up` \(change of their settings\)/);
+    await commit(both(1));
+    assert.deepEqual(planes(), old);
+    assert.doesNotMatch(await status(), /control planes/);
+  });
+
+  it("are upgraded by the first `up` after the commit, although no stack file has changed since the last one", async () => {
+    const old = names();
+    release = "next";
+    site.edit("sol", (config) => Object.assign(config.downstream as object, { clusters: both(1) }));
+    assert.equal((await up())?.failure, undefined);
+    await commit(both(1));
+    assert.deepEqual(names(), old, "the workers wait too");
+    const { stacks } = await site.run("preview sol --only", undefined, { skipUpToDate: true });
+    assert.match(
+      String(stacks[0]?.warnings),
+      /media replaces machines, one at a time: media-control-plane-\w+ \(Kubernetes v1.35.12 -> v1.36.8\)/,
+    );
+    const mark = site.mark();
+    assert.equal((await up())?.failure, undefined);
+    await site.pass(1200);
+    assert.deepEqual(
+      names().filter((name) => old.includes(name)),
+      [],
+    );
+    assert.deepEqual([machines(), site.recordsSince(mark, "machine.scale-down")], [[2, 2], []]);
+    assert.equal((await up())?.upToDate, true);
   });
 
   it("are scaled by a commit", async () => {

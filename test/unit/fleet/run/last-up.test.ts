@@ -103,11 +103,14 @@ describe("fleet/last-up", () => {
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
     for (const file of [
       "catalogue/charts/archive.ts",
+      "components/downstream-clusters/rollout-strategy.ts",
       "config/default-time-servers.ts",
       "fleet/engine/stack-secrets.ts",
+      "fleet/picture/cluster-files.ts",
       "machines/proxmox/credentials.ts",
       "machines/tools/checksums.ts",
       "operations/backup/data/step-record.ts",
+      "operations/downstream/rollout-steps.ts",
       "operations/downstream/saved-keys.ts",
       "stacks/names.ts",
     ]) {

@@ -1,0 +1,45 @@
+/** Finds the control planes that wait for `up`. No state shows them, because Git and tenants change their objects. */
+import { orrery } from "../../config/command-name.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
+import { type Kubectl, listType } from "../clients/kubectl.ts";
+import type { NamespacedObject } from "../clients/objects.ts";
+import { type ControlPlaneObject, isHeld, readControlPlanes, waitsForUp } from "./control-planes.ts";
+import type { Departure } from "./machine-loss.ts";
+import { pauseOf, readClusters } from "./pause.ts";
+import { tenantType } from "./tenant-clusters.ts";
+
+export interface Wait extends Departure {
+  cluster: string;
+  /** Whether an earlier `up` has begun the replacement. */
+  isUnfinished: boolean;
+}
+
+/** @param listed clusters of the stack file. Any other belongs to Orrery only if it has a `TenantCluster`. */
+export async function readWaits(kubectl: Kubectl, listed: readonly string[]): Promise<Wait[]> {
+  const isOwn = async (cluster: string): Promise<boolean> =>
+    listed.includes(cluster) ||
+    (await listType<NamespacedObject>(kubectl, tenantType)).some(({ metadata }) => metadata.name === cluster);
+  const waitOf = async (owner: ControlPlaneObject): Promise<Wait[]> => {
+    const { metadata, spec, status } = owner;
+    const [cluster, isUnfinished] = [metadata.namespace, isHeld(owner)];
+    if (metadata.deletionTimestamp || !(isUnfinished || waitsForUp(spec))) return [];
+    const machines = (await readControlPlanes(kubectl, owner)).filter((each) => !each.deleting && !each.matches(spec));
+    const { version = spec.version } = status ?? {};
+    const cause = version === spec.version ? "change of their settings" : `Kubernetes ${version} -> ${spec.version}`;
+    const waits =
+      isUnfinished ||
+      (machines.length > 0 && (await isOwn(cluster)) && !pauseOf((await readClusters(kubectl)).get(cluster)));
+    return waits ? [{ cluster, machines, cause, isUnfinished }] : [];
+  };
+  const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
+  return (await Promise.all(owners.map(waitOf))).flat();
+}
+
+/** @param stack of the management cluster */
+export function describeWait(stack: string, { cluster, cause, isUnfinished }: Wait): string {
+  const workers = cause.startsWith("Kubernetes") ? ", and the cluster gets no new workers until then" : "";
+  const state = isUnfinished
+    ? "has not finished, and their provider is paused"
+    : `waits for \`up\` (${cause})${workers}`;
+  return `the replacement of control planes in the downstream cluster ${cluster} ${state}; run \`${orrery(`up ${stack}`)}\``;
+}
