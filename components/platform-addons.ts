@@ -8,7 +8,9 @@ import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
+import { inputsOfObject } from "../catalogue/delivery/new-definitions.ts";
 import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
+import { type ReleaseOptions, withResetProfiles } from "../catalogue/delivery/release-options.ts";
 import { isKeptNamespace, namespacesOf } from "../catalogue/plan/namespaces.ts";
 import { entryOf } from "../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../config/schema-tree.ts";
@@ -51,6 +53,10 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
   startedCharts?: Readonly<Record<string, string>>;
+  /** Options of the deployed Helm releases, by add-on. @default none */
+  releases?: ReadonlyMap<string, ReleaseOptions>;
+  /** Inputs of the deployed Kubernetes resources, by name. @default none */
+  storedInputs?: ReadonlyMap<string, Record<string, unknown>>;
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }
@@ -265,6 +271,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
         maxHistory: 3,
         // Adopts objects of other deliveries; otherwise Helm refuses to install over them.
         takeOwnership: true,
+        ...this.args.releases?.get(addon.name)?.inputs,
       },
       { ...this.opts, dependsOn, hooks: this.hooks.direct },
     );
@@ -273,7 +280,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
   /** Creates the engine's objects in order. Dependent add-ons wait for the last one to be ready. */
   private createHanded(addon: AddonPlan, { objects, waitFor }: EngineObjects, dependsOn: Dependency[]) {
     const made: pulumi.Resource[] = [];
-    for (const [index, object] of objects.entries()) {
+    for (const [index, object] of withResetProfiles(objects, this.args.storedInputs).entries()) {
       const name = `${this.name}-${addon.name}-${object.kind.toLowerCase()}`;
       const opts = { ...this.opts, dependsOn: [...dependsOn, ...made] };
       if (index < objects.length - 1) {
@@ -309,11 +316,16 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const { kind, metadata } = object;
     const { name, namespace = addon.namespace.name } = metadata;
     const resource = objectResourceName(this.name, addon, object);
-    const made = new KubernetesResource(resource, object, {
-      ...this.opts,
-      hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource),
-      dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
-    });
+    const { addons, storedInputs: stored = new Map() } = this.args;
+    const made = new KubernetesResource(
+      resource,
+      inputsOfObject(object, addon, { cluster: this.name, addons, stored }),
+      {
+        ...this.opts,
+        hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource),
+        dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
+      },
+    );
     // Later objects of the add-on can be in this namespace.
     if (kind === "Namespace") this.namespaces.set(name, made);
     return made;

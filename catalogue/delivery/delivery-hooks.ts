@@ -25,6 +25,7 @@ import {
   protectFromUninstall,
   type ReleasePlace,
   removeRecords,
+  requireRelease,
   restoreRecords,
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
@@ -135,6 +136,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const recover = hook("recover", async ({ oldInputs, newInputs }, config) => {
     const place = placeOfRelease(newInputs, config);
     await endInterrupted(place);
+    await requireRelease(place, "upgrade");
     const [before, after] = [oldInputs, newInputs] as [ChartInputs, ChartInputs];
     if (before.chart === after.chart) return;
     if (entryOf(place.name)?.definitions) return updateChartDefinitions(newInputs, config);
@@ -162,6 +164,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const isKept = catalogue().some((addon) => addon.name === place.name && addon.keptBy !== undefined);
     if (delivery === undefined)
       await (isKept ? protectFromUninstall(place, isLeftToHelm(place)) : revertProtection(place));
+    if (delivery === undefined) await requireRelease(place, "uninstall");
     if (isReinstalled(place)) await protectFromUninstall(place, true);
     if (delivery !== undefined && delivery !== "direct") {
       // Flux may be reconciling the release, and would reinstall it after it was uninstalled.

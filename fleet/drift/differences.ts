@@ -2,7 +2,9 @@
  * Tells changes of the stack files that are not deployed yet from drift. A preview without a refresh only compares the
  * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery.
  */
-import { isRepairStep } from "../../facts/urn.ts";
+
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, isRepairStep } from "../../facts/urn.ts";
 import { labelOf } from "../progress/labels.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 
@@ -25,11 +27,19 @@ export function differencesOf(
   if (comparison?.after.release && !comparison.before.release && unchangedResources === 0)
     return [{ text: "is not deployed", parts: ["stack"] }];
   if (changes.length === 0) return [{ text: "`up` has not finished, or would change the stack's outputs", parts: [] }];
-  return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) => ({
+  return changes.map(({ urn, operation, properties, effect = describeProperties(urn, properties) }) => ({
     text: [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
     parts: [operation, ...properties, ...(paths?.get(urn) ?? [])].map((part) => `${urn} ${part}`),
     isRepair: isRepairStep(urn),
   }));
+}
+
+/** A new description makes Pulumi upgrade a Helm release whose newest revision is wrong. */
+function describeProperties(urn: string, properties: readonly string[]): string {
+  const isRepaired = fullTypeOf(urn) === types.helmRelease && properties.includes("description");
+  return isRepaired
+    ? "its Helm release has other values, is unfinished, or was changed with helm"
+    : properties.join(", ");
 }
 
 /** Returns the differences of a refreshed preview that one without a refresh explains completely. */

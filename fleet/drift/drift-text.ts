@@ -6,6 +6,7 @@ import type { Drift } from "./find-drift.ts";
 const titles: Record<keyof Drift, string> = {
   conditions: "Conditions",
   failures: "Not checked",
+  unseen: "Not checked in downstream clusters",
   drift: "Drift",
   health: "Health",
   undeployed: "Not deployed yet",

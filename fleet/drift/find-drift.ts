@@ -27,6 +27,8 @@ export interface Drift {
   drift: string[];
   /** The entries of `drift` that are only changes of the stack files, and wait for an `up`. Absent if there are none. */
   undeployed?: string[];
+  /** Why charts of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
+  unseen?: string[];
   /** Certificates that expire within 60 days. */
   certificates: string[];
   newerVersions: string[];
@@ -44,7 +46,9 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const differences = new Map<string, Difference[]>();
   const afterStack = async (run: StackRun) => {
-    if (run.outcome.result === "planned") differences.set(run.stack, differencesIn(run));
+    const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
+    if (isPlanned) differences.set(run.stack, differencesIn(run));
+    addCharts(run, found);
     const { releases } = run.fleet.selection.files.shared;
     found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
@@ -79,6 +83,13 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const health = await readHealth({ ...request, stacks }, options);
   if (health.length > 0) found.health = health;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
+}
+
+function addCharts({ stack, chartDrift }: StackRun, found: Drift): void {
+  const { findings = [], failures = [], unseen = [] } = chartDrift ?? {};
+  found.drift.push(...findings.map(({ text }) => `${stack}: ${text}`));
+  found.failures.push(...failures.map((text) => `${stack}: ${text}`));
+  for (const text of unseen) found.unseen = [...(found.unseen ?? []), `${stack}: ${text}`];
 }
 
 /** Previews the stacks with differences again, without a refresh. If that fails, their differences count as drift. */

@@ -131,6 +131,7 @@ function sectionOf({ outcome, review }: Reviewed, linesPerChart: number): string
     if (key === "versions" && review.unknown.length > 0)
       parts.push("**Nodes that may reboot**", item(review.unknown.join(", ")));
   }
+  if (outcome.restores) parts.push("**Objects that `up --refresh` restores**", outcome.restores.map(item).join("\n"));
   const upgrade = outcome[reported]?.upgrade;
   if (upgrade) parts.push("**Steps of the upgrade**", codeBlock(upgradeLines(upgrade).join("\n")));
   return parts.join("\n\n");

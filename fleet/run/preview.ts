@@ -16,6 +16,7 @@ import { reported } from "../summary/outcome.ts";
 import { isUpToDate } from "./last-up.ts";
 import { addOverrides } from "./overrides.ts";
 import { unrefreshedUrns } from "./refresh.ts";
+import { planRestores } from "./restore-charts.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
 import { addVerdicts, hasRefusedPlan } from "./verdicts.ts";
@@ -54,6 +55,7 @@ export async function preview(run: StackRun): Promise<void> {
   });
   addPlan(run, stack);
   outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
+  if (request.refresh) await planRestores(run, stack);
   if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
 }
 

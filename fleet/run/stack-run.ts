@@ -47,6 +47,8 @@ export class StackRun {
   earlierChanges: Change[] = [];
   /** Resources that a refresh must skip, and the warnings that say why. @default none */
   unreadable?: { urns: string[]; warnings: string[] };
+  /** Only after a preview with `--refresh`. */
+  chartDrift?: { findings: { text: string }[]; failures: string[]; unseen: string[] };
 
   constructor(stack: string, fleet: FleetRun) {
     this.stack = stack;

@@ -37,6 +37,7 @@ import { reportPausedApplications } from "./paused-applications.ts";
 import { addPlatform } from "./platform.ts";
 import { previewStack } from "./preview.ts";
 import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts";
+import { withRestoredCharts } from "./restore-charts.ts";
 import { runningRelease } from "./running-versions.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
@@ -166,7 +167,9 @@ async function deploy(run: StackRun, stack: EngineStack): Promise<StackOutputs> 
   await confirmDeployment(run, stack);
   await clearLastUp(run, stack);
   run.touched = true;
-  const outputs = await upWithRetry(run, stack, run.begin("deploying", run.tracker.resources));
+  const outputs = await withRestoredCharts(run, stack, () =>
+    upWithRetry(run, stack, run.begin("deploying", run.tracker.resources)),
+  );
   run.clearEarlierWarnings();
   report(run);
   return outputs;
@@ -216,7 +219,7 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
 
 function report({ outcome, tracker }: StackRun): void {
   outcome.unchangedResources = tracker.unchangedResources;
-  outcome.result = tracker.unchanged && outcome.leftToGit.length === 0 ? "unchanged" : "changed";
+  outcome.result = tracker.unchanged && outcome.leftToGit.length === 0 && !outcome.restores ? "unchanged" : "changed";
 }
 
 /** Returns the URNs of the VMs of a cluster's nodes, and of their firewalls. */

@@ -42,6 +42,8 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${labelOf(urn)}`);
   for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${labelOf(urn)}`);
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
+  for (const text of stack.restores ?? [])
+    lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
   lines.push(...renderMoves(stack.moves, hasPlan(stack)));
   lines.push(...warningLines(stack, outcome.stacks), ...upgradeSteps(stack));
   lines.push(...chartVersionLines(stack));

@@ -51,6 +51,8 @@ export interface StackOutcome {
   cleared: string[];
   /** Resources that were removed from the state, or will be in a preview, because only Git manages them now. */
   leftToGit: string[];
+  /** Deleted and edited objects of charts that `up --refresh` restores. Absent if there are none. */
+  restores?: string[];
   /** @deprecated Use `leftToGit`. */
   readonly letGo: string[];
   moves: Move[];
@@ -103,8 +105,10 @@ export function emptyOutcome(stack: string): StackOutcome {
 }
 
 /** Summarizes the changes of a stack. Without any, only its outputs have changed. */
-export function describeChanges({ changes, leftToGit, result }: StackOutcome): string {
-  return changes.length + leftToGit.length > 0 ? countChanges(changes, result === "planned") : "new outputs";
+export function describeChanges({ changes, leftToGit, result, restores = [] }: StackOutcome): string {
+  const counts = changes.length + leftToGit.length > 0 ? [countChanges(changes, result === "planned")] : [];
+  if (restores.length > 0) counts.push(`${restores.length} ${result === "planned" ? "to restore" : "restored"}`);
+  return counts.join(", ") || "new outputs";
 }
 
 /** Summarizes changes: `3 created, 1 updated`. */

@@ -8,6 +8,8 @@
  * (user agent `pulumi-kubernetes/...`; the API server names the field manager after it).
  */
 import { gunzipSync, gzipSync } from "node:zlib";
+import { cli, orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { failedWith } from "../clients/errors.ts";
 import { fieldManager, type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
 
@@ -97,6 +99,19 @@ export async function revertProtection(place: ReleasePlace): Promise<void> {
     // Helm refuses to uninstall a release without records.
     if (added.length === 0 || added.length === records.length) return;
     await kubectl("delete", "secrets", "--namespace", place.namespace, "--selector", selected);
+  });
+}
+
+/** @throws Error with the next step if a user has uninstalled the release or deleted its records, so that Helm would fail */
+export async function requireRelease(place: ReleasePlace, purpose: "upgrade" | "uninstall"): Promise<void> {
+  await withRelease(place, purpose, async (kubectl) => {
+    const labels = (await recordsOf(kubectl, place)).map(({ metadata }) => metadata.labels);
+    const [newest] = labels.sort((a, b) => Number(b.version) - Number(a.version));
+    const refresh = `\`${orrery(`up ${hintedStack()} --refresh`)}\``;
+    if (!newest) throw new Error(`it was uninstalled, or its records were deleted; run ${refresh}`);
+    if (purpose === "uninstall" || !newest.status?.startsWith("uninstall")) return;
+    const remove = `${cli("kubectl")} delete secrets --namespace ${place.namespace} --selector ${selector(place.name)}`;
+    throw new Error(`it was uninstalled; delete its history with \`${remove}\`, then run ${refresh}`);
   });
 }
 

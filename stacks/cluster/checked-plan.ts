@@ -1,6 +1,7 @@
 /** Plans a cluster and checks the plan against what runs. */
 
 import * as pulumi from "@pulumi/pulumi";
+import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
@@ -32,6 +33,7 @@ import { readSharedSecrets } from "../read/shared-facts.ts";
 import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
 import { checkPlan, type RunKind } from "./plan-checks.ts";
+import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -41,6 +43,7 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
   canaries?: PlannedCanaries;
+  releases?: ReadonlyMap<string, ReleaseOptions>;
   /** Whether a release waits that changes nothing on the canaries. @default false */
   isReleasePaused?: true;
   /** Keys that `publicKey` has had. @default none */
@@ -86,7 +89,8 @@ export async function checkedPlan(
   for (const warning of warnings) hookLog("warn")(warning.text, warning);
   const staged = heldCharts ? await planWith({ ...compared, heldCharts }) : wanted;
   const plan = await withKeptNamespaces(staged, deployed, kind);
-  const found = { deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
+  const releases = await plannedReleases(plan, deployed, kind === "up" && args.isRefreshed);
+  const found = { releases, deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
   await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
   const history = historyIn(clusterOutputsIn(args.apiContext.state));
   const retiredKeys = destroying ? [] : await checkRetiredKeys(stack, history, bucketOf(plan.config), reference);
@@ -99,6 +103,7 @@ export async function checkedPlan(
     published,
     canaries,
     isReleasePaused: pause?.isIdle,
+    releases,
     retiredKeys,
     secrets: readSecrets(expectedSecrets(plan), stack, inherited),
   };

@@ -2,7 +2,9 @@
 
 import { join } from "node:path";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { withResetProfiles } from "../../catalogue/delivery/release-options.ts";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
+import { storedInputs } from "../../catalogue/delivery/stored-inputs.ts";
 import type { RolloutArgs } from "../../components/downstream-clusters/control-plane-hooks.ts";
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
@@ -128,6 +130,8 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     stored: storedObjects(plan.deployed, types.platformAddons, types.downstreamClusters),
     namespaceOf: plan.deployed.namespaceOf,
     startedCharts: startedCharts(plan, plan.deployed),
+    releases: plan.releases,
+    storedInputs: storedInputs(plan.deployed),
     ciliumObjects: plan.deployed.ciliumObjects,
     backups: backupArgs(plan, talos),
     folder,
@@ -157,6 +161,7 @@ export function downstreamArgs(
   if (!downstream) return undefined;
   return {
     ...downstream,
+    platform: withResetProfiles(downstream.platform, storedInputs(plan.deployed)),
     groups,
     proxmox: plan.apiContext.api,
     removal,

@@ -218,9 +218,8 @@ describe("the causes of broken add-ons on real Talos", () => {
 
   it("include a deleted workload", async () => {
     await kubectl("delete deployment web --namespace=large");
-    await shows(/large\/web: it does not exist\nnext: .*addons.large.timeoutSeconds/);
-    cluster.edit((config) => Object.assign(config.addons.large, { timeoutSeconds: 601 }));
-    await cluster.succeed("up luna --only");
+    await shows(/large\/web: it does not exist\nnext: .*up luna --refresh/);
+    await cluster.succeed("up luna --only --refresh");
     await shows();
   });
 

@@ -1,6 +1,6 @@
 /** The next step for a reason. The patterns match the words of Kubernetes, registries and Git, and of no single add-on. */
 import { cli, orrery, stackFileCommand } from "../../../config/command-name.ts";
-import { hintedStack } from "../../../config/hint-context.ts";
+import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import { typeOf } from "./lists.ts";
 import { isOfEngine } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
@@ -71,9 +71,10 @@ export function deployAgain({ fromGit }: ExpectedAddon): string {
   return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
 }
 
-/** A refresh only reads Helm's record, so it takes an upgrade of the release to create a deleted workload again. */
-export function applyChartAgain({ name, delivery }: ExpectedAddon): string {
-  if (delivery !== "direct")
-    return `check that ${delivery} runs; a change of the add-on's values makes it apply the chart again`;
+/** Returns the step for a chart whose objects or values differ from the stack file. */
+export function applyChartAgain({ name, delivery }: Pick<ExpectedAddon, "name" | "delivery">): string {
+  if (delivery === "argocd") return "check that argocd runs, and that the add-on's Application is not paused";
+  if (!hasArguments()) return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
+  // Only Pulumi deploys such a cluster, and it does not tell the program about a refresh.
   return `to apply the chart again, set \`addons.${name}.timeoutSeconds\` to a new value, such as 601, and run \`${orrery(`up ${hintedStack()}`)}\``;
 }

@@ -1,0 +1,70 @@
+/**
+ * Allows a custom resource to use a field that the same run adds to its definition. In a preview, the provider would try
+ * the object against the old definition. It skips that dry run for an object with an unknown value.
+ * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`Create`, `Update`).
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { valueAt } from "../../config/schema-tree.ts";
+import { annotated } from "../../facts/annotated.ts";
+import { groupOf } from "../../facts/facts.ts";
+import { isBuiltIn, isDefinition } from "../../operations/charts/manifest.ts";
+import type { AddonPlan, KubernetesObject, Values } from "../addon.ts";
+import { archivePath } from "../charts/archive.ts";
+import { entryOf } from "../versions/upgrade-rules.ts";
+import { objectResourceName } from "./object-names.ts";
+import { chartVersionIn } from "./release-inputs.ts";
+import { hasSameValues } from "./stored-inputs.ts";
+
+export interface DeployedAddons {
+  cluster: string;
+  addons: readonly AddonPlan[];
+  /** Inputs of the deployed resources, by name. */
+  stored: ReadonlyMap<string, Values>;
+}
+
+/** Returns the inputs of an add-on's object. Only in a preview can they differ from the object. */
+export function inputsOfObject(object: KubernetesObject, addon: AddonPlan, platform: DeployedAddons): KubernetesObject {
+  if (!pulumi.runtime.isDryRun() || !awaitsDefinition(object, addon, platform)) return object;
+  return annotated(object, { "orrery/validated-after-crd-update": pulumi.runtime.unknownValue });
+}
+
+/** Returns whether the run changes an object, and can change its definition before that. */
+export function awaitsDefinition(object: KubernetesObject, addon: AddonPlan, platform: DeployedAddons): boolean {
+  const { cluster, addons, stored } = platform;
+  const storedOf = (owner: AddonPlan, each: KubernetesObject): Values | undefined =>
+    stored.get(objectResourceName(cluster, owner, each));
+  if (isBuiltIn(object) || hasSameContent(storedOf(addon, object), object)) return false;
+  const group = groupOf(object.apiVersion);
+  // The loop also visits the add-ons that it adds.
+  const earlier = new Set([addon]);
+  for (const each of earlier) {
+    const isRedefined = [...each.objectsBefore, ...each.objects].some((other) => {
+      const before = isDefinition(other) && valueAt(other.spec, ["group"]) === group && storedOf(each, other);
+      return before && !hasSameContent(before, other);
+    });
+    if (isRedefined || (canDefine(each, group) && hasNewChart(each, platform))) return true;
+    for (const other of addons) if (each.after.includes(other.name)) earlier.add(other);
+  }
+  return false;
+}
+
+/** The provider adds to the metadata. */
+function hasSameContent(before: Values | undefined, object: KubernetesObject): boolean {
+  return hasSameValues({ ...before, metadata: null }, { ...object, metadata: null });
+}
+
+/** An add-on that does not list its definitions can have any. */
+function canDefine({ name }: AddonPlan, group: string): boolean {
+  const definitions = entryOf(name)?.definitions;
+  return !definitions || Object.keys(definitions).map(groupOf).includes(group);
+}
+
+function hasNewChart({ name, chart }: AddonPlan, { cluster, stored }: DeployedAddons): boolean {
+  if (!chart) return false;
+  const release = stored.get(`${cluster}-${name}`);
+  if (release) return release.chart !== archivePath(chart);
+  return ["application", "helmrelease", "ocirepository", "clusterprofile"].some((kind) => {
+    const version = chartVersionIn(stored.get(`${cluster}-${name}-${kind}`) ?? {});
+    return version !== undefined && version.replace(/^v/, "") !== chart.version.replace(/^v/, "");
+  });
+}

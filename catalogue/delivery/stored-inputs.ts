@@ -1,0 +1,19 @@
+/** Compares planned Kubernetes resources with the inputs that the provider has stored among their outputs. */
+import { isDeepStrictEqual } from "node:util";
+import { leavesOf } from "../../config/leaves.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { isOfFamily } from "../../facts/resource-types.ts";
+import type { Values } from "../addon.ts";
+
+/** Returns the inputs by the name of the resource. They can contain secrets. */
+export function storedInputs({ resources }: Pick<Deployed, "resources">): Map<string, Values> {
+  const own = (resources?.() ?? []).filter(({ type }) => isOfFamily(type, "kubernetes"));
+  return new Map(own.map(({ name, outputs }) => [name, (outputs.__inputs ?? outputs) as Values]));
+}
+
+/** Ignores null and empty maps, which Pulumi does not always store. */
+export function hasSameValues(one: unknown, other: unknown): boolean {
+  const flat = (tree: unknown): Map<string, unknown> =>
+    new Map(leavesOf(tree).flatMap(({ path, leaf }) => (leaf == null ? [] : [[JSON.stringify(path), leaf]])));
+  return isDeepStrictEqual(flat(one), flat(other));
+}
