@@ -8,6 +8,7 @@ import {
   endInterrupted,
   protectFromUninstall,
   removeRecords,
+  requireRelease,
   restoreRecords,
 } from "../../../../operations/addons/helm-records.ts";
 import { patchObject } from "../../../../operations/clients/kubectl.ts";
@@ -126,6 +127,20 @@ describe("Helm's release records", () => {
       /^Error: cannot prepare the move of the Helm release apps\/web: .*already exists$/,
     );
     assert.equal(kubectl.commands.filter((command) => command.startsWith("create ")).length, 5);
+  });
+
+  it("lead to the next step after `helm uninstall`", async () => {
+    knowing();
+    await assert.rejects(requireRelease(web, "uninstall"), /or its records were deleted; run .* --refresh/);
+    const uninstalled = recordOf(release, { name: "web" }, 9, "uninstalled");
+    knowing(uninstalled);
+    await requireRelease(web, "uninstall");
+    await assert.rejects(
+      requireRelease(web, "upgrade"),
+      /delete secrets --namespace apps --selector owner=helm,name=web`/,
+    );
+    knowing(uninstalled, recordOf(release, { name: "web" }, 10, "failed"));
+    await requireRelease(web, "upgrade");
   });
 
   describe("of interrupted operations", () => {
