@@ -6,6 +6,7 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
+import { aboutStack } from "../config/hint-context.ts";
 import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import type { ProxmoxApi } from "../machines/proxmox/api.ts";
@@ -16,7 +17,12 @@ import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { endsWithEngine } from "../operations/hooks/ends-with-engine.ts";
 import { hookLog, progressLog, resourceHook, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { type AutoscalerPlan, chartOfAutoscaler } from "./downstream-clusters/autoscaler.ts";
-import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cluster-plan.ts";
+import {
+  type DownstreamObjects,
+  type DownstreamPlan,
+  definesMachines,
+  machineOwners,
+} from "./downstream-clusters/cluster-plan.ts";
 import { machinesDigest } from "./downstream-clusters/control-plane-hooks.ts";
 import { DataSteps, type DataStepsArgs } from "./downstream-clusters/data-steps.ts";
 import type { RemovalHooks } from "./downstream-clusters/deletion-hooks.ts";
@@ -26,8 +32,6 @@ import { deletedInBackground } from "./downstream-clusters/removed-pools.ts";
 import { SavedKeys, type SavedKeysArgs } from "./downstream-clusters/saved-keys.ts";
 import { servicesNamespace } from "./downstream-clusters/services/objects.ts";
 import { type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
-
-const machineOwners = ["TalosControlPlane", "MachineDeployment", "TenantCluster"];
 
 export interface DownstreamClustersArgs
   extends DownstreamObjects,
@@ -274,10 +278,13 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   }
 
   /** Creates the resources that work with a cluster's objects, regardless of which tool has applied them. */
-  private createHelpers({ name, autoscaler, replace }: DownstreamPlan, dependsOn: pulumi.Resource[]): void {
+  private createHelpers({ name, autoscaler, replace, drains }: DownstreamPlan, dependsOn: pulumi.Resource[]): void {
     if (autoscaler) this.createAutoscaler(autoscaler, dependsOn);
     if (!replace) return;
-    const environment = { ORRERY_REPLACE: JSON.stringify(replace), ORRERY_KUBECONFIG: this.args.kubeconfig };
+    const environment = {
+      ORRERY_REPLACE: JSON.stringify({ ...replace, drains }),
+      ORRERY_KUBECONFIG: this.args.kubeconfig,
+    };
     const command = new Command(
       `${this.name}-${name}-replace`,
       { create: replaceProgram, environment, addPreviousOutputInEnv: false },
@@ -313,7 +320,9 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   ): KubernetesResource {
     const { kind, metadata } = object;
     const name = `${this.name}-${kind.toLowerCase()}-${metadata.name}`;
+    const plan = this.args.clusters.find((each) => each.name === metadata.namespace);
     const resource = new KubernetesResource(name, object, {
+      ...(plan?.isParked && definesMachines(object) ? { ignoreChanges: ["metadata", "spec"] } : {}),
       ...this.opts,
       hooks: this.args.removal.object,
       ...opts,
@@ -328,6 +337,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
         String(metadata.namespace),
         resource,
         dependsOn,
+        plan?.drains,
       );
     return resource;
   }
@@ -339,6 +349,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     cluster: string,
     resource: pulumi.Resource,
     dependsOn: pulumi.Resource[],
+    drains?: DownstreamPlan["drains"],
   ): void {
     if (pulumi.runtime.isDryRun()) return;
     const [log, warn] = [progressLog(), hookLog("warn", this)];
@@ -346,9 +357,17 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     const show = endsWithEngine(async () => {
       await whenRegistered(dependsOn);
       const kubeconfig = await whenKnown(this.args.kubeconfig);
-      await reportMachines(kubeconfig, cluster, whenRegistered([resource]), (text) => log(text, urn), undefined, warn);
+      await reportMachines(
+        kubeconfig,
+        cluster,
+        whenRegistered([resource]),
+        (text) => log(text, urn),
+        undefined,
+        warn,
+        drains,
+      );
     });
     // The engine reports the failure of a dependency.
-    show().catch(() => undefined);
+    aboutStack({ name: `${pulumi.getStack()}/${cluster}`, hasArguments: false }, show).catch(() => undefined);
   }
 }

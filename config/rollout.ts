@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { healthCheck } from "./health-check.ts";
+import { hintedStack } from "./hint-context.ts";
 
 export const rolloutSchema = z.strictObject({
   /**
@@ -65,9 +66,9 @@ export const downstreamRolloutSchema = z.strictObject({
   drainTimeoutSeconds: shape.drainTimeoutSeconds.unwrap().optional(),
   /** Disruption budgets whose pods a drain deletes if it cannot evict them. @default the management cluster's */
   overrideBudgets: shape.overrideBudgets,
-  /** Objects in this cluster that must be healthy before a node reboots or a control plane leaves. @default none */
+  /** Objects in this cluster that must be healthy before `reboot` interrupts a node. @default none */
   healthChecks: shape.healthChecks.unwrap().optional(),
-  /** Waits for all copies of Ceph and Longhorn before the same steps. @default the management cluster's */
+  /** Makes `reboot` wait for all copies of Ceph and Longhorn. @default the management cluster's */
   storageChecks: shape.storageChecks.unwrap().optional(),
   /** Drivers whose volumes survive when a machine is deleted. @default the management cluster's */
   trustedVolumeDrivers: shape.trustedVolumeDrivers,
@@ -88,4 +89,10 @@ export interface RolloutSource {
 export function downstreamRollout(management: RolloutSource | undefined, cluster: string): Rollout {
   const { workersAtOnce: _count, canaries: _nodes, healthChecks: _objects, ...inherited } = management?.rollout ?? {};
   return { ...rolloutSchema.parse({}), ...inherited, ...management?.downstream?.clusters[cluster]?.rollout };
+}
+
+/** Quotes a setting of `rollout` for a hint, with its path for the cluster that the hint is about. */
+export function rolloutSetting(setting: string): string {
+  const [, cluster] = hintedStack().split("/");
+  return `\`${cluster ? `downstream.clusters.${cluster}.` : ""}rollout.${setting}\``;
 }

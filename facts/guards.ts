@@ -93,6 +93,7 @@ export const guardGroups = {
     "left-in-git": warns("a change that Argo CD or Flux would revert from Git"),
     "taken-back": warns("taking back a downstream cluster that Argo CD or Flux can still delete"),
     "second-cluster": warns("a downstream cluster whose VMs already exist"),
+    "downstream-outage": warns("a change of downstream machines whose cluster or host does not answer"),
     "downstream-machines": warns("the deletion of a downstream machine with the only copy of a volume"),
     "downstream-deletion": warns("the deletion of a downstream cluster that is paused or still in Git"),
     "downstream-namespace": warns("the deletion of a namespace with machines or volumes"),
@@ -150,10 +151,10 @@ export const guards: Record<GuardName, GuardEntry> = Object.assign({}, ...Object
 /** Receives `{ guard, verdict }` for each decision. The tests use it to confirm that a guard has run. */
 export const decisions = channel("orrery:guard");
 
-/** Returns a verdict with the name of the guard that has decided it. */
+/** Returns a verdict with the name of the guard that has decided it first. */
 export function decided(guard: GuardName, verdict: Verdict): Verdict {
   decisions.publish({ guard, verdict });
-  return verdict.kind === "allowed" ? verdict : { ...verdict, guard };
+  return verdict.kind === "allowed" ? verdict : { guard, ...verdict };
 }
 
 /**

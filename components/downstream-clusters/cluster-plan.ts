@@ -31,6 +31,10 @@ export interface DownstreamPlan {
   /** Its namespace and autoscaler, if Git manages them. Pulumi then creates nothing for the cluster. */
   fromGit?: KubernetesObject[];
   replace?: ReplaceRequest;
+  /** @default no disruption budget is overridden */
+  drains?: ReplaceRequest["drains"];
+  /** True if it is off, so that the objects of its machines and the steps for its data stay as deployed. @default false */
+  isParked?: true;
   /** With it, etcd and the keys have backups too. @default nothing has */
   backups?: DataBackups;
   /** Time for a machine to become a node. @default 1200 */
@@ -49,6 +53,13 @@ export interface DownstreamPlan {
 export interface SharedServices {
   secrets: ExpectedSecret[];
   objects: KubernetesObject[];
+}
+
+/** Kinds whose objects create and delete machines. */
+export const machineOwners: readonly string[] = ["TalosControlPlane", "MachineDeployment", "TenantCluster"];
+
+export function definesMachines({ kind = "" }: Partial<KubernetesObject>): boolean {
+  return machineOwners.includes(kind) || /(Machine|TalosConfig)Template$/.test(kind);
 }
 
 export interface DownstreamObjects {

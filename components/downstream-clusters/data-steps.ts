@@ -28,6 +28,7 @@ export class DataSteps {
   constructor(name: string, plan: DownstreamPlan, args: DataStepsArgs, place: Place) {
     this.steps = new BackupSteps(`${name}-${plan.name}`, args, {
       parent: place.parent,
+      isParked: plan.isParked,
       clusterUid: clusterUid(plan, args, place),
       resourcesOf: () => this.workers,
       contentsOf: () => place.after,

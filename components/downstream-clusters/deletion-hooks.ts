@@ -25,7 +25,7 @@ import { clusterDeletion, type DeletionArgs } from "./cluster-deletion.ts";
 import { type ClusterHooks, clusterHooks } from "./cluster-migration.ts";
 import { type DownstreamObjects, repositoryObjects } from "./cluster-plan.ts";
 import { controlPlaneHooks, type RolloutArgs } from "./control-plane-hooks.ts";
-import { machinesHook } from "./machines-hook.ts";
+import { type LookArgs, machinesHook } from "./machines-hook.ts";
 import { type SecondClusterArgs, secondClusterHook } from "./second-cluster.ts";
 import { StepInputs } from "./step-inputs.ts";
 import { takenBackHook } from "./taken-back.ts";
@@ -44,7 +44,7 @@ export type RemovalHooks = ClusterHooks &
  */
 export function removalHooks(
   name: string,
-  args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs,
+  args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs & LookArgs,
 ): RemovalHooks {
   const { downstream, addons, kubeconfig, deployed } = args;
   const clusters = downstream?.clusters ?? [];

@@ -2,29 +2,26 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { aboutStack, hintedStack } from "../../config/hint-context.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import type { WarningLog } from "../../facts/effects.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { allowed, type Verdict } from "../../facts/verdict.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
-import {
-  type Departure,
-  departureVerdict,
-  describeDeparture,
-  type LossSettings,
-} from "../../operations/downstream/machine-loss.ts";
+import { type Look, lookAt } from "../../operations/downstream/look.ts";
+import { type Departure, describeDeparture, type LossSettings } from "../../operations/downstream/machine-loss.ts";
 import { type ManagementView, withManagementView } from "../../operations/downstream/management-view.ts";
 import { type ClusterObject, pauseVerdict } from "../../operations/downstream/pause.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
 import { tenantType } from "../../operations/downstream/tenant-clusters.ts";
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
-import { observe } from "../../operations/picture/observation.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
-import type { DownstreamPlan } from "./cluster-plan.ts";
+import { type DownstreamPlan, machineOwners } from "./cluster-plan.ts";
 import type { RolloutArgs } from "./control-plane-hooks.ts";
 import { groupKeys } from "./crossplane/groups.ts";
 import { plannedDepartures } from "./departures.ts";
@@ -42,16 +39,21 @@ import type { StepInputs } from "./step-inputs.ts";
 /** Time for the API of a cluster to answer again after an earlier step has replaced its control plane. */
 const answerSeconds = 90;
 
+export interface LookArgs extends Partial<Pick<Look, "proxmox" | "templateHosts">> {
+  /** Whether the run waits for the machines. @default false */
+  wait?: boolean;
+}
+
 export function machinesHook(
   name: string,
-  args: DeletionArgs & LossSettings & RolloutArgs,
+  args: DeletionArgs & LossSettings & RolloutArgs & LookArgs,
   inputs: StepInputs,
 ): pulumi.ResourceHook {
-  const plans = args.downstream?.clusters ?? [];
+  const plans = (args.downstream?.clusters ?? []).filter(({ isParked }) => !isParked);
   const tenants = plans.flatMap(({ tenant }) => tenant ?? []);
   const kubeconfigOf = kubeconfigFor(args.kubeconfig);
   const isPreview = pulumi.runtime.isDryRun();
-  const announce = departureLog();
+  const log = onceLog();
   const guard: Guard = async (step) => {
     inputs.note(step);
     // The inputs of this command are secret, so a hook only gets them as outputs.
@@ -69,13 +71,21 @@ export function machinesHook(
       const pause = pauseVerdict(await view.list<ClusterObject>(resourceTypes.cluster), [...found.keys()]);
       if (pause.kind !== "allowed") return pause;
       const verdicts = [...found].map(([cluster, departures]) => {
-        if (!step.early) for (const departure of departures) announce(cluster, departure);
-        const judge = () =>
-          departureVerdict(cluster, departures, () => observe(() => view.volumes(cluster)), {
-            ...args,
-            ...downstreamRollout(args.policy, cluster),
-          });
-        return isPreview || step.early ? judge() : untilKnown(judge);
+        if (!step.early) for (const departure of departures) announce(cluster, departure, log);
+        const plan = plans.find((each) => each.name === cluster);
+        const look: Look = {
+          ...args,
+          ...downstreamRollout(args.policy, cluster),
+          ...{ cluster, departures, log, isRequested: request !== undefined, isEarly: step.early !== undefined },
+          awaited: args.wait && plan && !plan.isByTenant ? plan.steps.flat().map(({ metadata }) => metadata.name) : [],
+          updatesWorkers:
+            (isPreview || step.early !== undefined) &&
+            ["MachineDeployment", "TenantCluster"].includes(step.oldInputs?.kind),
+          templateHosts: args.templateHosts ?? [],
+        };
+        const judge = () => lookAt(view, look);
+        const ask = () => (isPreview || step.early ? judge() : untilKnown(judge));
+        return plan ? aboutStack({ name: `${hintedStack()}/${cluster}` }, ask) : ask();
       });
       return worstOf(await Promise.all(verdicts));
     });
@@ -90,7 +100,7 @@ export function machinesHook(
 function canDeleteMachines({ oldInputs, newInputs, early }: Step): boolean {
   const { kind = "", spec, metadata }: Inputs = newInputs ?? {};
   const isOfTenants = kind === "Composition" && valueAt(spec, ["compositeTypeRef", "kind"]) === "TenantCluster";
-  if (!isOfTenants && !["TalosControlPlane", "MachineDeployment", "TenantCluster"].includes(kind)) return false;
+  if (!isOfTenants && !machineOwners.includes(kind)) return false;
   // A pool or a setting that is removed must not be taken for a default of the API server.
   if (groupKeys.some((key) => !isDeepStrictEqual(valueAt(oldInputs, ["spec", key]), spec?.[key]))) return true;
   return !early || !isDeepStrictEqual(withoutDefaults(oldInputs, { spec, metadata }), { spec, metadata });
@@ -149,17 +159,23 @@ async function replacedIn(
   };
 }
 
-/** Creates a log function that reports each departure once. */
-function departureLog(): (cluster: string, departure: Departure) => void {
+/** Creates a log function that reports each text once. */
+function onceLog(): WarningLog {
   const warn = hookLog("warn");
   const reported = new Set<string>();
-  return (cluster, departure) => {
-    const text = describeDeparture(cluster, departure);
-    const nodes = departure.machines.map(({ name }) => name);
-    if (nodes.length === 0 || reported.has(text)) return;
+  return (text, meaning) => {
+    if (!reported.has(text)) warn(text, meaning);
     reported.add(text);
-    warn(text, departure.surplus === undefined ? { effects: ["new-machine"], nodes } : { effects: ["data-loss"] });
   };
+}
+
+function announce(cluster: string, departure: Departure, log: WarningLog): void {
+  const nodes = departure.machines.map(({ name }) => name);
+  if (nodes.length === 0) return;
+  log(
+    describeDeparture(cluster, departure),
+    departure.surplus === undefined ? { effects: ["new-machine"], nodes } : { effects: ["data-loss"] },
+  );
 }
 
 async function untilKnown(judge: () => Promise<Verdict>): Promise<Verdict> {

@@ -38,6 +38,8 @@ export interface BackupStepsArgs extends BackupHooksArgs {
 export interface StepPlatform {
   parent: pulumi.Resource;
   clusterUid: pulumi.Output<string>;
+  /** Whether the cluster is off, so that deployed steps must not run again. @default false */
+  isParked?: boolean;
   resourcesOf(addons: string[]): pulumi.Resource[];
   /** Returns a namespace and its Secrets, if Pulumi has registered them. */
   contentsOf(namespace: string): pulumi.Resource[];
@@ -190,14 +192,19 @@ export class BackupSteps {
     more: { [Key in keyof StepEnvironment]?: pulumi.Input<string> } = {},
   ): Command {
     const name = `${this.name}-backups-${step}`;
-    const { parent, clusterUid } = this.platform;
+    const { parent, clusterUid, isParked } = this.platform;
     const place = {
       ORRERY_CLUSTER_UID: clusterUid,
       ...(this.args.downstream && { ORRERY_DOWNSTREAM: this.args.downstream.name }),
     };
     const environment = { ORRERY_BACKUP_ITEMS: JSON.stringify(items), ...place, ...more };
     const command =
-      this.commands.get(name) ?? new Command(name, { environment, addPreviousOutputInEnv: false }, { ...opts, parent });
+      this.commands.get(name) ??
+      new Command(
+        name,
+        { environment, addPreviousOutputInEnv: false },
+        { ...opts, parent, ...(isParked && { ignoreChanges: ["environment"] }) },
+      );
     this.commands.set(name, command);
     return command;
   }

@@ -10,6 +10,7 @@ import { orrery } from "../../config/command-name.ts";
 import { migrationObstacle, type ProxmoxServer } from "../../config/host-groups.ts";
 import { stackFileName } from "../../config/load.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
+import { downstreamRollout } from "../../config/rollout.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import { splitOffline } from "../../facts/offline.ts";
@@ -204,11 +205,12 @@ function clusterOf(
   const talos = state?.release?.talos ?? plan?.facts.release.talos ?? "";
   const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
   const id = state?.id ?? config?.id;
+  const rolloutOf = (cluster: string) => downstreamRollout(config, cluster);
   const isManagement = id !== undefined && (state?.hasDownstream ?? config?.downstream !== undefined);
   return {
     ...(config?.rollout ?? clusterSchema.shape.rollout.parse(undefined)),
     ...{ picture, vms, log, progress: (message: string) => log(`  ${message}`) },
-    ...(isManagement ? { management: { id, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
+    ...(isManagement ? { management: { id, rolloutOf, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
     cluster: { name, talos, ...splitOffline(nodes), talosconfig },
     tag: state?.name ?? config?.name ?? name,
     podsOnControlPlanes: podsOnControlPlanes(

@@ -2,6 +2,7 @@
 import { expectedDownstreamAddon } from "../../catalogue/delivery/expected-addons.ts";
 import type { HealthCheck } from "../../config/health-check.ts";
 import { aboutStack } from "../../config/hint-context.ts";
+import { downstreamRollout } from "../../config/rollout.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -43,8 +44,12 @@ export async function addPlatform(
     observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
   ]);
+  summary.platform = withFailed(platform, failed);
+}
+
+function withFailed(platform: PlatformHealth, failed: PlatformHealth["causes"]): PlatformHealth {
   const causes = [...platform.causes, ...failed];
-  summary.platform = { ...platform, causes, state: stateOf(causes) };
+  return { ...platform, causes, state: stateOf(causes) };
 }
 
 /** Sets `platform` of each downstream cluster whose nodes were asked, after `reportDownstreamAddons`. */
@@ -69,11 +74,12 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
-      const [platform, ofTalos] = await Promise.all([
+      const [platform, ofTalos, failed] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
+        checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
       ]);
-      return withTalosCauses(platform, ofTalos);
+      return withTalosCauses(withFailed(platform, failed), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };
   const readings = summary.downstream

@@ -4,6 +4,8 @@
  * Source: github.com/pulumi/pulumi-kubernetes: provider/pkg/metadata/overrides.go (formats; all conditions of a list
  * must hold), provider/pkg/await/await.go (ten minutes, or `pulumi.com/timeoutSeconds`).
  */
+
+import { setTimeout } from "node:timers/promises";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
@@ -11,6 +13,8 @@ import type { ClusterApi, Connection } from "./api.ts";
 import { conditionsOf as statusConditions } from "./fields.ts";
 
 const defaultTimeoutSeconds = 600;
+/** Real time in which the program can end a blocked drain, before the virtual time runs out. */
+const drainGraceMs = 30_000;
 
 type Condition = (object: KubernetesObject) => boolean;
 
@@ -40,11 +44,34 @@ export async function waitFor(
   const conditions = conditionsOf(object);
   if (conditions.length === 0) return undefined;
   const seconds = timeoutSeconds || Number(annotation(object.metadata, "timeoutSeconds") ?? defaultTimeoutSeconds);
+  let api: ClusterApi | undefined;
   const fulfilled = () => {
-    const live = again().api?.live(object);
+    api = again().api;
+    const live = api?.live(object);
     return live !== undefined && conditions.every((condition) => condition(live));
   };
-  return (await world.clock.until(fulfilled, 1000 * seconds)) ? undefined : "timed out waiting for the condition";
+  const deadlineMs = world.clock.nowMs + 1000 * seconds;
+  const seen = new Set<string>();
+  const draining = () =>
+    (api?.all("machines.cluster.x-k8s.io") ?? [])
+      .filter(({ metadata }) => metadata.namespace === object.metadata.namespace)
+      .filter((machine) => statusConditions(machine).some(({ reason }) => reason === "DrainingNode"))
+      .map(({ metadata }) => metadata.name);
+  const hasWorkers = ["MachineDeployment", "TenantCluster"].includes(object.kind);
+  const blocked = () => (hasWorkers ? draining().find((name) => !seen.has(name)) : undefined);
+  while (await world.clock.until(() => fulfilled() || blocked() !== undefined, deadlineMs - world.clock.nowMs)) {
+    if (fulfilled()) return undefined;
+    const name = blocked() ?? "";
+    seen.add(name);
+    for (
+      const end = performance.now() + drainGraceMs;
+      performance.now() < end && !fulfilled() && draining().includes(name);
+    ) {
+      await setTimeout(250);
+      await world.clock.sleep(1000);
+    }
+  }
+  return "timed out waiting for the condition";
 }
 
 /** After it has created a PVC whose class waits for a pod, the provider only accepts the phase Pending (awaiters.go). */

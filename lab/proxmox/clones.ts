@@ -60,6 +60,8 @@ export function proxmoxHypervisor(dataCenter: DataCenter, power?: MachinePower):
       return vm && detectedHardware(dataCenter, Object.assign(vm, { address }));
     },
 
+    hostOf: (id) => state.vms[id]?.host,
+
     runs: (id) => state.vms[id]?.status === "running",
 
     remove(id) {

@@ -4,9 +4,11 @@
  * control plane without waiting for its drain); longhorn.io/docs, "Settings": node drain policy.
  */
 import { cli, downstreamCli } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { rolloutSetting } from "../../config/rollout.ts";
 import { allowed, refused, unknown, type Verdict } from "../../facts/verdict.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, listType } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
 import type { Observation } from "../picture/observation.ts";
@@ -14,7 +16,7 @@ import { readVolumeCopies } from "../picture/volume-copies.ts";
 import { longhornDriver } from "../picture/volume-longhorn.ts";
 import { type Holding, onlyCopy, type VolumeCopies } from "../picture/volume-types.ts";
 import { deleteAnnotation, type Machine, machineEntry } from "./machines.ts";
-import { readCredentials } from "./running-cluster.ts";
+import { inDownstream } from "./running-cluster.ts";
 
 /** Machines that a change deletes with their disks. */
 export interface Departure {
@@ -24,8 +26,9 @@ export interface Departure {
   cause: string;
 }
 
-/** Settings of the management cluster. */
 export interface LossSettings {
+  /** With false, volumes that cannot be read are left to the loop over machines. @default true */
+  requireReady?: boolean;
   /** @default none */
   allowDataLoss?: readonly string[];
   /** @default none */
@@ -38,8 +41,7 @@ export interface DownstreamVolumes extends VolumeCopies {
 }
 
 export async function readDownstreamVolumes(management: Kubectl, cluster: string): Promise<DownstreamVolumes> {
-  const kubeconfig = await readCredentials(management, cluster, "kubeconfig");
-  return withKubectl(kubeconfig, "its Kubernetes API", async (kubectl) => {
+  return inDownstream(management, cluster, async (kubectl) => {
     const copies = await readVolumeCopies(kubectl);
     if (!copies.holdings.some(({ driver }) => driver === longhornDriver)) return { ...copies, blocksDrains: false };
     const settings = await listType<NamespacedObject & { value?: string }>(kubectl, "settings.longhorn.io");
@@ -60,7 +62,7 @@ export async function departureVerdict(
   cluster: string,
   departures: readonly Departure[],
   read: () => Promise<Observation<DownstreamVolumes>>,
-  { allowDataLoss = [], trustedVolumeDrivers }: LossSettings,
+  { allowDataLoss = [], trustedVolumeDrivers, requireReady = true }: LossSettings,
 ): Promise<Verdict> {
   if (nodesOf(departures).length === 0) return allowed;
   const seen = await read();
@@ -71,12 +73,23 @@ export async function departureVerdict(
     seen.isKnown
       ? machines.map((machine) => `${machine.name}: ${losses.get(machine)}`).join("; ")
       : `cannot check which volumes are on ${namesOf(machines)} (${seen.reason})`;
+  // Cluster API still reaches a cluster with a ready machine, so only this computer lacks the route.
+  const canDelegate = open.every(({ hasLastCopyHook }) => hasLastCopyHook) && open.some(({ ready }) => ready);
+  if (!seen.isKnown && canDelegate && !requireReady) {
+    const text = `${reasons(open)}; the Deployment ${cluster}-machines checks them instead, and keeps a machine with the only copy of a volume`;
+    return {
+      kind: "overridden",
+      setting: "rollout.requireReady",
+      text,
+      ...(losses.size > open.length && { losesData: true }),
+    };
+  }
   if (open.length > 0) {
     const concerned = departures.filter(({ machines }) => machines.some((machine) => open.includes(machine)));
     const causes = [...new Set(concerned.map(({ cause }) => cause))].join("; ");
     const text = [
       `\`up\` will not delete machines of the cluster ${cluster} (${causes}): ${reasons(open)}`,
-      ...(seen.isKnown ? hintsFor(cluster, concerned) : []),
+      ...(seen.isKnown ? hintsFor(cluster, concerned) : silenceHints(canDelegate)),
       `to delete the machines with all their data, set \`allowDataLoss: [${open.map(entryOf).join(", ")}]\``,
     ].join("; ");
     return seen.isKnown ? refused(text) : unknown(text);
@@ -126,18 +139,28 @@ function whileRolling({ holdings, unlocated, blocksDrains }: DownstreamVolumes, 
   return { unlocated, holdings: holdings.map((each) => (each.driver === longhornDriver ? rebuilt(each) : each)) };
 }
 
+function silenceHints(canDelegate: boolean): string[] {
+  const delegate = `to let the management cluster check the volumes, set ${rolloutSetting("requireReady: false")}`;
+  return [
+    "start its VMs, or make its port 6443 reachable from this computer",
+    ...(canDelegate ? [delegate] : []),
+    "to deploy everything else first, revert this change for the cluster, for example with its own `release`",
+  ];
+}
+
 function hintsFor(cluster: string, departures: readonly Departure[]): string[] {
   const hasChoice = departures.some(
     ({ machines, surplus = machines.length }) => surplus < machines.length && !machines[0]?.controlPlane,
   );
-  const annotate = `${cli("kubectl")} annotate ${resourceTypes.machine} <name> --namespace ${cluster} ${deleteAnnotation}=yes`;
+  const management = hintedStack("").split("/")[0] || undefined;
+  const annotate = `${cli("kubectl", management)} annotate ${resourceTypes.machine} <name> --namespace ${cluster} ${deleteAnnotation}=yes`;
   return [
     `for its volumes, use \`${downstreamCli("kubectl", cluster)}\``,
     ...(hasChoice ? [`to choose the workers that are deleted, run \`${annotate}\``] : []),
   ];
 }
 
-function nodesOf(departures: readonly Departure[]): string[] {
+export function nodesOf(departures: readonly Departure[]): string[] {
   return departures.flatMap(({ machines }) => machines.flatMap(({ node }) => node ?? []));
 }
 

@@ -9,12 +9,15 @@ import { describeCause, isFault, type NodeCause } from "../picture/node-causes.t
 import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, machinesOf } from "./machines.ts";
+import type { ReplaceRequest } from "./replace-request.ts";
+import { finishDrains } from "./worker-drains.ts";
 
 /**
  * Reports each change of the machines that are not ready, and releases those that wait for a check of their volumes.
  * It never fails, and sends no request if the work ends early.
  * @param work ends the reports when it succeeds or fails
  * @param warn receives each fault once, because the provider's timeout does not name it
+ * @param drains budgets to override meanwhile
  */
 export async function reportMachines(
   kubeconfig: string,
@@ -23,6 +26,7 @@ export async function reportMachines(
   report: (text: string) => void,
   intervalMs = 5000,
   warn: (text: string) => void = () => {},
+  drains?: ReplaceRequest["drains"],
 ): Promise<void> {
   const done = new AbortController();
   const end = (): void => done.abort();
@@ -51,7 +55,10 @@ export async function reportMachines(
       }
     }
     const unready = machines.filter(({ ready }) => !ready);
-    return unready.length > 0 ? [describeMachines(unready)] : [];
+    const undrained = drains
+      ? await withKubectl(kubeconfig, cluster, (kubectl) => finishDrains(kubectl, unready, { ...drains, log: warn }))
+      : [];
+    return unready.length > 0 ? [describeMachines(unready), ...undrained] : [];
   });
   let last = "";
   while (await setTimeout(intervalMs, true, { signal, ref: false }).catch(() => false)) {

@@ -46,6 +46,10 @@ export interface Machine {
   deleting: boolean;
   /** True if its deletion waits for a check of its volumes. @default false */
   isKept?: true;
+  /** Whether all hooks have released it, and Cluster API evicts its pods. @default false */
+  isDraining?: true;
+  /** Whether the loop over machines checks its volumes before it is deleted. @default false */
+  hasLastCopyHook?: true;
   /** Whether a user has chosen it for the next scaling down. */
   goesFirst: boolean;
   phase: string;
@@ -100,6 +104,8 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
     ready: !deleting && condition("Ready")?.status === "True",
     deleting,
     ...(deleting && lastCopyHook in (metadata.annotations ?? {}) && { isKept: true }),
+    ...(deleting && shown?.reason === "DrainingNode" && { isDraining: true }),
+    ...(lastCopyHook in (metadata.annotations ?? {}) && { hasLastCopyHook: true }),
     goesFirst: deleteAnnotation in (metadata.annotations ?? {}),
     phase: status?.phase ?? "Pending",
     message: (deleting ? holdOf : exemptionOf)(metadata, spec.clusterName) || (shown?.message ?? ""),

@@ -1,10 +1,14 @@
 /** Reads downstream clusters for guards, through their management cluster. */
 import { type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";
+import { type Budget, blockingBudgets } from "../gate/blocking-budgets.ts";
 import { type DownstreamVolumes, readDownstreamVolumes } from "./machine-loss.ts";
 import { type Machine, machinesOf } from "./machines.ts";
+import { inDownstream } from "./running-cluster.ts";
 
 export interface ManagementView {
   list<T>(type: string): Promise<T[]>;
+  machines(cluster: string): Promise<Machine[]>;
+  budgets(cluster: string): Promise<Budget[]>;
   /** Returns the machines of a cluster that are not being deleted yet. */
   stayingMachines(cluster: string): Promise<Machine[]>;
   volumes(cluster: string): Promise<DownstreamVolumes>;
@@ -13,6 +17,8 @@ export interface ManagementView {
 export function managementView(kubectl: Kubectl): ManagementView {
   return {
     list: (type) => listType(kubectl, type),
+    machines: (cluster) => machinesOf(kubectl, cluster),
+    budgets: (cluster) => inDownstream(kubectl, cluster, (inside) => blockingBudgets(inside)),
     stayingMachines: async (cluster) => (await machinesOf(kubectl, cluster)).filter(({ deleting }) => !deleting),
     volumes: (cluster) => readDownstreamVolumes(kubectl, cluster),
   };

@@ -16,6 +16,7 @@ import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
+import { finishDrains } from "./worker-drains.ts";
 
 const drainHint = "if its drain does not end, see docs/downstream-repairs.md#a-drain-does-not-end";
 
@@ -23,13 +24,17 @@ const drainHint = "if its drain does not end, see docs/downstream-repairs.md#a-d
  * Replaces the machines of a request that still exist.
  * @throws Error if a machine cannot be replaced, before it is changed; or if no new one is ready in time
  */
-export async function replaceMachines(kubectl: Kubectl, request: ReplaceRequest): Promise<string[]> {
+export async function replaceMachines(
+  kubectl: Kubectl,
+  request: ReplaceRequest,
+  log: (text: string) => void = () => {},
+): Promise<string[]> {
   const done: string[] = [];
   for (const name of request.machines) {
     const machines = await machinesOf(kubectl, request.cluster);
     const machine = machines.find((each) => each.name === name);
     if (!machine) continue;
-    await replace(kubectl, machine, machines, request);
+    await replace(kubectl, machine, machines, request, log);
     done.push(name);
   }
   return done;
@@ -39,7 +44,8 @@ async function replace(
   kubectl: Kubectl,
   machine: Machine,
   machines: readonly Machine[],
-  { cluster, timeoutSeconds }: ReplaceRequest,
+  { cluster, timeoutSeconds, drains }: ReplaceRequest,
+  log: (text: string) => void,
 ): Promise<void> {
   const place = ["--namespace", cluster];
   const owner = [machine.controlPlane ? resourceTypes.controlPlane : resourceTypes.deployment, machine.group];
@@ -65,8 +71,12 @@ async function replace(
     const now = (await machinesOf(kubectl, cluster)).filter(({ group }) => group === machine.group);
     const ready = now.filter((each) => each.ready);
     if (ready.length >= goal && !now.some(({ name }) => name === machine.name)) return [];
+    const undrained = drains ? await finishDrains(kubectl, now, { ...drains, log }) : [];
     const state = `${ready.length} of ${goal} machines are ready after ${timeoutSeconds} seconds: ${describeMachines(now)}`;
-    return [!machine.controlPlane && now.some(({ deleting }) => deleting) ? `${state}; ${drainHint}` : state];
+    return [
+      !machine.controlPlane && now.some(({ deleting }) => deleting) ? `${state}; ${drainHint}` : state,
+      ...undrained,
+    ];
   };
   const problem = await waitForMachines(kubectl, cluster, poll, timeoutSeconds, watchSeconds);
   if (problem) throw new Error(`${machine.name}: ${problem}; fix the cause, then run the same command again`);

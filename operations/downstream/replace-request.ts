@@ -7,4 +7,6 @@ export interface ReplaceRequest {
   machines: string[];
   /** Timeout for one machine: draining, deletion, and a new node. */
   timeoutSeconds: number;
+  /** @default no budget is overridden */
+  drains?: { overrideBudgets: string[]; drainTimeoutSeconds: number };
 }

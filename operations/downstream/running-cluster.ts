@@ -70,6 +70,15 @@ export async function readCredentials(management: Kubectl, cluster: string, file
   return Buffer.from(text, "base64").toString();
 }
 
+/** Runs `work` with the Kubernetes API of a downstream cluster. */
+export async function inDownstream<T>(
+  management: Kubectl,
+  cluster: string,
+  work: (kubectl: Kubectl) => Promise<T>,
+): Promise<T> {
+  return withKubectl(await readCredentials(management, cluster, "kubeconfig"), "its Kubernetes API", work);
+}
+
 /** @param kubeconfig path of the management cluster's file */
 export function readCredentialsWith(kubeconfig: string, cluster: string, file: CredentialFile): Promise<string> {
   return readCredentials(kubectlFor(kubeconfig), cluster, file);

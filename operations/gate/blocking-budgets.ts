@@ -2,6 +2,8 @@
  * Finds the disruption budgets that a drain would wait for.
  * Source: github.com/kubernetes/kubernetes, pkg/registry/core/pod/storage/eviction.go.
  */
+
+import { rolloutSetting } from "../../config/rollout.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import type { BudgetObject, NamespacedObject, PodObject, Selector } from "../clients/objects.ts";
 
@@ -48,7 +50,7 @@ export function isOverridden(budget: string, patterns: readonly string[] = []): 
 
 export function overrideHint(budgets: readonly Budget[]): string {
   const names = budgets.map(({ name }) => name).join(", ");
-  return `to delete the pods instead, add ${names} to \`rollout.overrideBudgets\``;
+  return `to delete the pods instead, add ${names} to ${rolloutSetting("overrideBudgets")}`;
 }
 
 /** A drain skips static pods and those of DaemonSets, and the API ignores budgets for pods that do not run. */

@@ -3,12 +3,14 @@
  * Source: github.com/kubernetes/kubectl, v0.37.0: pkg/drain/drain.go (`evictPods` evicts all pods at the same time, and
  * reports each one that is left).
  */
+
+import { rolloutSetting } from "../../config/rollout.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Budget, blockingBudgets, isOverridden, overrideHint } from "./blocking-budgets.ts";
 
-type DrainOptions = Pick<OperationOptions, "drainTimeoutSeconds" | "overrideBudgets" | "log">;
+export type DrainOptions = Pick<OperationOptions, "drainTimeoutSeconds" | "overrideBudgets" | "log">;
 
 /** Time for an operator to release a strict budget after the cordon, in seconds. */
 const releaseSeconds = 30;
@@ -29,7 +31,7 @@ interface Blockage {
  * @throws ToolError if pods are left
  */
 export async function evictPods(node: string, api: KubernetesNodes, options: DrainOptions): Promise<void> {
-  const { drainTimeoutSeconds: timeout, overrideBudgets = [], log } = options;
+  const { drainTimeoutSeconds: timeout, overrideBudgets = [] } = options;
   const isListed = ({ name }: Budget) => isOverridden(name, overrideBudgets);
   const canDelete = ({ isOnlyCause, budgets }: Blockage) => isOnlyCause && budgets.every(isListed);
   const isExpected = overrideBudgets.length > 0 && (await blockingBudgets(api.kubectl, node)).some(isListed);
@@ -39,8 +41,19 @@ export async function evictPods(node: string, api: KubernetesNodes, options: Dra
   const blockage = isFinal ? early : await tryDrain(node, api, timeout);
   if (!blockage) return;
   if (!canDelete(blockage)) throw refusal(node, blockage, options);
-  log(`deleting ${blockage.pods.join(", ")} on ${node} without an eviction, as \`rollout.overrideBudgets\` allows`);
-  await Promise.all(blockage.pods.map((pod) => api.deletePod(pod, timeout)));
+  await deletePods(blockage.pods, node, api, options);
+}
+
+export async function deletePods(
+  pods: string[],
+  node: string,
+  api: KubernetesNodes,
+  options: DrainOptions,
+): Promise<void> {
+  options.log(
+    `deleting ${pods.join(", ")} on ${node} without an eviction, as ${rolloutSetting("overrideBudgets")} allows`,
+  );
+  await Promise.all(pods.map((pod) => api.deletePod(pod, options.drainTimeoutSeconds)));
 }
 
 async function tryDrain(node: string, api: KubernetesNodes, seconds: number): Promise<Blockage | undefined> {

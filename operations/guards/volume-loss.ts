@@ -1,5 +1,6 @@
 /** Decides whether a node can lose its disks. Pure functions. */
 
+import { rolloutSetting } from "../../config/rollout.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { Observation } from "../picture/observation.ts";
 import type { Mounts } from "../picture/volume-mounts.ts";
@@ -22,14 +23,14 @@ export interface Erasure {
   trustedVolumeDrivers?: readonly string[];
 }
 
-const setting = "`rollout.trustedVolumeDrivers`";
+const setting = (): string => rolloutSetting("trustedVolumeDrivers");
 
 /** Returns why a node must keep its disks, with the way out; undefined if no data is lost. */
 export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): string | undefined {
   const { node, keepsDataDisks, leaving = [], trustedVolumeDrivers: trusted = [] } = erasure;
   if (!seen.isKnown) {
     if (trusted.includes("*")) return undefined;
-    return `its volumes are unknown (${seen.reason}): make the Kubernetes API available, or add "*" to ${setting} if the node has no data that you need`;
+    return `its volumes are unknown (${seen.reason}): make the Kubernetes API available, or add "*" to ${setting()} if the node has no data that you need`;
   }
   const certain: Finding[] = [];
   const doubtful = seen.value.unlocated.map(({ label, driver }) => ({ label, driver }));
@@ -55,7 +56,7 @@ export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): s
     .map(({ label, driver }) => ({
       before: `Orrery cannot tell whether ${subject} has the only copy of the volumes of`,
       volumes: [label],
-      remedy: `check where the driver ${driver} keeps their data, then add it to ${setting}`,
+      remedy: `check where the driver ${driver} keeps their data, then add it to ${setting()}`,
     }));
   return describe([...certain, ...doubts]);
 }

@@ -1,4 +1,5 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
+import { rolloutSetting } from "../../config/rollout.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { LastingError } from "../../machines/wait.ts";
@@ -18,8 +19,8 @@ export function refusal(
   if (error instanceof LockedError || error instanceof AlarmError || error instanceof LastingError)
     return new Error(`${name} ${result}: ${error.message}`);
   const skip = isStorageReason(messageOf(error))
-    ? "to continue with fewer copies, set `rollout.storageChecks: false`"
-    : `if this change fixes the other nodes, set \`rollout.requireReady: false\`; ${offlineHint}`;
+    ? `to continue with fewer copies, set ${rolloutSetting("storageChecks: false")}`
+    : `if this change fixes the other nodes, set ${rolloutSetting("requireReady: false")}; ${offlineHint}`;
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
       `fix the cause, then run \`${retry}\` again; ${skip}`,

@@ -84,7 +84,8 @@ export class DownstreamStart {
 
   /** Counts the nodes, whose names can differ from those of their VMs. Cluster API can delete a machine meanwhile. */
   private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
-    const { progress, healthTimeoutSeconds } = this.hosted;
+    const { progress } = this.hosted;
+    const { healthTimeoutSeconds } = this.hosted.management?.rolloutOf?.(cluster) ?? this.hosted;
     const management = managementOf(this.hosted.cluster);
     const diagnose = () => diagnoseMachines(management.kubectl, cluster);
     const check = withCauses(diagnose, async () => {

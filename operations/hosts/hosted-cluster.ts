@@ -1,4 +1,6 @@
 /** A running cluster together with its VMs, for the commands that act on hosts. */
+
+import type { Rollout } from "../../config/rollout.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { describeUnmet, requireWithin } from "../../machines/wait.ts";
@@ -29,7 +31,7 @@ export interface HostedCluster extends Omit<OperationOptions, "machineConfigurat
   podsOnControlPlanes: boolean;
   vms: VmControl;
   /** Its cluster ID and the hosts for its machines, if it has downstream clusters. @default it has none */
-  management?: { id: number; hosts: readonly string[] };
+  management?: { rolloutOf?: (cluster: string) => Rollout; id: number; hosts: readonly string[] };
 }
 
 export interface PlacedNode {

@@ -1,3 +1,4 @@
+import { rolloutSetting } from "../../config/rollout.ts";
 import { meaningOf } from "../../facts/effects.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -11,7 +12,6 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
   /** @param drained names of nodes that `up` drains */
   async warn(drained: readonly string[]): Promise<void> {
     if (drained.length === 0) return;
-    const { overrideBudgets, log } = this.options;
     // Previews often run without access to the cluster.
     this.budgets ??= whileAnswering(() =>
       this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl)),
@@ -20,18 +20,26 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
       (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
     );
     for (const budget of found) this.named.add(budget);
-    const listed = found.filter(({ name }) => isOverridden(name, overrideBudgets));
-    const kept = found.filter((budget) => !listed.includes(budget));
-    if (listed.length > 0) {
-      const text = `${describe(listed)}; \`up\` deletes the pods, as \`rollout.overrideBudgets\` allows`;
-      log(text, meaningOf({ kind: "overridden", setting: "rollout.overrideBudgets", text }));
-    }
-    if (kept.length > 0)
-      log(`${describe(kept)}; \`up\` stops unless that changes during the drain; ${overrideHint(kept)}`);
+    warnOfBudgets(found, this.options);
   }
 }
 
-function describe(budgets: Budget[]): string {
+export function warnOfBudgets(
+  found: Budget[],
+  { overrideBudgets, log }: Pick<OperationOptions, "overrideBudgets" | "log">,
+  prefix = "",
+): void {
+  const listed = found.filter(({ name }) => isOverridden(name, overrideBudgets));
+  const kept = found.filter((budget) => !listed.includes(budget));
+  if (listed.length > 0) {
+    const text = `${prefix}${describeBudgets(listed)}; \`up\` deletes the pods, as ${rolloutSetting("overrideBudgets")} allows`;
+    log(text, meaningOf({ kind: "overridden", setting: "rollout.overrideBudgets", text }));
+  }
+  if (kept.length > 0)
+    log(`${prefix}${describeBudgets(kept)}; \`up\` stops unless that changes during the drain; ${overrideHint(kept)}`);
+}
+
+export function describeBudgets(budgets: Budget[]): string {
   const names = budgets.map(({ name, nodes }) => `${name} (on ${nodes.join(", ")})`).join(", ");
   return `the disruption ${budgets.length > 1 ? `budgets ${names} allow` : `budget ${names} allows`} no eviction now`;
 }

@@ -6,6 +6,7 @@
  */
 
 import { cli, settingsPlace } from "../../config/command-name.ts";
+import { rolloutSetting } from "../../config/rollout.ts";
 import { waitReasons } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
@@ -109,7 +110,7 @@ export class Removal extends Operation<RemovalOptions> {
       await this.refuseLoss(node, tools, { awaitsReport: true });
       if (recovering.length > 0) {
         throw new Error(
-          `${recovering.join("; ")} (if this node is the cause, \`rollout.requireReady: false\` skips the wait)`,
+          `${recovering.join("; ")} (if this node is the cause, ${rolloutSetting("requireReady: false")} skips the wait)`,
         );
       }
       if (member && (this.unfinished ?? node.name) !== node.name)

@@ -32,6 +32,7 @@ import { readStateOf } from "../read/read-state.ts";
 import { readSharedSecrets } from "../read/shared-facts.ts";
 import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
+import { withParkedClusters } from "./parked-clusters.ts";
 import { checkPlan, type RunKind } from "./plan-checks.ts";
 import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
@@ -98,7 +99,7 @@ export async function checkedPlan(
   return {
     ...args,
     deployed,
-    ...plan,
+    ...(kind === "up" ? withParkedClusters(plan, deployed, guests, hookLog("warn")) : plan),
     destroying,
     published,
     canaries,

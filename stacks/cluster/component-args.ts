@@ -156,6 +156,8 @@ export function downstreamArgs(
     proxmox: plan.apiContext.api,
     allowDataLoss: config.allowDataLoss,
     policy: config,
+    wait: downstream?.wait,
+    templateHosts: downstream?.templates.map(({ host }) => host),
     management: managementArgs(plan, talos),
   });
   if (!downstream) return undefined;

@@ -18,7 +18,7 @@ try {
   }
   endWithParent();
   const done = await withKubectl(kubeconfig, "not all machines were replaced", (kubectl) =>
-    replaceMachines(kubectl, request),
+    replaceMachines(kubectl, request, console.log),
   );
   console.log(
     `cluster ${request.cluster}: ${done.length > 0 ? `replaced ${done.join(", ")}` : "the machines no longer exist"}`,

@@ -19,6 +19,8 @@ export interface Hypervisor {
   create(request: MachineRequest): { id: string } | { problem: string; isFinal?: true };
   /** Gives a VM its address, and returns its hardware. @default its VMs have no Talos */
   connect?(id: string, address: string): MachineHardware | undefined;
+  /** @default its provider does not report hosts */
+  hostOf?(id: string): string | undefined;
   runs(id: string): boolean;
   /** Stops a VM and deletes it, if it exists. Returns the reason if it cannot. */
   remove(id: string): string | undefined;

@@ -31,6 +31,7 @@ export function showMachines(context: Context, cluster: string, namespace: strin
 function machineStatus(context: Context, name: string, machine: MachineState): Record<string, unknown> {
   const phase = phaseOf(context, machine);
   const { problem: message = "", address } = machine;
+  const reason = message.startsWith("Drain not completed") ? "DrainingNode" : "Deleting";
   return {
     phase,
     ...(phase === "Running" || machine.hasJoined ? { nodeRef: { name } } : {}),
@@ -44,7 +45,7 @@ function machineStatus(context: Context, name: string, machine: MachineState): R
       : {}),
     conditions: [
       condition("Ready", isNode(context, machine), { message }),
-      ...(phase === "Deleting" ? [condition("Deleting", true, { message })] : []),
+      ...(phase === "Deleting" ? [condition("Deleting", true, { message, reason })] : []),
     ],
   };
 }

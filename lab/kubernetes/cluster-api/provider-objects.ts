@@ -59,7 +59,11 @@ export function adoptMachines(context: Context, namespace: string, groups: reado
 }
 
 /** Keeps a ProxmoxMachine for each machine with an address, and the finalizer of each Machine. */
-export function showProviderObjects({ api, state }: Context, namespace: string, groups: readonly MachineGroup[]): void {
+export function showProviderObjects(
+  { api, state, hypervisors }: Context,
+  namespace: string,
+  groups: readonly MachineGroup[],
+): void {
   for (const { metadata, spec } of inNamespace(api, machineType, namespace)) {
     const { name } = metadata;
     metadata.finalizers ??= ["machine.cluster.x-k8s.io"];
@@ -76,7 +80,9 @@ export function showProviderObjects({ api, state }: Context, namespace: string, 
         spec: machineSpecOf(template),
       });
     object.spec = { ...object.spec, virtualMachineID: Number(vm.id) };
-    api.setStatus(object, { addresses: [{ type: "InternalIP", address }] });
+    const host = hypervisors.find(({ clusterKind }) => clusterKind === vm.hypervisor)?.hostOf?.(vm.id);
+    const proxmoxNode = (!metadata.deletionTimestamp && host) || object.status?.proxmoxNode;
+    api.setStatus(object, { ...(proxmoxNode && { proxmoxNode }), addresses: [{ type: "InternalIP", address }] });
   }
   for (const object of inNamespace(api, vmType, namespace)) {
     if (object.spec.virtualMachineID !== undefined && !state.machines[object.metadata.name]) api.release(object);

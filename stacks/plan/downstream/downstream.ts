@@ -198,8 +198,10 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         const plan = planDownstreamCluster({ ...args, release });
         const [backups, bucket] = [platform.backups[args.name], bucketOf(config)];
         const snapshots = backups && bucket ? snapshotObjects(args.name, management.facts.name, bucket) : [];
+        const { overrideBudgets, drainTimeoutSeconds } = downstreamRollout(config, args.name);
         return {
           ...plan,
+          ...(overrideBudgets?.length ? { drains: { overrideBudgets, drainTimeoutSeconds } } : {}),
           services: [...(services.byCluster[args.name] ?? []), ...snapshots],
           ...(backups ? { backups } : {}),
           ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),

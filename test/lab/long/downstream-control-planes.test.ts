@@ -120,7 +120,9 @@ describe("the control planes of a downstream cluster", () => {
     assert.match(await failure(closed), /does not reach the port 50000.*rollout.requireReady: false/);
     await assertSettled(old);
     requireReady(false);
-    const { stacks } = await site.run("up sol --only", undefined, { faults: [closed] });
+    const unread: FaultRule = { ...closed, provider: "kubectl", argument: "get persistentvolumes" };
+    const { stacks } = await site.run("up sol --only", undefined, { faults: [closed, unread] });
+    assert.match(String(stacks[0]?.warnings), /media-machines checks them instead/);
     assert.equal(stacks[0]?.failure, undefined);
     requireReady(true);
     await assertReplaced(old);

@@ -347,6 +347,17 @@ describe("the guards of single steps", () => {
       );
     });
 
+    testGuard("downstream-outage", /start its VMs.*allowDataLoss/, (isHarmful) => {
+      const { downstream } = checkCluster("sol", managementSite({}, { replace: ["a"] })).plan;
+      replies.set(/get machines/, [{ metadata: { name: "a" }, spec: {}, status: { nodeRef: { name: "a" } } }]);
+      replies.set(/get secret/, { data: isHarmful ? {} : { value: btoa("kubeconfig") } });
+      return call(
+        "new-machines",
+        { name: "sol-media-replace", early: { storedKubeconfig: "kubeconfig" } },
+        { downstream },
+      );
+    });
+
     testGuard("downstream-deletion", /Application argocd\/apps/, (isHarmful) => {
       if (isHarmful) inGit(place);
       return call(

@@ -7,13 +7,14 @@ import { departuresAt } from "../../../../components/downstream-clusters/machine
 import { StepInputs } from "../../../../components/downstream-clusters/step-inputs.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { lookAt } from "../../../../operations/downstream/look.ts";
 import {
   departureVerdict,
   describeDeparture,
   type LossSettings,
   readDownstreamVolumes,
 } from "../../../../operations/downstream/machine-loss.ts";
-import { parseMachines } from "../../../../operations/downstream/machines.ts";
+import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
 import { managementView } from "../../../../operations/downstream/management-view.ts";
 import { observe } from "../../../../operations/picture/observation.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
@@ -121,6 +122,39 @@ describe("the volumes on downstream machines that a change deletes", () => {
     const [, entries = ""] = /^unknown: .*no route to host.*\[(.*)\]/.exec(await judge(resized, silence)) ?? [];
     assert.match(await judge(resized, silence, { allowDataLoss: entries.split(", ") }), /^overridden/);
     assert.match(await judge(resized, silence, { trustedVolumeDrivers: ["*"] }), /^overridden/);
+  });
+
+  it("are left to the loop without a route, but only on request and if it holds each machine", async () => {
+    const delegated = { requireReady: false };
+    assert.match(await judge(resized, silence, delegated), /^unknown: (?!.*requireReady)/);
+    const machines = rig.api.all("machines.cluster.x-k8s.io");
+    for (const { metadata } of machines) metadata.annotations = { [lastCopyHook]: "not checked" };
+    assert.match(await judge(resized, silence), /^unknown: .*start its VMs.*requireReady: false.*allowDataLoss/);
+    assert.match(await judge(resized, silence, delegated), /^overridden: .*media-machines checks them/);
+    assert.match(await judge(resized, local(a), delegated), /^refused/);
+    for (const { metadata } of machines) metadata.annotations = {};
+  });
+
+  it("need no answer for a change that deletes none, unless the run would wait for a cluster that is down", async () => {
+    inside.respond = () => silence;
+    const view = managementView(management);
+    const down = {
+      ...view,
+      machines: async () => (await view.machines("media")).map((each) => ({ ...each, ready: false })),
+    };
+    const look = {
+      cluster: "media",
+      departures: [],
+      awaited: ["media-workers"],
+      isRequested: false,
+      updatesWorkers: true,
+      isEarly: true,
+      templateHosts: [],
+      log: assert.fail,
+    };
+    assert.equal((await lookAt(view, look)).kind, "allowed");
+    assert.match(JSON.stringify(await lookAt(down, look)), /refused.*start its VMs.*downstream.wait: false/);
+    assert.equal((await lookAt(down, { ...look, awaited: [] })).kind, "allowed");
   });
 
   it("include the clusters that only a tenant knows", async () => {

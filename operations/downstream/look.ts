@@ -1,0 +1,115 @@
+/**
+ * The look at a downstream cluster before its machines change: are its hosts up, does it answer, would it lose data, and
+ * does a budget block a drain?
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: pkg/proxmox/goproxmox/api_client.go (`DeleteVM` needs
+ * the host in `proxmoxNode`, even for a VM that is gone), internal/service/vmservice/find.go (follows a moved VM, unless its
+ * machine is being deleted).
+ */
+import type { Rollout } from "../../config/rollout.ts";
+import type { WarningLog } from "../../facts/effects.ts";
+import { decided } from "../../facts/guards.ts";
+import { refusedIf, type Verdict } from "../../facts/verdict.ts";
+import type { Client } from "../../machines/proxmox/group-access.ts";
+import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
+import type { NamespacedObject } from "../clients/objects.ts";
+import { describeBudgets, warnOfBudgets } from "../nodes/budget-preview.ts";
+import { observe } from "../picture/observation.ts";
+import { type Departure, departureVerdict, type LossSettings, nodesOf } from "./machine-loss.ts";
+import type { Machine } from "./machines.ts";
+import type { ManagementView } from "./management-view.ts";
+import { proxmoxTypes } from "./vm-match.ts";
+
+export interface Look extends LossSettings, Pick<Rollout, "overrideBudgets"> {
+  cluster: string;
+  departures: readonly Departure[];
+  /** Groups of machines for whose readiness the run waits. */
+  awaited: readonly string[];
+  /** Whether the departures are those of `replace`, which waits for no other machine. */
+  isRequested: boolean;
+  /** Whether the step changes workers that are deployed. */
+  updatesWorkers: boolean;
+  /** Whether an update has changed nothing yet. A preview can run elsewhere, and later steps interrupt the API. */
+  isEarly: boolean;
+  /** @default hosts are not checked */
+  proxmox?: Client;
+  /** Hosts from which new machines are cloned. */
+  templateHosts: readonly string[];
+  log: WarningLog;
+}
+
+export async function lookAt(view: ManagementView, look: Look): Promise<Verdict> {
+  const { cluster, departures, isEarly } = look;
+  const machines = await view.machines(cluster);
+  const outage = (problem?: string): Verdict => decided("downstream-outage", refusedIf(problem));
+  const problem = (await hostProblem(view, machines, look)) ?? (await waitProblem(view, machines, look));
+  if (problem) return outage(problem);
+  let hasAnswered = false;
+  const read = async () => {
+    const seen = await observe(() => view.volumes(cluster));
+    hasAnswered = seen.isKnown;
+    return seen;
+  };
+  const loss = await departureVerdict(cluster, departures, read, look);
+  if (hasAnswered) await nameBudgets(view, look);
+  const silence = outage(isEarly && loss.kind === "unknown" ? loss.text : undefined);
+  return silence.kind === "allowed" ? loss : silence;
+}
+
+async function hostProblem(view: ManagementView, machines: Machine[], look: Look): Promise<string | undefined> {
+  const { cluster, departures, proxmox, templateHosts, isRequested } = look;
+  const leaving = departures.flatMap((each) => each.machines);
+  // A rollout also waits for the machines that the health check has deleted.
+  const earlier = machines.filter(
+    ({ deleting, group }) => deleting && !isRequested && leaving.some((each) => each.group === group),
+  );
+  const failed = [...new Set([...leaving, ...earlier])].filter(({ ready }) => !ready);
+  if (!proxmox || failed.length === 0) return undefined;
+  const vms = await view.list<NamespacedObject & { status?: { proxmoxNode?: string } }>(proxmoxTypes.machine);
+  const placed = failed.flatMap(({ name, hostName = name }) => {
+    const host = vms.find(({ metadata }) => metadata.namespace === cluster && metadata.name === hostName)?.status
+      ?.proxmoxNode;
+    return host ? { name, host } : [];
+  });
+  if (placed.length === 0) return undefined;
+  const { hosts } = await readInventory(proxmox);
+  const isDown = (host: string): boolean => !hosts.some(({ name, status }) => name === host && status !== "offline");
+  const stuck = placed.filter(({ host }) => isDown(host)).map(({ name, host }) => `${name} on ${host}`);
+  const hasNoSuccessor = departures.some(({ surplus }) => surplus === undefined) && templateHosts.every(isDown);
+  if (hasNoSuccessor) stuck.push(...new Set(templateHosts.map((host) => `the templates on ${host}`)));
+  if (stuck.length === 0) return undefined;
+  return (
+    `\`up\` will not change machines of the cluster ${cluster}, because Cluster API can neither delete nor clone a VM on a host that is offline: ${stuck.join(", ")}; ` +
+    "start the host; if it stays off, move these VMs to another host: docs/downstream-repairs.md#a-host-is-down"
+  );
+}
+
+/** Even a change that deletes no machine waits until the workers are ready. */
+async function waitProblem(view: ManagementView, machines: Machine[], look: Look): Promise<string | undefined> {
+  const { cluster, departures, awaited, updatesWorkers } = look;
+  if (!updatesWorkers || awaited.length === 0 || departures.length > 0) return undefined;
+  const planes = machines.filter(({ controlPlane, node }) => controlPlane && node);
+  if (planes.length === 0 || planes.some(({ ready }) => ready)) return undefined;
+  const seen = await observe(() => view.budgets(cluster));
+  if (seen.isKnown) return undefined;
+  return `\`up\` would wait for the cluster ${cluster}, which has no ready control plane (${seen.reason}); start its VMs and their hosts, or set \`downstream.wait: false\``;
+}
+
+/** This only warns, because operators release their budgets when a node is cordoned. */
+async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
+  const { cluster, departures, awaited, isRequested } = look;
+  const prefix = `cluster ${cluster}: `;
+  const log = (text: string): void => look.log(prefix + text);
+  const seen = await observe(() => view.budgets(cluster));
+  if (!seen.isKnown) return log(`cannot check its disruption budgets: ${seen.reason}`);
+  const isWatched = ({ controlPlane, group }: Machine) => isRequested || controlPlane || awaited.includes(group);
+  const blocking = (watched: boolean) => {
+    const drained = nodesOf(departures.filter(({ machines }) => machines.every(isWatched) === watched));
+    return seen.value.filter(({ nodes }) => nodes.some((node) => drained.includes(node)));
+  };
+  warnOfBudgets(blocking(true), look, prefix);
+  const others = blocking(false);
+  if (others.length > 0)
+    log(
+      `${describeBudgets(others)}; \`up\` does not wait for this drain, so it overrides no budget; add replicas, or delete the pods once their node is cordoned`,
+    );
+}

@@ -1,0 +1,40 @@
+/**
+ * Applies `overrideBudgets` to the workers that Cluster API drains. Its only setting, a time limit, would override all budgets.
+ * Source: github.com/kubernetes-sigs/cluster-api, v1.14.2: machine_controller.go (`reconcileDelete` reports `DrainingNode`
+ * only after the hooks; `drainNode` lists the pods again every 20 seconds, and ignores deleted ones on an unreachable node).
+ */
+
+import { messageOf } from "../../facts/message.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
+import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { blockingBudgets, isOverridden } from "../gate/blocking-budgets.ts";
+import { type DrainOptions, deletePods, evictPods } from "../gate/evict-pods.ts";
+import type { Machine } from "./machines.ts";
+import { inDownstream } from "./running-cluster.ts";
+
+/** Finishes the drains that wait for an overridden budget. Returns why it could not, and can be repeated. */
+export async function finishDrains(
+  management: Kubectl,
+  machines: readonly Machine[],
+  options: DrainOptions,
+): Promise<string[]> {
+  if (!options.overrideBudgets?.length) return [];
+  const problems: string[] = [];
+  for (const { cluster, node, isDraining } of machines) {
+    if (!node || !isDraining) continue;
+    await inDownstream(management, cluster, (kubectl) =>
+      finishDrain(node, new KubernetesNodes(kubectl), options),
+    ).catch((error: unknown) => problems.push(`${node}: ${messageOf(error)}`));
+  }
+  return problems;
+}
+
+async function finishDrain(node: string, api: KubernetesNodes, options: DrainOptions): Promise<void> {
+  const budgets = await blockingBudgets(api.kubectl, node);
+  const listed = budgets.filter(({ name }) => isOverridden(name, options.overrideBudgets));
+  if (listed.length === 0) return;
+  if ((await api.nodes()).some(({ name, ready }) => name === node && ready)) return evictPods(node, api, options);
+  // No pod ends on a node that is down, so kubectl's drain would never get to these.
+  const pods = [...new Set(listed.flatMap((budget) => budget.pods))];
+  if (listed.length === budgets.length) await deletePods(pods, node, api, { ...options, drainTimeoutSeconds: 1 });
+}
