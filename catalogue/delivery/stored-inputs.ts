@@ -5,10 +5,13 @@ import type { Deployed } from "../../facts/facts.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import type { Values } from "../addon.ts";
 
+/** The provider's own copy is the only way for a program to read the inputs in its state. */
+export const inputsField = "__inputs";
+
 /** Returns the inputs by the name of the resource. They can contain secrets. */
 export function storedInputs({ resources }: Pick<Deployed, "resources">): Map<string, Values> {
   const own = (resources?.() ?? []).filter(({ type }) => isOfFamily(type, "kubernetes"));
-  return new Map(own.map(({ name, outputs }) => [name, (outputs.__inputs ?? outputs) as Values]));
+  return new Map(own.map(({ name, outputs }) => [name, (outputs[inputsField] ?? outputs) as Values]));
 }
 
 /** Ignores null and empty maps, which Pulumi does not always store. */

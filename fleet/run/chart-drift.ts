@@ -4,10 +4,8 @@ import type { AddonPlan } from "../../catalogue/addon.ts";
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type DriftedObject, driftOfRelease } from "../../operations/addons/chart-drift.ts";
+import { type DriftedObject, driftOfRelease, readApplications } from "../../operations/addons/chart-drift.ts";
 import { readRevisions } from "../../operations/addons/revisions.ts";
-import { engineTypes } from "../../operations/clients/custom-objects.ts";
-import { listType, withKubectl } from "../../operations/clients/kubectl.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
@@ -84,12 +82,6 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const downstream = Object.entries(plan.downstream?.addons ?? {}).filter(([name]) => deployed.includes(name));
   await Promise.all(downstream.map(([name, addons]) => compare(addons, name)));
   return drift;
-}
-
-function readApplications(kubeconfig: string): Promise<object[]> {
-  return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
-    listType<object>(kubectl, engineTypes.argocd),
-  );
 }
 
 /** Argo CD keeps no record of Helm. It compares the objects itself, and restores them unless it is paused or fails. */

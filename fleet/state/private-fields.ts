@@ -1,9 +1,10 @@
 /**
  * Resources as the engine and the providers would have stored them. This needs fields that are private to them, and only
- * this file names those.
+ * this file names those, except the one that the program also reads.
  */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { inputsField } from "../../catalogue/delivery/stored-inputs.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { type StackName, urnOf } from "../../facts/urn.ts";
 import type { Bag, DeploymentResource } from "./format.ts";
@@ -54,7 +55,7 @@ export function withoutTypeDescription({ __pulumi_raw_state_delta: _, ...others 
  */
 export function asCreatedRelease(planned: DeploymentResource, id: string): DeploymentResource {
   const inputs = { ...planned.inputs, values: asSecret({}) };
-  return { ...planned, id, inputs, outputs: { ...inputs, __inputs: asSecret(inputs) } };
+  return { ...planned, id, inputs, outputs: { ...inputs, [inputsField]: asSecret(inputs) } };
 }
 
 /**

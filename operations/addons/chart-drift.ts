@@ -7,7 +7,8 @@ import { messageOf } from "../../facts/message.ts";
 import { compareObjects } from "../charts/compare.ts";
 import { idOf, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
 import { maskOf, secretsIn } from "../charts/secrecy.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { engineTypes } from "../clients/custom-objects.ts";
+import { listType, withKubectl } from "../clients/kubectl.ts";
 import type { ReleasePlace } from "./helm-records.ts";
 
 export interface DriftedObject {
@@ -70,6 +71,13 @@ export async function driftOfRelease(
     };
   });
   return { drifted, unchecked };
+}
+
+/** Returns the Applications of Argo CD, whose status has its own comparison. */
+export function readApplications(kubeconfig: string): Promise<object[]> {
+  return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
+    listType<object>(kubectl, engineTypes.argocd),
+  );
 }
 
 /** Jobs and single pods can be deleted when they have finished, and must not run again. */

@@ -58,6 +58,15 @@ describe("helm.sh/v3:Release of the lab", () => {
     );
   });
 
+  it("keeps the old values if the new ones are empty, unless they are reset", async () => {
+    await rig.create(releaseToken, rig.release("cilium", { values: hubble }));
+    const valuesAfter = async (more: object) =>
+      (await rig.type(releaseToken).update("", {}, {}, rig.release("cilium", { values: {}, ...more }), rig.context))
+        .values;
+    assert.deepEqual(await valuesAfter({}), hubble);
+    assert.deepEqual(await valuesAfter({ resetValues: true }), {});
+  });
+
   it("does not wait with skipAwait", async () => {
     await rig.create(releaseToken, rig.release("metrics-server", { skipAwait: true }));
     assert.ok(rig.world.clock.nowMs < 10_000);

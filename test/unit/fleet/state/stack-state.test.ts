@@ -94,7 +94,8 @@ describe("knowledge about the state", () => {
 
   it("has one place for each subject", () => {
     assert.deepEqual(filesWith(/"stack", "(import|export)"/), ["fleet/engine/engine.ts"]);
-    assert.deepEqual(filesWith(/\b__(meta|inputs|internal|pulumi_\w+)\b/), ["fleet/state/private-fields.ts"]);
+    assert.deepEqual(filesWith(/\b__inputs\b/), ["catalogue/delivery/stored-inputs.ts"]);
+    assert.deepEqual(filesWith(/\b__(meta|internal|pulumi_\w+)\b/), ["fleet/state/private-fields.ts"]);
     assert.deepEqual(filesWith(/"(pulumi|orrery|proxmoxve|talos|command|kubernetes):[\w./-]+:[A-Z]\w+"/), [
       "facts/resource-types.ts",
     ]);
