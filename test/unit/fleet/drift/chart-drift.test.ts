@@ -5,7 +5,7 @@ import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("drift of charts", () => {
   const kubectl = fakeKubectl();
-  const place = { kubeconfig: "", name: "shop", namespace: "shop" };
+  const place = { kubeconfig: "any", name: "shop", namespace: "shop" };
   const manifest = JSON.stringify({
     apiVersion: "v1",
     kind: "Secret",
