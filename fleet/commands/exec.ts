@@ -8,6 +8,7 @@ import { clusterStacksIn, readStackFiles, renameHint, type StackFiles, stackFile
 import { ConfigError } from "../../config/problems.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { readYaml } from "../../config/yaml-text.ts";
+import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { requiredVersions } from "../../tools/setup/talosctl.js";
@@ -67,7 +68,7 @@ that folder.`,
     const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
     const start = (variables: NodeJS.ProcessEnv = {}) => {
       const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
-      return runProgram(program, args, cwd, {
+      const env = {
         ...process.env,
         // The lab does not replace programs such as helm, which would use the user's clusters.
         ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
@@ -75,7 +76,10 @@ that folder.`,
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,
-      });
+      };
+      const run = (more: NodeJS.ProcessEnv = {}): Promise<number> =>
+        runProgram(program, args, cwd, { ...env, ...more });
+      return isPulumi ? withTemporaryFolder(run) : run();
     };
     const cluster = isPulumi ? undefined : (downstream?.stack ?? stack);
     if (!lab && !cluster) return start();

@@ -1,5 +1,7 @@
 /** The workspace and the stacks of the Automation API. They start the CLI less often than the SDK's own. */
+
 import type { automation } from "@pulumi/pulumi";
+import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { noUpdateCheck, runCli } from "../backend/cli.ts";
 
 type Options = Required<Pick<automation.LocalWorkspaceOptions, "program" | "workDir" | "envVars">> &
@@ -34,15 +36,33 @@ export async function openWorkspace(options: Options): Promise<automation.Worksp
   return Object.assign(Object.create(local), own);
 }
 
-/** Returns a stack whose results have no `summary`: the SDK would start the CLI for it after each operation. */
+/**
+ * Returns a stack whose operations leave no temporary files.
+ * Their results have no `summary`: the SDK would start the CLI for it after each operation.
+ */
 export async function openStack(
   how: "select" | "create",
   name: string,
   workspace: automation.Workspace,
 ): Promise<automation.Stack> {
   const { automation } = await import("@pulumi/pulumi");
-  const own: Pick<automation.Stack, "info"> = { info: async () => undefined };
-  return Object.assign(Object.create(await automation.Stack[how](name, workspace)), own);
+  const original = await automation.Stack[how](name, workspace);
+  const stack: automation.Stack = Object.create(original);
+  const isolated =
+    <Options, Result>(operation: (options?: Options) => Promise<Result>) =>
+    (options?: Options): Promise<Result> =>
+      withTemporaryFolder(({ TMPDIR }) => {
+        workspace.envVars.TMPDIR = TMPDIR;
+        return operation.call(stack, options).finally(() => delete workspace.envVars.TMPDIR);
+      });
+  const own: Partial<automation.Stack> = {
+    info: async () => undefined,
+    preview: isolated(original.preview),
+    up: isolated(original.up),
+    refresh: isolated(original.refresh),
+    destroy: isolated(original.destroy),
+  };
+  return Object.assign(stack, own);
 }
 
 /** Returns the outputs of a stack, with secrets in plain text. */

@@ -17,7 +17,7 @@ const paths = new Set<string>();
  * Runs `work` with a private folder, and deletes the folder afterwards, even if the process exits or is stopped by a
  * signal.
  */
-export async function withPrivateFolder<T>(work: (folder: PrivateFolder) => Promise<T>): Promise<T> {
+export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: string) => Promise<T>): Promise<T> {
   if (paths.size === 0) {
     process.on("exit", removeAll);
     for (const signal of signals) process.on(signal, stop);
@@ -25,18 +25,29 @@ export async function withPrivateFolder<T>(work: (folder: PrivateFolder) => Prom
   const path = mkdtempSync(join(tmpdir(), "orrery-"));
   paths.add(path);
   try {
-    return await work({
-      async write(name, content) {
-        const file = join(path, name);
-        await writeFile(file, content, { mode: 0o600 });
-        return file;
+    return await work(
+      {
+        async write(name, content) {
+          const file = join(path, name);
+          await writeFile(file, content, { mode: 0o600 });
+          return file;
+        },
       },
-    });
+      path,
+    );
   } finally {
     rmSync(path, { recursive: true, force: true });
     paths.delete(path);
     if (paths.size === 0) unwatch();
   }
+}
+
+/**
+ * Runs `work` with a variable that gives Pulumi its own temporary folder, because the Kubernetes provider leaves a
+ * kubeconfig there each time it starts.
+ */
+export function withTemporaryFolder<T>(work: (variables: { TMPDIR: string }) => Promise<T>): Promise<T> {
+  return withPrivateFolder((_, TMPDIR) => work({ TMPDIR }));
 }
 
 function unwatch(): void {

@@ -15,6 +15,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 import { ciliumOrder } from "./cilium-order.ts";
 import { type Components, imageArgs, networkArgs, platformArgs, talosArgs } from "./component-args.ts";
 import { checkedDependencies, composeError } from "./compose-checks.ts";
+import { deleteCopiesAtExit } from "./kubeconfig-copies.ts";
 import { netbootOrder } from "./netboot-order.ts";
 import { OwnDependencies } from "./own-dependencies.ts";
 import type { Placement } from "./placement.ts";
@@ -140,6 +141,7 @@ export class ComponentWiring {
     }
     // While nodes wait for an add-on, a resource that waits for the nodes would close a cycle.
     const own = areAddonsFirst(this.beforeNodes()) ? this.own.before(talos, dependsOn) : dependsOn;
+    deleteCopiesAtExit(talos.kubeconfig);
     guardEmptyData(plan, talos.kubeconfig);
     return {
       args: { ...platformArgs(plan, talos), ...this.cilium.forAddons(talos), configurations: talos.configurations },

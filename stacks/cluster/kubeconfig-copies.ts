@@ -1,0 +1,41 @@
+/**
+ * The Kubernetes provider writes its kubeconfig to the temporary folder, and never deletes it. `orrery` gives the engine
+ * a folder of its own. With plain Pulumi, only the program can delete the copies.
+ * Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/util.go (`writeKubeconfigToFile`).
+ */
+
+import { lstatSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type * as pulumi from "@pulumi/pulumi";
+import { whenSettled } from "../../operations/hooks/hooks.ts";
+import { fleetRun } from "../fleet-run.ts";
+
+const kubeconfigs = new Set<string>();
+
+/** The program ends after the last step of the engine, because it has hooks. */
+export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
+  if (fleetRun.getStore()) return;
+  const watch = (text: string): void => {
+    if (kubeconfigs.size === 0)
+      process.on("exit", () => deleteCopies([...kubeconfigs], tmpdir(), performance.timeOrigin));
+    kubeconfigs.add(text);
+  };
+  // Without a kubeconfig, the provider does not start, and the engine reports why.
+  whenSettled(kubeconfig).then(watch, () => {});
+}
+
+/** Only deletes files that have the provider's form of name, are newer than `sinceMs`, and contain one of the keys. */
+export function deleteCopies(originals: readonly string[], folder: string, sinceMs: number): void {
+  const keys = originals.flatMap((text) => /client-key-data"?: *"?([\w+/=]+)/.exec(text)?.[1] ?? []);
+  try {
+    for (const name of readdirSync(folder).filter((each) => /^kubeconfig\d{5,10}$/.test(each))) {
+      const path = join(folder, name);
+      const file = lstatSync(path, { throwIfNoEntry: false });
+      if (!file?.isFile() || file.uid !== process.getuid?.() || file.mtimeMs < sinceMs) continue;
+      if (keys.some((key) => readFileSync(path, "utf8").includes(key))) rmSync(path, { force: true });
+    }
+  } catch (error) {
+    process.stderr.write(`cannot delete the copies of the kubeconfig in ${folder}: ${(error as Error).message}\n`);
+  }
+}
