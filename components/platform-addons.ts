@@ -57,6 +57,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   releases?: ReadonlyMap<string, ReleaseOptions>;
   /** Inputs of the deployed Kubernetes resources, by name. @default none */
   storedInputs?: ReadonlyMap<string, Record<string, unknown>>;
+  /** Outputs from which the next run reads which charts have changed. @default none */
+  chartRecords?: object;
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }
@@ -108,7 +110,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.backups?.finish();
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
-    this.registerOutputs(args.startedCharts ? { startedCharts: args.startedCharts } : {});
+    this.registerOutputs({ ...(args.startedCharts && { startedCharts: args.startedCharts }), ...args.chartRecords });
     created?.(this);
   }
 

@@ -62,6 +62,9 @@ export const guardGroups = {
     disks: inWholeUpdates(fails("the deletion of a VM with a disk that was attached by hand")),
     "running-nodes": ends("VMs of the cluster that the state does not have"),
     charts: ends("a chart that is not available"),
+    "chart-changes": inWholeUpdates(
+      fails("a chart that does not render, that Kubernetes rejects, or that deletes data"),
+    ),
     "retired-key": inWholeUpdates(fails("a backup key that was retired")),
     "removed-storage": ends("the removal of a storage add-on whose volumes are in use"),
     "foreign-vms": ends("an empty state of `shared` while clusters have VMs"),

@@ -106,7 +106,9 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   const env: Record<string, string> = {
     ...transit.env,
     // A real cluster runs real charts, with the provider in the user's home.
-    ...(kubeconfig ? {} : { ORRERY_CHART_MIRROR: charts.url, PULUMI_HOME: createPulumiHome(folder) }),
+    ...(kubeconfig
+      ? { ORRERY_LAB_REAL_API: "true" }
+      : { ORRERY_CHART_MIRROR: charts.url, PULUMI_HOME: createPulumiHome(folder) }),
     ORRERY_IMAGE_MIRROR: charts.url,
     ORRERY_LAB: await tools.listen(folder),
     ORRERY_LAB_BUCKETS: buckets.url,

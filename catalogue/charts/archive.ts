@@ -90,17 +90,22 @@ export function readArchive(content: Buffer): { name: string; version: string } 
 
 /** Returns the texts of the files whose path matches; none if the content is not an archive. */
 export function filesIn(archive: Buffer, path: RegExp): string[] {
+  return entriesIn(archive, path).map(([, content]) => content.toString("utf8"));
+}
+
+/** Like {@link filesIn}, with the path and the bytes of each file. */
+export function entriesIn(archive: Buffer, path: RegExp): [string, Buffer][] {
   try {
-    const files: Buffer[][] = [];
+    const files: [string, Buffer[]][] = [];
     const parser = new Parser({ strict: true, filter: (name) => path.test(name) });
     parser.on("entry", (entry) => {
       const chunks: Buffer[] = [];
-      files.push(chunks);
+      files.push([entry.path, chunks]);
       entry.on("data", (chunk: Buffer) => chunks.push(chunk));
     });
     // The parser reads the whole buffer before it returns, and throws its errors.
     parser.end(archive);
-    return files.map((chunks) => Buffer.concat(chunks).toString("utf8"));
+    return files.map(([name, chunks]) => [name, Buffer.concat(chunks)]);
   } catch {
     return [];
   }

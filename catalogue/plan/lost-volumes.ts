@@ -6,7 +6,7 @@
 import { settingsPlace } from "../../config/command-name.ts";
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { groupOf } from "../../facts/facts.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import type { Volume } from "../../operations/clients/persistent-volumes.ts";
 import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
 import { addonOfResource } from "../delivery/object-names.ts";
@@ -162,6 +162,11 @@ export function downstreamData(cluster: string): string {
   return `downstream/${cluster}`;
 }
 
+/** Entry in `allowDataLoss` for an object that an upgrade of a chart deletes: `minio/persistentvolumeclaim/minio`. */
+export function chartData(addon: string, { kind, metadata }: KubernetesObject, cluster?: string): string {
+  return [...(cluster ? [downstreamData(cluster)] : []), addon, kind.toLowerCase(), metadata.name].join("/");
+}
+
 export const partialDeletionHint = "back up what you need, delete the claims with kubectl, then run `up` again";
 
 function remedyFor(removed: readonly Addon[]): string {
@@ -190,6 +195,7 @@ export function allowDataLossProblems(
       return problemIf(valueAt(config, name.split(".")), { ...at, message, hint: "remove it from the list" });
     }
     if (name.startsWith(downstreamData(""))) return [];
+    if (known.includes(/^([^/]+)\/[a-z\d]+\/[^/]+$/.exec(name)?.[1] ?? "")) return [];
     if (!known.includes(name)) {
       const hint = suggestion(name, known);
       return [{ ...at, message: "is not an add-on", ...(hint ? { hint } : { allowed: either(known) }) }];

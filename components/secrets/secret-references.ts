@@ -80,12 +80,12 @@ function isJson(text: string): boolean {
   }
 }
 
-function keysIn(text: string): string[] {
+export function keysIn(text: string): string[] {
   return [...new Set([...text.matchAll(secretReference)].map(([, key = ""]) => key))];
 }
 
 /** Replaces references in parsed values, because a secret can contain special characters of YAML. */
-function replaceIn<T>(value: T, keys: string[], values: string[]): T {
+export function replaceIn<T>(value: T, keys: string[], values: string[]): T {
   if (typeof value === "string") {
     return value.replace(secretReference, (_reference, key) => values[keys.indexOf(key)] ?? "") as T;
   }

@@ -73,12 +73,15 @@ export async function readNames(kubeconfig: string, purpose: string, type: strin
   return objects.map(({ metadata }) => [metadata.namespace, metadata.name].filter(Boolean).join("/"));
 }
 
+/** Annotation of an object whose resource policy Orrery has set. Helm only reads that of the chart when it uninstalls. */
+export const keptInUpgrades = "orrery/kept-in-upgrades";
+
 /**
  * Source: helm.sh/docs/howto/charts_tips_and_tricks (`helm.sh/resource-policy: keep`); github.com/helm/helm, v3:
  * pkg/action/validate.go (`meta.helm.sh/release-name`); argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking
  * (`<application>:<group>/<kind>:...`).
  */
 export function releaseOf(annotations: Record<string, string> = {}): string | undefined {
-  if (annotations["helm.sh/resource-policy"] === "keep") return undefined;
+  if (annotations["helm.sh/resource-policy"] === "keep" && !annotations[keptInUpgrades]) return undefined;
   return annotations["meta.helm.sh/release-name"] ?? annotations["argocd.argoproj.io/tracking-id"]?.split(":")[0];
 }

@@ -1,9 +1,8 @@
 /** Warns about versions of charts that Orrery has not tested, and about the values that they lack. */
 
 import type { AddonPlan, Values } from "../../catalogue/addon.ts";
-import { archiveFile, archivePath, type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
+import { archiveFile, archivePath, type Chart } from "../../catalogue/charts/archive.ts";
 import { readChart } from "../../catalogue/charts/chart-files.ts";
-import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
 import { type ChartInputs, ownDefinitionsNotice } from "../../catalogue/delivery/own-definitions.ts";
@@ -17,10 +16,8 @@ import { isPartOf } from "../../facts/urn.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../names.ts";
 import { chartKey, oneOfEachGroup, type PlannedChart } from "./planned-charts.ts";
+import { archiveOf } from "./render-release.ts";
 import { changedCharts, isSameVersion, type VersionOf } from "./stored-charts.ts";
-
-/** Folder for charts that only an engine installs, which `vendor` does not need. */
-const cacheFolder = ".orrery/charts";
 
 /**
  * Returns one warning for each untested version, however many add-ons and downstream clusters have it. A version that is
@@ -105,9 +102,7 @@ export async function lostValueWarnings(charts: readonly PlannedChart[], project
 }
 
 async function lostValues(chart: Chart, sets: readonly Values[], project: string): Promise<string[]> {
-  const vendor = new ChartStore(project, chartsFolder);
-  const archive = await (vendor.has(chart) ? vendor : new ChartStore(project, cacheFolder)).provide(chart);
-  const files = withUnpacked(archive, readChart);
+  const files = withUnpacked(await archiveOf(chart, project), readChart);
   if (files.valuesText === "" && files.templates === "") return [];
   return [...new Set(sets.flatMap((values) => unknownValues(files, values)))];
 }

@@ -20,6 +20,7 @@ import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 import { runningCluster } from "../../operations/nodes/node-operations.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import { chartRecords } from "../charts/changed-releases.ts";
 import { startedCharts } from "../charts/chart-steps.ts";
 import { storedObjects } from "../checks/foreign-objects.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
@@ -129,6 +130,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     deployed: deployedStack,
     stored: storedObjects(plan.deployed, types.platformAddons, types.downstreamClusters),
     namespaceOf: plan.deployed.namespaceOf,
+    chartRecords: chartRecords(plan, plan.deployed),
     startedCharts: startedCharts(plan, plan.deployed),
     releases: plan.releases,
     storedInputs: storedInputs(plan.deployed),

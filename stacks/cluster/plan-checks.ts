@@ -10,6 +10,7 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
+import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
 import {
   definitionWarnings,
@@ -19,6 +20,7 @@ import {
   untestedWarnings,
 } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
+import { ReleaseGuard } from "../charts/release-guard.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
@@ -59,10 +61,11 @@ export interface CheckContext {
   canaries?: PlannedCanaries;
   /** Why the cluster keeps its current release. */
   heldBecause?: Warning;
+  releases?: ForcedReleases;
   warn: WarningLog;
 }
 
-type PlanGuard = (context: CheckContext) => Verdict | Promise<Verdict>;
+type PlanGuard = (context: CheckContext, releases: ReleaseGuard) => Verdict | Promise<Verdict>;
 
 const planGuards = {
   state: ({ plan, deployed, guests }) => stateVerdict(plan, deployed, guests),
@@ -87,6 +90,7 @@ const planGuards = {
   disks: async (context) => refusedIf(await diskProblem(context)),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
+  "chart-changes": ({ releases }, guard) => guard.check(releases),
 } satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
 
 type Name = keyof typeof planGuards;
@@ -100,16 +104,18 @@ const guardsOf: Record<RunKind, Name[]> = {
 /** Asks all guards, and fails the run with all refusals. */
 export async function checkPlan(kind: RunKind, context: CheckContext): Promise<void> {
   const verdicts = new PlanVerdicts(context.stack);
+  const releases = new ReleaseGuard(context.stack, context.plan, context.deployed, context.run.folder);
   for (const name of guardsOf[kind]) {
-    // This guard starts VMs, and the next one downloads charts. A refused update must do neither.
-    if (name === "running-nodes") await verdicts.enforce();
-    await verdicts.ask(name, () => planGuards[name](context));
+    // The last guards start VMs, and download and render charts. A refused update must do none of this.
+    if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
+    await verdicts.ask(name, () => planGuards[name](context, releases));
     // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
     if (name === "state" || name === "conditions")
       await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
   }
   if (kind === "up") await warnOfUnstarted(context);
   await verdicts.enforce();
+  if (!context.isPreview) await releases.protect(context.warn);
   context.run.conditions.guardResources(context.deployed);
   if (kind !== "destroy") {
     await warnOfSettings(context);

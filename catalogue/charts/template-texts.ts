@@ -1,0 +1,46 @@
+/** Reads from the templates of a chart what its result depends on, other than its values. */
+import { entriesIn } from "./archive.ts";
+
+/** Texts by their path in the archive. */
+export type Templates = ReadonlyMap<string, string>;
+
+export function templatesIn(archive: Buffer): Templates {
+  const entries = entriesIn(archive, /\/templates\/.|\/charts\/[^/]+\.tgz$/);
+  return new Map(
+    entries.flatMap(([path, content]): [string, string][] =>
+      path.endsWith(".tgz") ? [...templatesIn(content)] : [[path, content.toString("utf8")]],
+    ),
+  );
+}
+
+function calls(texts: Iterable<string>, pattern: RegExp): boolean {
+  return [...texts].some((text) => text.match(/\{\{(?!-? *\/\*)[\s\S]*?\}\}/g)?.some((action) => pattern.test(action)));
+}
+
+export function generatesValues(templates: Templates): boolean {
+  return calls(templates.values(), /[^.$\w](rand[A-Z]\w+|gen[A-Z]\w+|uuidv4|now|htpasswd|bcrypt|shuffle|encryptAES)\b/);
+}
+
+export function usesLookup(templates: Templates): boolean {
+  return calls(templates.values(), /\blookup\s/);
+}
+
+export function usesRevision(templates: Templates): boolean {
+  return calls(templates.values(), /\.Release\.Revision/);
+}
+
+/** Returns what the templates that an error of Helm names, and those that they include, read from the cluster. */
+export function dependenciesOf(error: string, templates: Templates): { onObjects: boolean; onApis: boolean } {
+  const isOfRun = /execution error at|executing "|YAML parse error/.test(error);
+  const named = [...templates].filter(
+    ([path]) => isOfRun && error.includes(path.slice(path.lastIndexOf("/templates/"))),
+  );
+  const texts = new Set(named.map(([, text]) => text));
+  const definitions = [...templates.values()].flatMap((text) => text.split(/\{\{-?\s*define\s+/).slice(1));
+  for (const text of texts) {
+    for (const [, name = ""] of text.matchAll(/\b(?:include|template)\s+("[^"]+")/g)) {
+      for (const definition of definitions) if (definition.startsWith(name)) texts.add(definition);
+    }
+  }
+  return { onObjects: calls(texts, /\blookup\s/), onApis: calls(texts, /\.Capabilities\.APIVersions/) };
+}

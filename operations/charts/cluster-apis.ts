@@ -1,0 +1,38 @@
+import { valueAt } from "../../config/schema-tree.ts";
+import { ToolError } from "../../machines/tools/run-tool.ts";
+import { failedWith } from "../clients/errors.ts";
+import { readObject, withKubectl } from "../clients/kubectl.ts";
+
+/** @throws Error unless the API server answers */
+export async function requireAnswer(kubeconfig: string): Promise<void> {
+  await withKubectl(kubeconfig, "Kubernetes does not answer", (kubectl) =>
+    readObject(kubectl, "namespaces", "kube-system"),
+  );
+}
+
+/** Returns the APIs of a cluster as charts ask for them. Like Helm, it omits the groups that do not answer. */
+export function readApis(kubeconfig: string): Promise<string[]> {
+  return withKubectl(kubeconfig, "cannot list the APIs", async (kubectl) => {
+    const partly = (error: unknown): string => (error instanceof ToolError && error.answer?.stdout) || "";
+    const [versions, resources] = await Promise.all([
+      kubectl("api-versions").catch(partly),
+      kubectl("api-resources", "--no-headers").catch(partly),
+    ]);
+    const kinds = [...resources.matchAll(/(\S+) +(?:true|false) +(\w+)$/gm)].map(([, api, kind]) => `${api}/${kind}`);
+    return [...(versions.match(/\S+/g) ?? []), ...kinds];
+  });
+}
+
+/**
+ * Returns the chart that Argo CD has applied last; undefined without the Application. Argo CD keeps no record of Helm.
+ * @throws Error with the output of kubectl
+ */
+export function readAppliedSource(kubeconfig: string, name: string, namespace: string): Promise<unknown> {
+  return withKubectl(kubeconfig, `cannot read the Application ${name}`, async (kubectl) => {
+    const found = await readObject(kubectl, "applications.argoproj.io", name, "--namespace", namespace).catch(
+      (error: unknown) => (failedWith(error, "missing-type") ? undefined : Promise.reject(error)),
+    );
+    const last = [valueAt(found, ["status", "history"])].flat().at(-1);
+    return valueAt(last, ["source"]) ?? valueAt(found, ["spec", "source"]);
+  });
+}

@@ -1,0 +1,76 @@
+/** Renders a chart with Helm. Neither command changes the cluster. */
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { run } from "../../machines/tools/run-tool.ts";
+
+export interface HelmRelease {
+  name: string;
+  namespace: string;
+  /** Path of the chart. */
+  archive: string;
+  values: object;
+}
+
+/** The error can contain secrets. */
+export type HelmOutput = { manifest: string; error?: undefined } | { error: string };
+
+/** Renders the next revision of an installed release, with the capabilities and the objects of its cluster. */
+export async function renderUpgrade(helm: string, release: HelmRelease, kubeconfig: string): Promise<HelmOutput> {
+  const flags = ["--reset-values", "--take-ownership", "--disable-openapi-validation", "--output", "json"];
+  const output = await runHelm(helm, "upgrade", release, flags, kubeconfig);
+  if (output.error !== undefined) return output;
+  const { manifest = "", hooks = [] } = JSON.parse(output.manifest) as {
+    manifest?: string;
+    hooks?: { manifest: string }[];
+  };
+  return { manifest: [manifest, ...hooks.map((hook) => hook.manifest)].map(withLineEnd).join("---\n") };
+}
+
+export interface TemplateOptions {
+  kubernetes: string;
+  /** `group/version` and `group/version/Kind`. */
+  apis: readonly string[];
+  isUpgrade: boolean;
+  /** Whether the output includes the folder `crds`. */
+  withDefinitions: boolean;
+  /** @default `lookup` finds nothing */
+  kubeconfig?: string;
+}
+
+/** Renders a chart for a cluster that does not need to exist or to have the chart's kinds yet. */
+export function renderTemplate(helm: string, release: HelmRelease, options: TemplateOptions): Promise<HelmOutput> {
+  const flags = [
+    ...["--kube-version", options.kubernetes, "--skip-tests"],
+    ...options.apis.map((api) => `--api-versions=${api}`),
+    ...(options.isUpgrade ? ["--is-upgrade"] : []),
+    ...(options.withDefinitions ? ["--include-crds"] : []),
+  ];
+  return runHelm(helm, "template", release, flags, options.kubeconfig);
+}
+
+/** @throws Error if Helm cannot start, is killed or times out */
+function runHelm(
+  helm: string,
+  command: string,
+  { name, namespace, archive, values }: HelmRelease,
+  flags: readonly string[],
+  kubeconfig: string | undefined,
+): Promise<HelmOutput> {
+  return withPrivateFolder(async ({ write }) => {
+    const args = [
+      ...[command, name, archive, "--namespace", namespace, `--dry-run=${kubeconfig ? "server" : "client"}`],
+      ...["--values", await write("values.json", JSON.stringify(values))],
+      // An empty file keeps Helm away from the user's own clusters.
+      ...["--kubeconfig", await write("kubeconfig", kubeconfig ?? "")],
+      ...flags,
+    ];
+    const { code, stdout, stderr } = await run(helm, args, { timeoutSeconds: 120, what: `helm ${command}` });
+    if (code === 0) return { manifest: stdout };
+    const [, error] = /^Error: (?:UPGRADE FAILED: )?([\s\S]*)/m.exec(stderr) ?? [];
+    if (error === undefined) throw new Error(`helm ${command} ended with ${code}`);
+    return { error: error.replace(/^Use --debug flag.*/m, "").trim() };
+  });
+}
+
+function withLineEnd(text: string): string {
+  return text.endsWith("\n") ? text : `${text}\n`;
+}

@@ -1,0 +1,67 @@
+/**
+ * Protects the claims of releases whose upgrade could not be checked.
+ * Source: github.com/helm/helm, v3.20.2: pkg/kube/client.go (an upgrade reads the policy from the live object);
+ * argo-cd.readthedocs.io/en/stable/user-guide/sync-options.
+ */
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
+import type { ClaimObject } from "../clients/objects.ts";
+import { keptInUpgrades } from "../clients/persistent-volumes.ts";
+import { withOwners } from "./losses.ts";
+import { idOf } from "./manifest.ts";
+
+const helmPolicy = "helm.sh/resource-policy";
+const argoOptions = "argocd.argoproj.io/sync-options";
+const argoTracking = "argocd.argoproj.io/tracking-id";
+
+export interface ReleaseOwner {
+  name: string;
+  namespace: string;
+  /** Name of its Application. @default Helm applies the chart, and not Argo CD */
+  application?: string;
+}
+
+/** Returns whether an upgrade leaves an object that the chart no longer contains. */
+export function isKeptBy({ application }: ReleaseOwner, { kind, metadata }: KubernetesObject): boolean {
+  const { annotations = {} } = metadata;
+  if (!application) return annotations[helmPolicy] === "keep";
+  const isUntracked = kind === "CustomResourceDefinition" && !annotations[argoTracking];
+  return isUntracked || /\bPrune=(false|confirm)\b/.test(annotations[argoOptions] ?? "");
+}
+
+function isPartOf(release: ReleaseOwner, { metadata: { annotations = {} } }: KubernetesObject): boolean {
+  if (release.application) return annotations[argoTracking]?.split(":")[0] === release.application;
+  const namespace = annotations["meta.helm.sh/release-namespace"] ?? release.namespace;
+  return annotations["meta.helm.sh/release-name"] === release.name && namespace === release.namespace;
+}
+
+/**
+ * Marks the objects of releases whose deletion would delete a bound claim: the claim, its owners and its namespace.
+ * @throws Error with the output of kubectl
+ */
+export async function keepClaims(kubeconfig: string, releases: readonly ReleaseOwner[]): Promise<void> {
+  const { claims, namespaces } = await withKubectl(kubeconfig, "cannot protect the claims", async (kubectl) => {
+    const all = await listObjects<ClaimObject & KubernetesObject>(
+      kubectl,
+      "persistentvolumeclaims",
+      "--all-namespaces",
+    );
+    const claims = all.filter(({ status }) => status?.phase === "Bound");
+    return { claims, namespaces: claims.length > 0 ? await listObjects<KubernetesObject>(kubectl, "namespaces") : [] };
+  });
+  const used = namespaces.filter(({ metadata: { name } }) =>
+    claims.some(({ metadata }) => metadata.namespace === name),
+  );
+  const owned = claims.filter(({ metadata }) => metadata.ownerReferences?.length);
+  const objects = [...claims, ...used, ...(await withOwners(kubeconfig, owned)).flat()];
+  for (const object of new Map(objects.map((each) => [idOf(each), each])).values()) {
+    const release = releases.find((each) => isPartOf(each, object));
+    if (!release || isKeptBy(release, object)) continue;
+    const options = [object.metadata.annotations?.[argoOptions], "Prune=false"].filter(Boolean).join(",");
+    const annotations = release.application
+      ? { [argoOptions]: options }
+      : { [helmPolicy]: "keep", [keptInUpgrades]: "true" };
+    const type = [object.kind.toLowerCase(), groupOf(object.apiVersion)].filter(Boolean).join(".");
+    await patchObject(kubeconfig, { ...object.metadata, type }, { metadata: { annotations } });
+  }
+}

@@ -1,0 +1,101 @@
+/** Finds the data that Kubernetes deletes with the objects of a chart. */
+import { valueAt } from "../../config/schema-tree.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { readNames, readVolumes, type Volume } from "../clients/persistent-volumes.ts";
+import type { Transition } from "./compare.ts";
+import { readLive } from "./dry-run.ts";
+import { idOf, isBuiltIn, isDefinition } from "./manifest.ts";
+
+export interface Loss {
+  object: KubernetesObject;
+  /** False for a StatefulSet that only gets fewer replicas. */
+  isDeleted: boolean;
+  volumes: Volume[];
+  /** Names of the custom resources of a deleted definition. */
+  instances: string[];
+}
+
+const purpose = "cannot check which data would be lost";
+
+/** Makes no request unless the change can delete data. @throws Error with the output of kubectl */
+export async function lossesOf(kubeconfig: string, transitions: readonly Transition[]): Promise<Loss[]> {
+  const risks = transitions.flatMap(({ live, result }) =>
+    live && (result ? dropsClaims(live, result) : canHaveData(live)) ? { live, result } : [],
+  );
+  if (risks.length === 0) return [];
+  const bound = (await readVolumes(kubeconfig, purpose)).filter(({ isBound }) => isBound);
+  const owned = bound.filter(
+    ({ owner, claim }) =>
+      owner && risks.some(({ live }) => (live.metadata.namespace ?? claim.namespace) === claim.namespace),
+  );
+  const owners = await withOwners(kubeconfig, owned.map(claimOf));
+  const losses = risks.map(async ({ live, result }): Promise<Loss> => {
+    const isOwned = (volume: Volume): boolean =>
+      owners[owned.indexOf(volume)]?.some((owner) => idOf(owner) === idOf(live)) === true;
+    const volumes = bound.filter((volume) => isLostWith(volume, live, result) || (!result && isOwned(volume)));
+    const names = isDefinition(live) ? await readNames(kubeconfig, purpose, live.metadata.name) : [];
+    // The chart's own custom resources are checked like its other objects.
+    const own = risks
+      .filter((each) => each.live.kind === valueAt(live.spec, ["names", "kind"]))
+      .map(({ live: { metadata } }) => [metadata.namespace, metadata.name].filter(Boolean).join("/"));
+    return { object: live, isDeleted: !result, volumes, instances: names.filter((name) => !own.includes(name)) };
+  });
+  return (await Promise.all(losses)).filter(({ volumes, instances }) => volumes.length + instances.length > 0);
+}
+
+export function claimOf({ claim }: Volume): KubernetesObject {
+  return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim };
+}
+
+/** Returns each live object with the owners that it is deleted with. The claim of a pod is only scratch space. */
+export async function withOwners(
+  kubeconfig: string,
+  objects: readonly KubernetesObject[],
+): Promise<KubernetesObject[][]> {
+  const chains = objects.map((): KubernetesObject[] => []);
+  for (let open = objects.map((object) => [object]); open.flat().length > 0; ) {
+    const liveOf = await readLive(kubeconfig, open.flat());
+    open = chains.map((chain, index) => {
+      const found = (open[index] ?? []).flatMap((object) => liveOf(object) ?? []);
+      const added = found.filter((object) => !chain.some((known) => idOf(known) === idOf(object)));
+      chain.push(...added);
+      return added.flatMap(ownersOf).filter(({ kind }) => kind !== "Pod");
+    });
+  }
+  return chains;
+}
+
+function ownersOf({ metadata }: KubernetesObject): KubernetesObject[] {
+  const owners = (valueAt(metadata, ["ownerReferences"]) ?? []) as Record<"apiVersion" | "kind" | "name", string>[];
+  const { namespace } = metadata;
+  return owners.map(({ apiVersion, kind, name }) => ({ apiVersion, kind, metadata: { name, namespace } }));
+}
+
+export function canHaveData(object: KubernetesObject): boolean {
+  return !isBuiltIn(object) || isDefinition(object) || /^(PersistentVolume|Namespace|StatefulSet)/.test(object.kind);
+}
+
+export function deletesClaims({ spec }: KubernetesObject, when: "whenDeleted" | "whenScaled"): boolean {
+  return valueAt(spec, ["persistentVolumeClaimRetentionPolicy", when]) === "Delete";
+}
+
+function replicasOf({ spec }: KubernetesObject): number {
+  return Number(valueAt(spec, ["replicas"]) ?? 1);
+}
+
+function dropsClaims(live: KubernetesObject, result: KubernetesObject): boolean {
+  return live.kind === "StatefulSet" && deletesClaims(result, "whenScaled") && replicasOf(result) < replicasOf(live);
+}
+
+function isLostWith({ claim }: Volume, live: KubernetesObject, result: KubernetesObject | undefined): boolean {
+  const { apiVersion, kind, metadata, spec } = live;
+  if (kind === "Namespace") return groupOf(apiVersion) === "" && claim.namespace === metadata.name;
+  const place = kind === "PersistentVolume" ? valueAt(spec, ["claimRef"]) : metadata;
+  if (claim.namespace !== valueAt(place, ["namespace"])) return false;
+  if (kind.startsWith("PersistentVolume")) return claim.name === valueAt(place, ["name"]);
+  if (kind !== "StatefulSet" || !(result || deletesClaims(live, "whenDeleted"))) return false;
+  const [, prefix, ordinal] = /^(.*)-(\d+)$/.exec(claim.name) ?? [];
+  const templates = (valueAt(spec, ["volumeClaimTemplates"]) ?? []) as KubernetesObject[];
+  const isOfSet = templates.some((template) => prefix === `${template.metadata.name}-${metadata.name}`);
+  return isOfSet && Number(ordinal) >= (result ? replicasOf(result) : 0);
+}

@@ -1,0 +1,207 @@
+/** Lists the Helm releases of a stack, and compares them with its state. It makes no request. */
+import { isDeepStrictEqual } from "node:util";
+import type { AddonPlan, Chart, Values } from "../../catalogue/addon.ts";
+import { archivePath } from "../../catalogue/charts/archive.ts";
+import { engineObjectsOf } from "../../catalogue/delivery/engine-objects.ts";
+import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
+import { inputsField } from "../../catalogue/delivery/stored-inputs.ts";
+import {
+  downstreamAnnotations,
+  downstreamValues,
+  replacePlaceholders,
+} from "../../catalogue/delivery/sveltos-downstream.ts";
+import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
+import { keysIn, replaceIn } from "../../components/secrets/secret-references.ts";
+import { leavesOf } from "../../config/leaves.ts";
+import { pathOf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import type { ReleaseOwner } from "../../operations/charts/kept-claims.ts";
+import { hasRenderedAddons } from "./chart-steps.ts";
+import { type ChartsPlan, chartKey } from "./planned-charts.ts";
+import { valueDigests } from "./running-charts.ts";
+import { isSameVersion, storedCharts } from "./stored-charts.ts";
+
+export interface PlannedRelease extends ReleaseOwner {
+  /** Name of the downstream cluster that it runs in. @default the stack's own cluster */
+  cluster?: string;
+  chart: Chart;
+  /** With references to secrets. */
+  values: Values;
+  /** Whether Pulumi has the release, has an object that requests it from Argo CD, Flux or Sveltos, or has neither. */
+  source: "release" | "object" | "git";
+  /** Path of its settings below `orrery:cluster`. */
+  path: string;
+  kubernetes: string;
+  /** All add-ons of its cluster. */
+  neighbors: readonly AddonPlan[];
+}
+
+export interface ChangedRelease extends PlannedRelease {
+  /** Deployed version. @default the state does not have the release */
+  from?: string;
+  /** Whether Helm installs it without the records of an earlier release, so that it deletes nothing. */
+  isFresh: boolean;
+  isSameChart: boolean;
+  /** @default the state does not have them */
+  storedValues?: Values;
+  /** Deployed values that contain secrets. */
+  storedSecrets: string[];
+}
+
+export function keyOf({ name, cluster }: PlannedRelease): string {
+  return chartKey({ addon: name, cluster });
+}
+
+export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
+  const { addons, facts, config, downstream } = plan;
+  const here = { kubernetes: facts.release.kubernetes, neighbors: addons };
+  const own = addons.flatMap(({ name, chart, namespace, values, delivery, fromGit }): PlannedRelease | [] => {
+    if (!chart) return [];
+    const source = fromGit ? "git" : delivery === "direct" ? "release" : "object";
+    const application = delivery === "argocd" ? name : undefined;
+    return {
+      ...here,
+      name,
+      namespace: namespace.name,
+      chart,
+      values,
+      source,
+      application,
+      path: pathOf(["addons", name]),
+    };
+  });
+  const others = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }): PlannedRelease[] => {
+    const [neighbors = [], ofCluster = facts] = [downstream?.addons[cluster], downstream?.addonFacts[cluster]];
+    const annotations = downstreamValues(ofCluster, true);
+    const filled = (values: Values): Values =>
+      JSON.parse(replacePlaceholders(JSON.stringify(values), (key) => annotations[downstreamAnnotations[key]] ?? "0"));
+    const place = ["downstream", "clusters", cluster];
+    const releases = neighbors.flatMap(({ name, chart, namespace, values }): PlannedRelease | [] => {
+      if (!chart) return [];
+      const isCommon = config.downstream?.addons[name] && !valueAt(config, [...place, "addons", name]);
+      return {
+        ...{ name, namespace: namespace.name, cluster, chart, values: filled(values), neighbors },
+        source: hasRenderedAddons(plan) ? "git" : "object",
+        application: config.downstream?.platform === "argocd" ? `${cluster}-${name}` : undefined,
+        path: pathOf([...(isCommon ? ["downstream"] : place), "addons", name]),
+        kubernetes: ofCluster.release.kubernetes,
+      };
+    });
+    if (!autoscaler) return releases;
+    const { name, namespace, values } = autoscaler;
+    const chart = chartOfAutoscaler(autoscaler);
+    return [...releases, { ...here, name, namespace, chart, values, source: "release", path: pathOf(place) }];
+  });
+  return [...own, ...others];
+}
+
+/** What the resources of a state do not show about its releases, by their keys. */
+export interface ChartRecords {
+  /** Digests of the version and the values of releases from Git. */
+  gitCharts?: Record<string, string>;
+  /** Paths of the values with secrets. A program reads its state without the marks of secrets. */
+  secretValues?: Record<string, string[]>;
+}
+
+function storedRecords({ resources }: Deployed): ChartRecords {
+  return resources?.().findLast(({ type }) => type === types.platformAddons)?.outputs ?? {};
+}
+
+export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords {
+  const releases = plannedReleases(plan);
+  const { secretValues } = storedRecords(deployed);
+  const digests = releases.flatMap((each) => (each.source === "git" ? [[keyOf(each), digestOf(each)]] : []));
+  const paths = releases.flatMap((each) => {
+    if (each.source !== "release") return [];
+    const planned = flat(each.values);
+    // The release keeps a secret until its upgrade has succeeded.
+    const earlier = (secretValues?.[each.name] ?? []).filter(
+      (path) => flat(deployed.chartOf?.(each.name)?.values).get(path) !== planned.get(path),
+    );
+    const all = [...new Set([...secretPaths(each), ...earlier])];
+    return all.length > 0 ? [[each.name, all]] : [];
+  });
+  return {
+    ...(digests.length > 0 && { gitCharts: Object.fromEntries(digests) }),
+    ...(paths.length > 0 && { secretValues: Object.fromEntries(paths) }),
+  };
+}
+
+export function secretPaths({ values }: PlannedRelease): string[] {
+  return [...flat(values)].flatMap(([path, leaf]) => (keysIn(String(leaf)).length > 0 ? path : []));
+}
+
+function digestOf({ chart, values }: PlannedRelease): string {
+  return sha256(JSON.stringify([chart.name, chart.version, values])).slice(0, 12);
+}
+
+function flat(values: unknown): Map<string, unknown> {
+  return new Map(leavesOf(values ?? {}).map(({ path, leaf }) => [pathOf(path), leaf]));
+}
+
+/** An empty list or null overrides a default of the chart, so both count. */
+function isSame(stored: unknown, planned: unknown): boolean {
+  const [one, other] = [stored, planned].map((values) => JSON.parse(JSON.stringify(values ?? {})));
+  return isDeepStrictEqual(one, other);
+}
+
+export function withSecrets(values: Values, secrets: Readonly<Record<string, string>>): Values {
+  return replaceIn(values, Object.keys(secrets), Object.values(secrets));
+}
+
+/** By add-on: whether `up` upgrades its release although the state has the same chart and values. */
+export type ForcedReleases = ReadonlyMap<string, { isForced: boolean }>;
+
+/** @param secrets of the stack, by their keys */
+export function changedReleases(
+  plan: ChartsPlan,
+  deployed: Deployed,
+  secrets: Readonly<Record<string, string>>,
+  forced?: ForcedReleases,
+): ChangedRelease[] {
+  const resources = deployed.resources?.() ?? [];
+  const versionOf = storedCharts(deployed);
+  const { gitCharts, secretValues } = storedRecords(deployed);
+  const handed = engineObjectsOf(plan.addons, plan.facts);
+  const storedDigest = valueDigests(resources.map(({ outputs }) => outputs));
+  const plannedDigest = valueDigests(plan.downstream?.platform ?? []);
+  const helmReleases = resources.flatMap(({ type, outputs }) => (type === types.helmRelease ? [outputs] : []));
+
+  return plannedReleases(plan).flatMap((release): ChangedRelease | [] => {
+    const { name, namespace, cluster, chart, source } = release;
+    if (source === "release") {
+      const stored = helmReleases.find((each) => each.name === name && each.namespace === namespace);
+      const isSameChart = stored?.chart === archivePath(chart);
+      const isRepaired = forced?.get(name)?.isForced || valueAt(stored, ["status", "status"]) === "failed";
+      // The outputs also have the values that a user has set with Helm.
+      const inputs = valueAt(stored, [inputsField]) ?? stored;
+      if (isSameChart && !isRepaired && isSame(valueAt(inputs, ["values"]), withSecrets(release.values, secrets))) return [];
+      const leaves = flat(stored?.values);
+      const paths = [...(secretValues?.[name] ?? []), ...secretPaths(release)];
+      return {
+        ...{ ...release, isSameChart, isFresh: !stored, storedValues: stored?.values as Values | undefined },
+        from: stored ? String(stored.version) : versionOf({ addon: name }),
+        storedSecrets: paths.map((path) => leaves.get(path)).filter((leaf) => typeof leaf === "string"),
+      };
+    }
+    const id = { addon: name, cluster };
+    const isNewCluster = cluster !== undefined && source === "object" && !deployed.downstream?.has(cluster);
+    const from = isNewCluster ? undefined : versionOf(id);
+    const isSameChart = isSameVersion(from, chart.version);
+    const stored = cluster ? undefined : deployed.chartOf?.(name);
+    const isUnchanged = (): boolean => {
+      if (source === "git") return gitCharts?.[keyOf(release)] === digestOf(release);
+      if (cluster) return isSameChart && storedDigest(id) === plannedDigest(id);
+      const planned = handed
+        .get(name)
+        ?.objects.map(releaseIn)
+        .find(({ values }) => values);
+      return isSameChart && stored?.delivery === planned?.delivery && isSame(stored?.values, planned?.values);
+    };
+    if (isUnchanged()) return [];
+    return { ...release, from, isSameChart, isFresh: isNewCluster, storedValues: stored?.values, storedSecrets: [] };
+  });
+}

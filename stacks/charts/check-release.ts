@@ -1,0 +1,237 @@
+/** Finds out what one new or changed release does to its cluster. */
+import { parse } from "yaml";
+import type { Values } from "../../catalogue/addon.ts";
+import { generatesValues } from "../../catalogue/charts/template-texts.ts";
+import { definitionsIn } from "../../catalogue/delivery/chart-definitions.ts";
+import { classChanges } from "../../catalogue/plan/chart-classes.ts";
+import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { ChartObject, ReleaseChanges } from "../../facts/chart-changes.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { type Finding, refused } from "../../facts/verdict.ts";
+import { findHelm } from "../../machines/tools/helm.ts";
+import { compareObjects, type Transition } from "../../operations/charts/compare.ts";
+import { deployedManifest } from "../../operations/charts/deployed-manifest.ts";
+import { readLive } from "../../operations/charts/dry-run.ts";
+import { isKeptBy } from "../../operations/charts/kept-claims.ts";
+import { canHaveData, lossesOf } from "../../operations/charts/losses.ts";
+import {
+  hookEvents,
+  isDefinition,
+  nameOf,
+  normalized,
+  objectsIn,
+  type ParsedDocuments,
+} from "../../operations/charts/manifest.ts";
+import { maskOf } from "../../operations/charts/secrecy.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { type ChangedRelease, secretPaths, withSecrets } from "./changed-releases.ts";
+import { lossFinding, rejectionRefusal } from "./release-refusals.ts";
+import {
+  archiveOf,
+  inOneLine,
+  type RenderTarget,
+  realArchiveOf,
+  renderRefusal,
+  renderRelease,
+} from "./render-release.ts";
+
+export interface ReleaseCluster {
+  kubeconfig: string;
+  apis: () => Promise<string[]>;
+  /** Returns the source of an Application that deploys to this cluster. */
+  appliedSource: (application: string) => Promise<unknown>;
+}
+
+export interface ReleaseContext {
+  stack: string;
+  /** Folder of the project. */
+  folder: string;
+  /** Secrets of the stack, by their keys. */
+  secrets: Readonly<Record<string, string>>;
+  allowDataLoss: readonly string[];
+  /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
+  reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
+}
+
+export interface ReleaseCheck {
+  /** Absent for a stand-in of the lab, and for a chart that is refused without a result. */
+  changes?: ReleaseChanges;
+  findings: Finding[];
+  /** Whether it is known which data the release loses. */
+  isComplete: boolean;
+}
+
+/** Never throws: a check that fails is reported as incomplete. */
+export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
+  const mask = maskOf(secretsOf(release, context));
+  let gap = "the chart was not rendered";
+  try {
+    const archive = await realArchiveOf(release.chart, context.folder);
+    if (!archive) return { findings: [], isComplete: false };
+    const { program: helm, reason } = await findHelm();
+    if (helm === undefined) throw new Error(reason);
+    const parsed: ParsedDocuments = new Map();
+    const live = await observe(() => readDeployed(release, context, helm, parsed));
+    const { cluster, previous } = live.isKnown ? live.value : ({} as Deployment);
+    const isUpgrade = live.isKnown ? previous !== undefined : release.from !== undefined;
+    const target = { helm, archive, cluster, isUpgrade };
+    const values = withSecrets(release.values, context.secrets);
+    const { output, doubt, templates, again } = await renderRelease(release, values, target);
+    if (output.error !== undefined) {
+      if (doubt) throw new Error(`${doubt}; for now, Helm reports: ${output.error}`);
+      return { findings: [refused(renderRefusal(context.stack, release, mask(output.error)))], isComplete: false };
+    }
+    gap = "the chart was not compared with the cluster";
+    if (!live.isKnown) throw new Error(live.reason);
+
+    const variant = async (other: Values): Promise<KubernetesObject[]> => {
+      const result = await again(other);
+      return result.error === undefined ? objectsIn(result.manifest, parsed) : [];
+    };
+    const [repeated, withOtherSecrets] = await Promise.all([
+      cluster && generatesValues(templates) ? variant(values) : undefined,
+      cluster && secretPaths(release).length > 0
+        ? variant(withSecrets(release.values, altered(context.secrets)))
+        : undefined,
+    ]);
+    const rendered = objectsIn(output.manifest, parsed);
+    return await compareRelease(release, context, target, { rendered, previous, repeated, withOtherSecrets, doubt });
+  } catch (error) {
+    const unchecked = [`${gap}: ${inOneLine(mask(messageOf(error)))}`];
+    const changes = { ...headOf(release), objects: [], images: [], restarts: [], unchecked };
+    return { changes, findings: [], isComplete: false };
+  }
+}
+
+function secretsOf({ storedSecrets }: ChangedRelease, { secrets }: ReleaseContext): string[] {
+  return [...Object.values(secrets), ...storedSecrets];
+}
+
+/** Returns other secrets of the same length and form, which a schema accepts too. */
+function altered(secrets: ReleaseContext["secrets"]): Record<string, string> {
+  const other = (sign: string): string => {
+    const [first, second] = /\d/.test(sign) ? ["1", "2"] : /[a-z]/.test(sign) ? ["a", "b"] : ["A", "B"];
+    return sign === first ? second : first;
+  };
+  return Object.fromEntries(Object.entries(secrets).map(([key, text]) => [key, text.replace(/[a-z\d]/gi, other)]));
+}
+
+function headOf({
+  name,
+  cluster,
+  namespace,
+  from,
+  chart,
+}: ChangedRelease): Pick<ReleaseChanges, "addon" | "cluster" | "namespace" | "from" | "version"> {
+  return { ...(cluster && { cluster }), addon: name, namespace, ...(from && { from }), version: chart.version };
+}
+
+interface Deployment {
+  cluster?: ReleaseCluster;
+  /** Objects of the deployed chart. @default it is not deployed */
+  previous?: KubernetesObject[];
+}
+
+async function readDeployed(
+  release: ChangedRelease,
+  { reach, folder }: ReleaseContext,
+  helm: string,
+  parsed: ParsedDocuments,
+): Promise<Deployment> {
+  const cluster = await reach(release.cluster);
+  if (!cluster || release.isFresh) return { cluster };
+  if (!release.application) return { cluster, previous: await deployedManifest(cluster.kubeconfig, release, parsed) };
+  const source = await cluster.appliedSource(release.application);
+  if (!source) return { cluster };
+  const revision = String(valueAt(source, ["targetRevision"]));
+  const name = String(valueAt(source, ["chart"]) ?? release.chart.name);
+  const version = release.chart.manifests ? revision.replace(/^v/, "") : revision;
+  const archive = await archiveOf({ ...release.chart, name, version }, folder);
+  const values =
+    valueAt(source, ["helm", "valuesObject"]) ?? parse(String(valueAt(source, ["helm", "values"]) ?? "{}"));
+  const { output } = await renderRelease(release, values, { helm, archive, cluster, isUpgrade: false });
+  if (output.error !== undefined) throw new Error(`cannot render the deployed version: ${output.error}`);
+  return { cluster, previous: objectsIn(output.manifest, parsed).filter((object) => !isHook(release, object)) };
+}
+
+function isHook({ application }: ChangedRelease, object: KubernetesObject): boolean {
+  const isOfArgo = application && object.metadata.annotations?.["argocd.argoproj.io/hook"];
+  return hookEvents(object).length > 0 || Boolean(isOfArgo);
+}
+
+interface Renderings extends Pick<Deployment, "previous"> {
+  rendered: KubernetesObject[];
+  repeated?: KubernetesObject[];
+  withOtherSecrets?: KubernetesObject[];
+  doubt?: string;
+}
+
+async function compareRelease(
+  release: ChangedRelease,
+  context: ReleaseContext,
+  { archive, cluster, isUpgrade }: RenderTarget,
+  { rendered, doubt, ...others }: Renderings,
+): Promise<ReleaseCheck> {
+  const { namespace, application } = release;
+  // Helm also deletes a definition that moves from the templates to the folder `crds`.
+  const definitions = appliedDefinitions(release, archive).filter(
+    ({ metadata }) => !others.previous?.some((each) => isDefinition(each) && each.metadata.name === metadata.name),
+  );
+  const { rejected, transitions, objects, unchecked, ...effects } = await compareObjects(cluster?.kubeconfig, {
+    ...others,
+    namespace,
+    wanted: [...definitions, ...rendered.filter((object) => !isHook(release, object))],
+    secrets: secretsOf(release, context),
+    isKept: (live) => isKeptBy(release, live),
+  });
+  const event = application ? /-(install|upgrade)$/ : isUpgrade ? /-upgrade$/ : /-install$/;
+  const hooks = rendered
+    .filter((object) => hookEvents(object).some((each) => event.test(each)))
+    .map((object) => normalized(object, namespace));
+  const losses = cluster
+    ? await lossesOf(cluster.kubeconfig, [...transitions(), ...(await replacedHooks(cluster.kubeconfig, hooks))])
+    : [];
+
+  // The hooks of the deliveries replace these classes, and skip the definitions that they cannot update.
+  const { changed: classes } = classChanges(release.storedValues, release.values);
+  const isReplaced = ({ kind, name }: ChartObject): boolean => kind === "StorageClass" && classes.includes(name);
+  const open = rejected.filter(
+    ({ object }) => !isReplaced(object) && !definitions.some(({ metadata }) => metadata.name === object.name),
+  );
+  const doubts = open.map(
+    ({ object, reason }) => `${doubt}, so ${object.kind} ${object.name} may be invalid: ${reason}`,
+  );
+  return {
+    changes: {
+      ...headOf(release),
+      ...effects,
+      objects: objects.map((each) =>
+        each.action === "update" && isReplaced(each) ? { ...each, action: "replace" } : each,
+      ),
+      hooks: hooks.filter(({ kind }) => kind === "Job" || kind === "Pod").map(nameOf),
+      unchecked: [...unchecked, ...(doubt ? doubts : [])],
+    },
+    findings: [
+      ...losses.map((loss) => lossFinding(release, loss, context)),
+      ...(doubt ? [] : open.map((each) => rejectionRefusal(context.stack, release, each))),
+    ],
+    isComplete: doubt === undefined,
+  };
+}
+
+/** Returns the definitions in the folder `crds`, which are applied with a new chart. Argo CD renders them itself. */
+function appliedDefinitions({ name, application, isSameChart }: ChangedRelease, archive: string): KubernetesObject[] {
+  if (application || isSameChart) return [];
+  const groups = Object.keys(entryOf(name)?.definitions ?? {}).map(groupOf);
+  const all = definitionsIn(archive, groups.length > 0 ? "all" : "top");
+  return all.filter(({ spec }) => groups.length === 0 || groups.includes(spec?.group ?? "")) as KubernetesObject[];
+}
+
+/** Helm deletes the object of a hook before it creates it, whatever its resource policy. Source: pkg/action/hooks.go. */
+async function replacedHooks(kubeconfig: string, hooks: readonly KubernetesObject[]): Promise<Transition[]> {
+  const withData = hooks.filter((hook) => canHaveData(hook) && !isDefinition(hook));
+  const liveOf = await readLive(kubeconfig, withData);
+  return withData.map((hook) => ({ live: liveOf(hook) }));
+}

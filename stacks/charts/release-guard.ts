@@ -1,0 +1,161 @@
+/** Checks all new and changed releases of a stack before its first change. */
+import * as pulumi from "@pulumi/pulumi";
+import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
+import { keysIn } from "../../components/secrets/secret-references.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
+import { allowed, type Finding, refused, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
+import { keepClaims } from "../../operations/charts/kept-claims.ts";
+import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
+import { reportChartChanges } from "../../operations/hooks/chart-report.ts";
+import { sendReport } from "../../operations/hooks/hooks.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import { checkLater } from "../checks/late-check.ts";
+import { type ChangedRelease, changedReleases, type ForcedReleases, keyOf } from "./changed-releases.ts";
+import { checkRelease, type ReleaseCheck, type ReleaseCluster, type ReleaseContext } from "./check-release.ts";
+import type { ChartsPlan } from "./planned-charts.ts";
+
+const timeoutSeconds = 30;
+
+/** Releases that are checked together. Each one keeps its manifests in memory. */
+const mostAtOnce = 4;
+
+type Checked = ReleaseCheck & { release: ChangedRelease };
+
+export class ReleaseGuard {
+  private readonly plan: ChartsPlan;
+  private readonly deployed: Deployed;
+  private readonly context: ReleaseContext;
+  private readonly clusters = new Map<string | undefined, Promise<ReleaseCluster | undefined>>();
+  private checked: Checked[] = [];
+
+  /** @param folder of the project */
+  constructor(stack: string, plan: ChartsPlan, deployed: Deployed, folder: string) {
+    this.plan = plan;
+    this.deployed = deployed;
+    const { allowDataLoss } = plan.config;
+    this.context = { stack, folder, allowDataLoss, secrets: stackSecrets(), reach: (name) => this.reach(name) };
+  }
+
+  /** Reports the changes. It changes nothing in a cluster. */
+  async check(forced?: ForcedReleases): Promise<Verdict> {
+    // A site's unit tests must download neither charts nor Helm.
+    if (isMocked()) return allowed;
+    const { secrets } = this.context;
+    // The run ends later with the command that sets a missing secret.
+    const releases = changedReleases(this.plan, this.deployed, secrets, forced).filter(({ values }) =>
+      keysIn(JSON.stringify(values)).every((key) => key in secrets),
+    );
+    this.checked = await checkAll(releases, this.context);
+    const changes = this.checked.flatMap((each) => each.changes ?? []);
+    if (changes.length > 0) reportChartChanges(changes);
+    // No resource changes with a chart from Git, but `up` must record that it was checked.
+    if (this.checked.some((each) => each.changes && each.release.source === "git"))
+      sendReport({ kind: "outdated-records" });
+    return verdictOf(this.checked.flatMap(({ findings }) => findings));
+  }
+
+  /** Protects the claims of unchecked upgrades, and of refused ones: an update with `--target` passes a refusal. */
+  async protect(warn: (text: string) => void): Promise<void> {
+    const open = this.checked.filter(
+      (each) => !each.release.isFresh && (!each.isComplete || each.findings.some(stopsRun)),
+    );
+    const attempts = [...Map.groupBy(open, ({ release }) => release.cluster)].map(async ([name, group]) => {
+      const releases = group.map(({ release }) => release);
+      const done = await observe(async () => {
+        const cluster = await this.reach(name);
+        if (cluster) await keepClaims(cluster.kubeconfig, releases);
+      });
+      if (done.isKnown) return;
+      if (name === undefined) this.checkBeforeUpdate(releases);
+      else if (group.some(({ changes }) => changes))
+        warn(`the claims of ${releases.map(keyOf).join(", ")} are not protected during the upgrade: ${done.reason}`);
+    });
+    await Promise.all(attempts);
+  }
+
+  /** This run can be the one that repairs the cluster. */
+  private checkBeforeUpdate(releases: readonly ChangedRelease[]): void {
+    checkLater(this.plan.facts.name, {
+      name: "chart-changes",
+      event: "beforeUpdate",
+      appliesTo: (urn) => isPartOf(urn, types.platformAddons),
+      problemOf: async (kubeconfig) => {
+        const checked = await checkAll(releases, { ...this.context, reach: async () => clusterWith(kubeconfig) });
+        const verdict = verdictOf(checked.flatMap(({ findings }) => findings));
+        if (stopsRun(verdict)) return verdict.text;
+        const open = checked.flatMap(({ release, isComplete }) => (isComplete ? [] : release));
+        return keepClaims(kubeconfig, open).then(
+          () => undefined,
+          (error: unknown) => `${messageOf(error)}; run \`up\` again when Kubernetes answers`,
+        );
+      },
+    });
+  }
+
+  private reach(name: string | undefined): Promise<ReleaseCluster | undefined> {
+    const cluster = this.clusters.get(name) ?? this.connect(name);
+    this.clusters.set(name, cluster);
+    return cluster;
+  }
+
+  private async connect(name: string | undefined): Promise<ReleaseCluster | undefined> {
+    const own = this.deployed.kubeconfig?.();
+    if (own === undefined) return undefined;
+    const kubeconfig = name === undefined ? own : await this.downstreamAccess(name);
+    if (kubeconfig === undefined) return undefined;
+    await stoppedBy(AbortSignal.timeout(timeoutSeconds * 1000), () => requireAnswer(kubeconfig));
+    return clusterWith(kubeconfig, own);
+  }
+
+  private async downstreamAccess(name: string): Promise<string | undefined> {
+    const isStored = this.deployed.downstream?.has(name);
+    if (!isStored && this.plan.config.downstream?.delivery !== "git") return undefined;
+    return downstreamKubeconfig(clusterInState(this.deployed, this.plan.facts.name), name, timeoutSeconds).catch(
+      (error: unknown) => (!isStored && /has no kubeconfig$/.test(messageOf(error)) ? undefined : Promise.reject(error)),
+    );
+  }
+}
+
+/** @param management access to the cluster in which Argo CD runs */
+export function clusterWith(kubeconfig: string, management = kubeconfig): ReleaseCluster {
+  let apis: Promise<string[]> | undefined;
+  return {
+    kubeconfig,
+    apis: () => (apis ??= readApis(kubeconfig)),
+    appliedSource: (application) => readAppliedSource(management, application, engineNamespace),
+  };
+}
+
+async function checkAll(releases: readonly ChangedRelease[], context: ReleaseContext): Promise<Checked[]> {
+  const checked: Checked[] = [];
+  const queue = releases.entries();
+  const work = async (): Promise<void> => {
+    for (const [index, release] of queue) checked[index] = { ...(await checkRelease(release, context)), release };
+  };
+  await Promise.all(Array.from({ length: mostAtOnce }, work));
+  return checked;
+}
+
+export function verdictOf(findings: readonly Finding[]): Verdict {
+  // Downstream clusters report the same mistake in their common settings.
+  const textOf = (some: readonly Finding[]): string => [...new Set(some.map(({ text }) => text))].join("\n");
+  const refusals = findings.filter(stopsRun);
+  if (refusals.length > 0) return refused(textOf(refusals));
+  return findings[0] ? { ...findings[0], text: textOf(findings) } : allowed;
+}
+
+/** All keys of the project other than the two objects are secrets. */
+function stackSecrets(): Record<string, string> {
+  const entries = Object.entries(pulumi.runtime.allConfig()).flatMap(([key, value]) => {
+    const [, name] = /^orrery:(?!(?:cluster|shared)$)(.+)/.exec(key) ?? [];
+    return name ? [[name, value]] : [];
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,59 @@
+/** The reasons for which a rendered release is refused, with their ways out. */
+import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
+import { pauseStep } from "../../catalogue/delivery/release-inputs.ts";
+import { chartData, describeLoss, describeObjects, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
+import { cli } from "../../config/command-name.ts";
+import { groupOf } from "../../facts/facts.ts";
+import { shellWord } from "../../facts/shell-word.ts";
+import { type Finding, type Refused, refused } from "../../facts/verdict.ts";
+import type { Rejection } from "../../operations/charts/compare.ts";
+import type { Loss } from "../../operations/charts/losses.ts";
+import { isBuiltIn, titleOf } from "../../operations/charts/manifest.ts";
+import { keyOf, type PlannedRelease } from "./changed-releases.ts";
+import { refusalOf } from "./render-release.ts";
+
+/** @param loss without volumes and instances if the cluster was not asked */
+export function lossFinding(
+  release: PlannedRelease,
+  { object, isDeleted, volumes, instances }: Loss,
+  { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
+): Finding {
+  const entry = chartData(release.name, object, release.cluster);
+  const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
+  const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";
+  const change = `the upgrade of add-on ${keyOf(release)} ${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
+  if (allowDataLoss.includes(entry))
+    return { kind: "overridden", setting: "allowDataLoss", text: change, losesData: true };
+  const hint = `revert the change, or permanently delete the data with \`allowDataLoss: [${entry}]\``;
+  return refused(refusalOf(stack, release.path, change, hint));
+}
+
+export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection): Refused {
+  const { object, reason, isImmutable } = rejection;
+  const subject = `${titleOf({ ...object, metadata: object })} of add-on ${keyOf(release)}`;
+  const message = `Kubernetes ${isImmutable ? "cannot change" : "rejects"} ${subject}: ${reason}`;
+  const hint = isImmutable
+    ? `revert the change, or ${replacementSteps(release, rejection)}`
+    : "correct the values or the chart";
+  return refused(refusalOf(stack, release.path, message, hint));
+}
+
+function replacementSteps({ cluster, application, source }: PlannedRelease, { object }: Rejection): string {
+  const { apiVersion, kind, name, namespace } = object;
+  if (kind.startsWith("PersistentVolume")) return partialDeletionHint;
+  const isCustom = !isBuiltIn({ ...object, metadata: object });
+  const command = [
+    `${cli("kubectl")} delete ${kind.toLowerCase()}${isCustom ? `.${groupOf(apiVersion)}` : ""} ${shellWord(name)}`,
+    ...(namespace ? [`--namespace ${namespace}`] : []),
+    // Otherwise, its retention policy can delete its claims.
+    ...(kind === "StatefulSet" ? ["--cascade=orphan"] : []),
+  ].join(" ");
+  const metadata = { name: application, namespace: engineNamespace };
+  const steps = [
+    isCustom || kind === "CustomResourceDefinition" ? "back up the data that is deleted with it, " : "",
+    application ? (source === "git" ? "pause Argo CD, " : pauseStep({ kind: "Application", metadata })) : "",
+    `run \`${command}\`${cluster ? ` in cluster ${cluster}` : ""}, `,
+    kind === "StatefulSet" ? "delete its pods if its selector changes, " : "",
+  ];
+  return `${steps.join("")}then run \`up\` again`;
+}

@@ -1,0 +1,133 @@
+/** Renders a release as its delivery will. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Chart, Values } from "../../catalogue/addon.ts";
+import { archivePath, chartsFolder, hasTemplates } from "../../catalogue/charts/archive.ts";
+import { ChartStore } from "../../catalogue/charts/chart-store.ts";
+import {
+  dependenciesOf,
+  type Templates,
+  templatesIn,
+  usesLookup,
+  usesRevision,
+} from "../../catalogue/charts/template-texts.ts";
+import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
+import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
+import { type HelmOutput, renderTemplate, renderUpgrade } from "../../operations/charts/helm.ts";
+import type { PlannedRelease } from "./changed-releases.ts";
+
+/** Folder for charts that only Argo CD, Flux or Sveltos installs, which `vendor` does not need. */
+const cacheFolder = ".orrery/charts";
+
+/** The lab's Kubernetes only answers the lab's kubectl, and its repositories only have stand-ins. */
+function isSimulated(): boolean {
+  return "ORRERY_LAB" in process.env && !process.env.ORRERY_LAB_REAL_API;
+}
+
+/** Returns the path of a chart's archive, and downloads it if necessary. @throws Unavailable */
+export async function archiveOf(chart: Chart, project: string): Promise<string> {
+  if (chart.local) return join(project, archivePath(chart));
+  const vendor = new ChartStore(project, chartsFolder);
+  return (vendor.has(chart) ? vendor : new ChartStore(project, cacheFolder)).provide(chart);
+}
+
+/** Like {@link archiveOf}; undefined for a stand-in of the lab. */
+export async function realArchiveOf(chart: Chart, project: string): Promise<string | undefined> {
+  const isPresent = chart.local || [chartsFolder, cacheFolder].some((each) => new ChartStore(project, each).has(chart));
+  if (isSimulated() && (chart.manifests || !isPresent)) return undefined;
+  const archive = await archiveOf(chart, project);
+  return hasTemplates(readFileSync(archive)) ? archive : undefined;
+}
+
+export interface RenderTarget {
+  helm: string;
+  archive: string;
+  isUpgrade: boolean;
+  /** @default the cluster does not exist, or does not answer */
+  cluster?: { kubeconfig: string; apis: () => Promise<string[]> };
+}
+
+export interface Rendering {
+  output: HelmOutput;
+  templates: Templates;
+  /** Why the delivery can get another result. @default it gets the same */
+  doubt?: string;
+  /** Renders the chart in the same way with other values. */
+  again: (values: Values) => Promise<HelmOutput>;
+}
+
+/** @param values with the texts of their secrets */
+export async function renderRelease(release: PlannedRelease, values: Values, target: RenderTarget): Promise<Rendering> {
+  const { name, namespace, kubernetes, application } = release;
+  const { helm, archive, cluster } = target;
+  const templates = templatesIn(readFileSync(archive));
+  // Argo CD always renders a first installation, without access to the cluster.
+  const isUpgrade = target.isUpgrade && !application;
+  const kubeconfig = application || isSimulated() ? undefined : cluster?.kubeconfig;
+  if (kubeconfig && isUpgrade) {
+    const again: Rendering["again"] = (values) => renderUpgrade(helm, { name, namespace, archive, values }, kubeconfig);
+    const output = await again(values);
+    // An error can end during the run, which adds APIs, upgrades Kubernetes and repairs interrupted releases.
+    if (output.error === undefined) return { output, templates, again };
+  }
+  const apis = [...new Set([...((await cluster?.apis()) ?? []), ...plannedApis(release)])];
+  const options = { kubernetes, apis, isUpgrade, kubeconfig, withDefinitions: application !== undefined };
+  const again: Rendering["again"] = (values) => renderTemplate(helm, { name, namespace, archive, values }, options);
+  const output = await again(values);
+  const isInexact = isUpgrade && (usesRevision(templates) || (!kubeconfig && usesLookup(templates)));
+  const inexact = isInexact ? "the chart reads its revision or objects of the cluster" : undefined;
+  return {
+    output,
+    templates,
+    again,
+    doubt: output.error ? doubtOf(output.error, release, templates, target) : inexact,
+  };
+}
+
+function plannedApis({ neighbors }: PlannedRelease): string[] {
+  return neighbors
+    .flatMap(({ name }) => Object.entries(entryOf(name)?.definitions ?? {}))
+    .flatMap(([api, kinds]) => [
+      api,
+      ...Object.values(kinds)
+        .flat()
+        .map((kind) => `${api}/${kind}`),
+    ]);
+}
+
+/** Returns why an error need not occur during `up`. */
+function doubtOf(
+  error: string,
+  { name, neighbors, application }: PlannedRelease,
+  templates: Templates,
+  { cluster }: RenderTarget,
+): string | undefined {
+  if (/cluster unreachable|failing loading "http|dial tcp/.test(error)) return "a server does not answer";
+  const { onObjects, onApis } = dependenciesOf(error, templates);
+  if (onObjects && !application) return "the template looks up objects, which this run can create";
+  // Only the catalogue lists the APIs that an add-on installs.
+  const hasUnknownApis = !cluster || neighbors.some((each) => each.name !== name && !entryOf(each.name));
+  return onApis && hasUnknownApis ? "the template asks for APIs, which this run can install" : undefined;
+}
+
+/** Returns a refusal with the file and the key of a release. */
+export function refusalOf(stack: string, path: string, message: string, hint: string): string {
+  return new ConfigError(locate([{ path, message, hint }], stackFileName(stack), clusterKey)).message;
+}
+
+/** @param error of Helm, without secrets */
+export function renderRefusal(stack: string, { path, chart }: PlannedRelease, error: string): string {
+  const isOfSchema = error.startsWith("values don't meet");
+  const [, owner, pointer = ""] = /^([\w.-]+):\n- at '([^']*)'/m.exec(error) ?? [];
+  const keys = [...(owner && owner !== chart.name ? [owner] : []), ...pointer.split("/").filter(Boolean)];
+  return refusalOf(
+    stack,
+    isOfSchema ? [path, "values", ...keys].join(".") : path,
+    `Helm cannot render chart ${chart.name} ${chart.version}: ${inOneLine(error)}`,
+    `correct the values${isOfSchema ? "" : chart.local ? " or the template" : ", or use another version of the chart"}`,
+  );
+}
+
+export function inOneLine(error: string): string {
+  return error.replace(/\s*\n\s*(- )?/g, " ");
+}

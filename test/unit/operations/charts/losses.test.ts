@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { decided } from "../../../../facts/guards.ts";
+import { isKeptBy } from "../../../../operations/charts/kept-claims.ts";
+import { lossesOf } from "../../../../operations/charts/losses.ts";
+import { releaseOf } from "../../../../operations/clients/persistent-volumes.ts";
+import { verdictOf } from "../../../../stacks/charts/release-guard.ts";
+import { lossFinding } from "../../../../stacks/charts/release-refusals.ts";
+import { testGuard, toolReplies } from "../../../support/guards.ts";
+
+describe("the data that an upgrade deletes", () => {
+  const replies = toolReplies();
+  const object = (apiVersion: string, kind: string, name: string, spec = {}, more = {}) => ({
+    ...{ apiVersion, kind, spec },
+    metadata: { name, namespace: "shop", ...more },
+  });
+  const claim = (name: string, more = {}, phase = "Bound") => ({
+    ...object("v1", "PersistentVolumeClaim", name, {}, more),
+    status: { phase },
+  });
+  const set = (replicas: number, persistentVolumeClaimRetentionPolicy = {}) =>
+    object("apps/v1", "StatefulSet", "db", {
+      replicas,
+      persistentVolumeClaimRetentionPolicy,
+      volumeClaimTemplates: [{ metadata: { name: "data" } }],
+    });
+  const lost = async (live, result?): Promise<string[]> =>
+    (await lossesOf("", [{ live, result }])).flatMap(({ volumes, instances }) => [
+      ...volumes.map(({ claim }) => claim.name),
+      ...instances,
+    ]);
+
+  testGuard("chart-changes", /deletes PersistentVolumeClaim shop\/data: 1 claim would lose/, async (isHarmful) => {
+    replies.set(/get persistentvolumeclaims/, [claim("data")]);
+    const allowDataLoss = [`shop/persistentvolumeclaim/${isHarmful ? "other" : "data"}`];
+    const findings = (await lossesOf("", [{ live: claim("data") }])).map((loss) =>
+      lossFinding({ name: "shop", path: "addons.shop" }, loss, { stack: "x", allowDataLoss }),
+    );
+    return decided("chart-changes", verdictOf(findings));
+  });
+
+  it("includes the bound claims of a namespace", async () => {
+    replies.set(/get persistentvolumeclaims/, [claim("a"), claim("b", {}, "Pending"), claim("c", { namespace: "c" })]);
+    assert.deepEqual(await lost(object("v1", "Namespace", "shop")), ["a"]);
+  });
+
+  it("follows the retention policy of a StatefulSet", async () => {
+    replies.set(/get persistentvolumeclaims/, [claim("data-db-0"), claim("data-db-1"), claim("data-db-old-1")]);
+    assert.deepEqual(await lost(set(2)), []);
+    assert.deepEqual(await lost(set(2), set(1, { whenDeleted: "Delete" })), []);
+    assert.deepEqual(await lost(set(2, { whenDeleted: "Delete" })), ["data-db-0", "data-db-1"]);
+    assert.deepEqual(await lost(set(2), set(1, { whenScaled: "Delete" })), ["data-db-1"]);
+  });
+
+  it("includes the claims that a database owns through another object", async () => {
+    const ownedBy = ({ apiVersion, kind, metadata: { name } }) => ({ ownerReferences: [{ apiVersion, kind, name }] });
+    const database = object("example.net/v1", "Database", "main");
+    const instance = object("example.net/v1", "Instance", "main-1", {}, ownedBy(database));
+    const data = claim("data", ownedBy(instance));
+    replies.set(/get persistentvolumeclaims/, [data]);
+    replies.set(/get --filename/, { kind: "List", items: [database, instance, data] });
+    assert.deepEqual(await lost(database), ["data"]);
+    assert.deepEqual(await lost(object("example.net/v1", "Database", "other")), []);
+  });
+
+  it("includes the objects of a definition, and is unknown without an answer", async () => {
+    const definition = object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "widgets.example.net");
+    assert.deepEqual(await lost(definition), []);
+    replies.set(/get widgets/, [object("example.net/v1", "Widget", "first")]);
+    assert.deepEqual(await lost(definition), ["shop/first"]);
+    replies.set(/get persistentvolumes/, new Error("connection refused"));
+    await assert.rejects(lost(definition), /connection refused/);
+  });
+
+  it("only trusts Orrery's own resource policy in an upgrade by Helm", () => {
+    const annotations = {
+      "helm.sh/resource-policy": "keep",
+      "orrery/kept-in-upgrades": "true",
+      "meta.helm.sh/release-name": "shop",
+    };
+    assert.equal(isKeptBy({}, claim("data", { annotations })), true);
+    assert.equal(isKeptBy({ application: "shop" }, claim("data", { annotations })), false);
+    assert.equal(releaseOf(annotations), "shop");
+  });
+});
