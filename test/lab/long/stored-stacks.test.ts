@@ -22,6 +22,7 @@ const releases = [
   { commit: "009051c7", deleted: secondOwner },
   { commit: "28cedeac", deleted: [] },
   { commit: "f477332a", deleted: [] },
+  { commit: "0349232c", deleted: [], hasOutage: true },
 ];
 
 function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {
@@ -31,9 +32,18 @@ function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]):
     .sort();
 }
 
-for (const { commit, deleted, edit } of releases) {
+for (const { commit, deleted, edit, hasOutage } of releases) {
   describe(`the stacks that ${commit} has stored`, () => {
-    const { site, records, interrupted } = storedSite(commit);
+    const { site, records, interrupted, duringOutage } = storedSite(commit);
+
+    if (hasOutage) {
+      it("are deployed while a downstream cluster is off and a worker is down", async () => {
+        const stacks = await duringOutage(() => site.succeed("up sol"));
+        assert.deepEqual(namesOf(stacks, "replace", "delete"), []);
+        assert.doesNotMatch(String(namesOf(stacks, "update")), /podinfo/);
+        assert.match(String(stacks.sol?.warnings), /cluster dev are off.*solwk03/s);
+      });
+    }
 
     it("are deployed without a replacement or a reboot", async () => {
       const stacks = await site.succeed("up sol");

@@ -75,7 +75,7 @@ function changedPaths(before: unknown, after: unknown, path: string[] = []): str
 
 describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters", function () {
   this.timeout(600_000);
-  const { site, records, interrupted } = storedSite("7c8a3405");
+  const { site, records, interrupted, duringOutage } = storedSite("7c8a3405");
   const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
   const request = { lab: true, json: false, yes: true, folder: site.folder };
   const items = [{ volume: "shop/files" }, { database: "powerdns/powerdns-database" }];
@@ -118,10 +118,20 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
   });
 
-  it("gets these changes, and keeps all nodes and machines running", async () => {
+  it("gets these changes despite an outage, and keeps all nodes and machines", async () => {
+    const early = await duringOutage(() => site.succeed("up sol"));
+    const postponed = "update sol-machinedeployment-dev-workers: spec";
+    assert.deepEqual(
+      changesOf(early),
+      expected.filter((change) => change !== postponed),
+    );
+    assert.match(String(early.sol?.warnings), /cluster dev are off.*solwk03/s);
     const stacks = await site.succeed("up sol");
     await site.pass(1800);
-    assert.deepEqual(changesOf(stacks), expected);
+    assert.deepEqual(
+      changesOf(stacks).filter((change) => !change.startsWith("update sol-machines-")),
+      [postponed],
+    );
     assert.deepEqual([interrupted(), records("kubernetes.delete"), unexpected(stacks.sol?.warnings)], [[], [], []]);
     assert.deepEqual(machines(), firstMachines);
     const summary = stacks.sol?.summary;

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { extract } from "tar";
+import { startVms, stopVms, withLab } from "./outside-pulumi.ts";
 import { setClock } from "./set-clock.ts";
 import { TestSite } from "./site.ts";
 
@@ -25,7 +26,27 @@ export function storedSite(commit: string) {
     site.remove();
   });
   const records = (kind?: string) => site.recordsSince(mark, kind);
+  /** Position and number of the events with which the test itself has started VMs. */
+  let own: [number, number] = [0, 0];
   const interrupted = () =>
-    records().flatMap(({ kind, subject }) => (interruptions.test(kind) ? `${kind} ${subject}` : []));
-  return { site, records, interrupted };
+    records()
+      .flatMap(({ kind, subject }) => (interruptions.test(kind) ? `${kind} ${subject}` : []))
+      .toSpliced(...own);
+  /** Runs `work` while the downstream cluster `dev` is off and a worker of `sol` is down. */
+  const duringOutage = async <T>(work: () => Promise<T>): Promise<T> => {
+    const names = Object.values(site.world().parts.proxmox?.vms ?? {})
+      .map(({ config }) => config.name)
+      .filter((name) => name.startsWith("dev-") || name === "solwk03");
+    await withLab(site, ({ env }) => stopVms(env, names));
+    await site.pass(120);
+    try {
+      return await work();
+    } finally {
+      const earlier = interrupted().length;
+      await withLab(site, ({ env }) => startVms(env, names));
+      own = [earlier, interrupted().length - earlier];
+      await site.pass(300);
+    }
+  };
+  return { site, records, interrupted, duringOutage };
 }
