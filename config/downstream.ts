@@ -308,6 +308,12 @@ export const downstreamSchema = z.strictObject({
    * @default up; provider for clusters that were deployed with it
    */
   controlPlaneUpdates: z.enum(["up", "provider"]).optional(),
+  /**
+   * Form of the machine configurations with Talos 1.14 or later. Orrery 1.2 and 1.3 asked for that of the `release`, which
+   * only works with the bootstrap provider up to 0.6.12. A change replaces the machines.
+   * @default v1.13, but a deployed Talos version keeps its form
+   */
+  talosForm: z.enum(["v1.13", "release"]).optional(),
   /** Makes `up` wait until all machines of a cluster are up to date. @default true */
   wait: z.boolean().default(true),
 });

@@ -23,6 +23,8 @@ export interface DownstreamCluster {
   release: Release;
   /** Name of the release in `orrery:shared`. */
   releaseName: string;
+  /** Talos versions for which the bootstrap provider is still asked for their own form. @default none */
+  keptForms?: string[];
   /** Installer with the release's extensions. */
   installer: string;
   /** Tags of the VM template on Proxmox that boots the release. */

@@ -1,5 +1,7 @@
 import { z } from "zod";
+import { plainVersion } from "../../config/addons.ts";
 import { defineAddon, type KubernetesObject, type KubernetesRange } from "../addon.ts";
+import { commonProviders, infrastructureProviders, operatorApi, type Provider } from "../versions/providers.ts";
 
 const settings = z.strictObject({
   /** Providers that create machines. `harvester` and `tinkerbell` are experimental. @default [proxmox] */
@@ -7,23 +9,6 @@ const settings = z.strictObject({
 });
 
 const namespace = "cluster-api-system";
-const apiVersion = "operator.cluster.x-k8s.io/v1alpha2";
-
-const manifests = {
-  CoreProvider: "core-components.yaml",
-  BootstrapProvider: "bootstrap-components.yaml",
-  ControlPlaneProvider: "control-plane-components.yaml",
-  IPAMProvider: "ipam-components.yaml",
-  InfrastructureProvider: "infrastructure-components.yaml",
-} as const;
-
-type Provider = [kind: keyof typeof manifests, name: string, version: string, repository: string];
-
-const core: Provider[] = [
-  ["CoreProvider", "cluster-api", "v1.12.10", "kubernetes-sigs/cluster-api"],
-  ["BootstrapProvider", "talos", "v0.6.12", "siderolabs/cluster-api-bootstrap-provider-talos"],
-  ["ControlPlaneProvider", "talos", "v0.5.13", "siderolabs/cluster-api-control-plane-provider-talos"],
-];
 
 /**
  * Supported Kubernetes versions by minor version of the core provider, which does not follow the chart. Source:
@@ -31,16 +16,8 @@ const core: Provider[] = [
  */
 export const kubernetesByCore: Readonly<Record<string, Record<"management" | "workload", KubernetesRange>>> = {
   "1.12": { management: { from: "1.31", to: "1.36" }, workload: { from: "1.29", to: "1.36" } },
-};
-
-const infrastructure: Record<"proxmox" | "harvester" | "tinkerbell", Provider[]> = {
-  proxmox: [
-    ["InfrastructureProvider", "proxmox", "v0.9.0", "ionos-cloud/cluster-api-provider-proxmox"],
-    // The Proxmox provider uses it to assign addresses to machines, and is tested with this version.
-    ["IPAMProvider", "in-cluster", "v1.1.0", "kubernetes-sigs/cluster-api-ipam-provider-in-cluster"],
-  ],
-  harvester: [["InfrastructureProvider", "harvester", "v0.10.1", "rancher-sandbox/cluster-api-provider-harvester"]],
-  tinkerbell: [["InfrastructureProvider", "tinkerbell", "v0.7.0", "tinkerbell/cluster-api-provider-tinkerbell"]],
+  "1.13": { management: { from: "1.32", to: "1.37" }, workload: { from: "1.30", to: "1.37" } },
+  "1.14": { management: { from: "1.33", to: "1.37" }, workload: { from: "1.31", to: "1.37" } },
 };
 
 const harvesterCertificate = "caphv-webhook-service-cert";
@@ -83,8 +60,10 @@ export default defineAddon({
     enableHelmHook: false,
     resources: { manager: { requests: { cpu: "100m", memory: "100Mi" }, limits: { memory: "300Mi" } } },
   }),
-  objects: (_, chosen) =>
-    [...core, ...chosen.infrastructure.flatMap((name) => infrastructure[name])].map(providerObject),
+  objects: ({ heldCharts, release }, chosen) =>
+    [...commonProviders, ...chosen.infrastructure.flatMap((name) => infrastructureProviders[name])].map((each) =>
+      providerObject(each, heldCharts?.[each.name] ?? release.charts?.[each.name]),
+    ),
   needs: () => [{ capability: "crd:cert-manager.io" }],
   provides: (_, chosen) => ["crd:cluster.x-k8s.io", ...chosen.infrastructure.map((name) => `infrastructure:${name}`)],
   definitions: {
@@ -97,13 +76,14 @@ export default defineAddon({
 });
 
 /** The operator installs a provider into its object's namespace. `npm run charts` checks that they can share one. */
-function providerObject([kind, name, version, repository]: Provider): KubernetesObject {
+function providerObject({ kind, objectName: name, chart }: Provider, named?: string): KubernetesObject {
+  const version = `v${plainVersion(named ?? chart.version)}`;
   const patches = Object.entries(replacements[name] ?? {}).map(([target, fields]) => ({
     target: { kind: target },
     patch: JSON.stringify(Object.entries(fields).map(([path, value]) => ({ op: "replace", path, value }))),
   }));
   return {
-    apiVersion,
+    apiVersion: operatorApi,
     kind,
     metadata: {
       name,
@@ -113,7 +93,7 @@ function providerObject([kind, name, version, repository]: Provider): Kubernetes
     },
     spec: {
       version,
-      fetchConfig: { url: `https://github.com/${repository}/releases/${version}/${manifests[kind]}` },
+      fetchConfig: { url: `${chart.repository}/releases/${version}/${chart.manifests?.file}` },
       ...(patches.length > 0 ? { patches } : {}),
     },
   };

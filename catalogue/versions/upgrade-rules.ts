@@ -1,7 +1,9 @@
 /** The versions that a running chart can change to, and the charts that have one version. */
+
 import semver from "semver";
 import type { Addon, UpgradePath } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
+import { coreProvider, providerNamed } from "./providers.ts";
 
 /** Returns undefined for an add-on that a stack file defines. */
 export function entryOf(addon: string): Addon | undefined {
@@ -15,6 +17,8 @@ export function versionGroup(addon: string): readonly string[] {
 }
 
 function ruleOf(addon: string): UpgradePath | undefined {
+  // Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/preflight_checks.go.
+  if (providerNamed(addon)) return { up: "any", down: "patch" };
   const { upgradePath, sameVersionAs } = entryOf(addon) ?? {};
   return upgradePath ?? (sameVersionAs ? entryOf(sameVersionAs)?.upgradePath : undefined);
 }
@@ -43,6 +47,13 @@ export function refusedStep(addon: string, running: string, wanted: string): Ref
     if (rule.down !== "minor") return { reason: "cannot be downgraded", allowed };
     return { reason: "is downgraded one minor version at a time", allowed, between: lowest };
   }
+  // Source: github.com/kubernetes-sigs/cluster-api, v1.14.2: cmd/clusterctl/client/cluster/upgrader.go.
+  if (addon === coreProvider && !satisfies(`<=${minor(3)}`))
+    return {
+      reason: "is upgraded at most three minor versions at a time",
+      allowed: `${lowest} to ${minor(3)}`,
+      between: minor(3),
+    };
   // Any minor version can be the last one of its major version.
   if (rule.up === "any" || satisfies(`<=${minor(1)} || ${from.major + 1}.0`)) return undefined;
   return { reason: "is upgraded one minor version at a time", allowed, between: minor(1) };

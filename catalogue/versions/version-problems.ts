@@ -1,8 +1,10 @@
 /** Checks the versions of charts that stack files name. Pure functions. */
+
 import { plainVersion } from "../../config/addons.ts";
 import { type ClusterConfig, type Problem, pathOf, problemIf, releaseSchema, suggestion } from "../../config/index.ts";
 import type { Addon } from "../addon.ts";
 import { overridesOf, releaseKeys, type VersionsByAddon } from "./chart-version.ts";
+import { operatorAddon, providers } from "./providers.ts";
 import { hasUpgradeRule, versionGroup } from "./upgrade-rules.ts";
 
 const noChart = { message: "has no effect, because the add-on has no chart", hint: "remove it" };
@@ -13,11 +15,14 @@ export function overrideProblems(config: ClusterConfig, catalogue: readonly Addo
   const problems = Object.entries(config.addons).flatMap(([name, entry]): Problem[] => {
     if (typeof entry !== "object" || !entry.chart) return [];
     const { version, allowFrom, allowBreaking: _, omitValues = [], ...source } = entry.chart;
-    const unguarded = problemIf(allowFrom && (!hasUpgradeRule(name) || (name === "cilium" && !isDownstream)), {
-      path: at(name, "allowFrom"),
-      message: `has no effect for ${name}`,
-      hint: "remove it",
-    });
+    const unguarded = problemIf(
+      allowFrom && name !== operatorAddon && (!hasUpgradeRule(name) || (name === "cilium" && !isDownstream)),
+      {
+        path: at(name, "allowFrom"),
+        message: `has no effect for ${name}`,
+        hint: "remove it",
+      },
+    );
     const addon = catalogue.find((each) => each.name === name);
     if (!addon) return unguarded;
     if (!addon.chart) return [{ path: at(name), ...noChart }];
@@ -55,7 +60,7 @@ export function releaseChartProblems(
   others: readonly string[],
 ): Problem[] {
   const at = (name: string): string => pathOf(["releases", release, "charts", name]);
-  const known = [...catalogue.flatMap(({ name, chart }) => (chart ? name : [])), ...others];
+  const known = [...[...catalogue, ...providers].flatMap(({ name, chart }) => (chart ? name : [])), ...others];
   const problems = Object.entries(charts).flatMap(([name, version]): Problem[] => {
     const path = at(name);
     const key = releaseKeys.get(name);

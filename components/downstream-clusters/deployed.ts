@@ -1,4 +1,5 @@
 import { valueAt } from "../../config/schema-tree.ts";
+import { type BootstrapConfig, installedTalos } from "../../facts/downstream-talos.ts";
 import type { DeployedDownstream, KubernetesObject, Versions } from "../../facts/facts.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import { compositionValues } from "./new-machines.ts";
@@ -6,7 +7,7 @@ import { compositionValues } from "./new-machines.ts";
 /** Reads clusters by name from the objects of Cluster API, or from a `TenantCluster` and the composition. */
 export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]): Map<string, DeployedDownstream> {
   const compositions = objects.map(compositionValues);
-  const releases: Record<string, Versions & { tags?: string[] }> = Object.assign(
+  const releases: Record<string, Versions & { tags?: string[]; installer: string }> = Object.assign(
     {},
     ...compositions.map((each) => each.releases),
   );
@@ -22,7 +23,12 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
     const block = blocks[at("id")];
     const byKind: Record<string, Partial<DeployedDownstream>> = {
       TenantCluster: {
-        ...(release ? { talos: release.talos, kubernetes: release.kubernetes } : {}),
+        ...(release
+          ? {
+              talos: installedTalos({ strategicPatches: [release.installer] }) ?? release.talos,
+              kubernetes: release.kubernetes,
+            }
+          : {}),
         ...(block
           ? { vip: block.vip, pods: block.pods, services: block.services, nodes: `${block.first}-${block.last}` }
           : {}),
@@ -33,7 +39,7 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
         ...(gateway === undefined ? {} : { gateway }),
       },
       TalosControlPlane: {
-        talos: at("controlPlaneConfig", "controlplane", "talosVersion") ?? "",
+        talos: installedTalos(valueAt(spec, ["controlPlaneConfig", "controlplane"]) as BootstrapConfig) ?? "",
         kubernetes: String(at("version")).replace(/^v/, ""),
       },
       Cluster: {

@@ -11,6 +11,7 @@ import { clusterLabel, namedByContent } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { groupsOf, type MachineGroup } from "../../facts/machine-groups.ts";
 import { clusterApiPatches } from "../../machines/config/cluster-api-patches.ts";
+import { downstreamForm } from "../../machines/config/forms/versions.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 
 /** Control planes are replaced one at a time when their version, template or configuration changes. */
@@ -48,8 +49,7 @@ function generated(cluster: DownstreamCluster, group: MachineGroup) {
   const source = role === "controlplane" ? machines.controlPlaneHostname?.(cluster) : undefined;
   return {
     generateType: role,
-    // The patch version does not affect the generated configuration.
-    talosVersion: cluster.release.talos.split(".").slice(0, 2).join("."),
+    talosVersion: downstreamForm(cluster.release.talos, cluster.keptForms),
     hostname: { source: source ?? "MachineName" },
     strategicPatches: clusterApiPatches(cluster, group, machines),
   };

@@ -1,8 +1,10 @@
 /** The rule with which Renovate finds charts in stack files. A regular expression cannot tell which add-on a key is in. */
+
 import { existsSync } from "node:fs";
 import type { Addon } from "../../catalogue/addon.ts";
 import { builtInFiles, loadEntry } from "../../catalogue/addons/index.ts";
 import { addonFiles, useAddonsOf } from "../../catalogue/plan/addon-folder.ts";
+import { providers } from "../../catalogue/versions/providers.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { addonLists } from "../../config/addon-sources.ts";
 import { checkStackFiles } from "../../config/load.ts";
@@ -80,7 +82,7 @@ function chartSources(folder: string): string[][] {
       const { repository, name = addon } = (typeof entry === "object" && entry.chart) || {};
       return repository ? [[addon, repository.replace(/\/+$/, ""), name]] : [];
     });
-  const known = addons.flatMap(({ name, chart }) =>
+  const known = [...addons, ...providers].flatMap(({ name, chart }) =>
     chart ? [[name, chart.repository, chart.manifests ? "" : chart.name]] : [],
   );
   return [...known, [autoscalerChart.name, autoscalerChart.repository, autoscalerChart.name], ...own];

@@ -1,6 +1,8 @@
 /** Distinguishes a version that is known to fit from one against which nothing is known. Pure functions. */
+
 import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { kubernetesOf, minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
+import { providerNamed } from "../../catalogue/versions/providers.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { compareVersions, minorOf, minorsAhead } from "../../config/compatibility.ts";
@@ -25,7 +27,8 @@ export function caveatOf(part: Part, others: readonly Part[]): string | undefine
 /** The patches of a minor version are as well known as the tested one. */
 function chartCaveat({ name, version, kubernetes, facts }: Part): string | undefined {
   const [first = name] = versionGroup(name);
-  const addon = name === autoscalerChart.name ? { chart: autoscalerChart, kubernetes: undefined } : entryOf(first);
+  const chart = name === autoscalerChart.name ? autoscalerChart : providerNamed(name)?.chart;
+  const addon = chart ? { chart, kubernetes: undefined } : entryOf(first);
   if (!addon) return "Orrery does not know this chart";
   const range = kubernetesOf(addon, version);
   if (range) {

@@ -1,6 +1,8 @@
 /** Lists what has a version in a cluster's plan, and where the stack files set it. Pure functions. */
+
 import type { Chart, PlannedAddons } from "../../catalogue/addon.ts";
 import { effectiveChart, namedVersion, releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { plannedProviders } from "../../catalogue/versions/providers.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { compareVersions } from "../../config/compatibility.ts";
@@ -49,7 +51,10 @@ export function partsOf(stack: string, plan: ClusterPlan): Part[] {
     const { kubernetes } = plan.facts.release;
     return parts.map((part) => (part.name === scaler?.name ? { ...part, kubernetes } : part));
   });
-  return [...partsOfCluster(stack, plan, plan.facts, plan.addons), ...downstream];
+  return [
+    ...partsOfCluster(stack, plan, plan.facts, [...plan.addons, ...plannedProviders(plan.addons)]),
+    ...downstream,
+  ];
 }
 
 function partsOfCluster(

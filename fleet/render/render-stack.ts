@@ -14,6 +14,7 @@ import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warni
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
@@ -44,16 +45,35 @@ interface RenderPlan extends ClusterPlan {
 
 /** Like `renderStack`, but charts wait for the cluster in `after`. */
 export async function renderStaged(request: RenderRequest, project: string): Promise<Rendered> {
-  const plan = planRender(request, project);
-  if (plan.config.after === undefined) return renderStack(request, project, plan);
+  const first = planRender(request, project);
+  const { delivery, keptForms } = first.downstream ?? {};
+  // Without earlier files, Git can take over clusters that run, and only the state has their form.
+  const needsForms =
+    delivery === "git" &&
+    keptForms &&
+    !first.config.downstream?.talosForm &&
+    !formsIn(Object.values(first.earlier).flatMap(objectsIn));
+  if (first.config.after === undefined && !needsForms) return renderStack(request, project, first);
   // Imported on demand, because it loads the engine.
-  const { stageRender, unstagedInFiles } = await import("./staged-render.ts");
+  const { readForms, stageRender, unstagedInFiles } = await import("./staged-render.ts");
+  const { forms, doubts = [] } = needsForms ? await readForms(request, project) : {};
+  const plan = forms?.length ? planRender(request, project, undefined, forms) : first;
+  if (plan.config.after === undefined) return renderStack(request, project, plan, doubts);
   const { heldCharts, warnings } = await stageRender(request, project, plan);
-  const staged = heldCharts ? planRender(request, project, heldCharts) : plan;
-  return renderStack(request, project, staged, [...warnings.map(({ text }) => text), ...unstagedInFiles(staged)]);
+  const staged = heldCharts ? planRender(request, project, heldCharts, forms) : plan;
+  return renderStack(request, project, staged, [
+    ...doubts,
+    ...warnings.map(({ text }) => text),
+    ...unstagedInFiles(staged),
+  ]);
 }
 
-function planRender({ stack, to }: RenderRequest, project: string, heldCharts?: Record<string, string>): RenderPlan {
+function planRender(
+  { stack, to }: RenderRequest,
+  project: string,
+  heldCharts?: Record<string, string>,
+  storedForms: string[] = [],
+): RenderPlan {
   const { shared, clusters, problems, missingClusters } = checkStackFiles(project);
   if (shared && problems.length === 0) problems.push(...namedChartProblems({ shared, clusters }));
   if (!shared || problems.length > 0) throw new ConfigError(problems);
@@ -63,7 +83,8 @@ function planRender({ stack, to }: RenderRequest, project: string, heldCharts?: 
   const folder = resolve(to);
   const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
     const existing = { installers: pinnedImages(images), downstreamAccess, heldCharts, target: "repository" } as const;
-    const plan = planCluster(stack, { shared: releases, clusters }, { ...existing, delivered });
+    const forms = (): string[] => formsIn(delivered?.() ?? []) ?? storedForms;
+    const plan = planCluster(stack, { shared: releases, clusters }, { ...existing, delivered, forms });
     return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };
   };
   const manifestsFor = (part: RepositoryPart): Record<string, string> =>

@@ -1,4 +1,5 @@
 /** Lists of published versions. The lab invents none, because `outdated --lab` edits the real stack files. */
+import { plainVersion } from "../../config/addons.ts";
 import { knownPatches } from "../../config/compatibility.ts";
 import type { Release } from "../../config/index.ts";
 import { chartSources, versionsOf } from "../kubernetes/charts.ts";
@@ -11,7 +12,12 @@ export function versionList(url: string, releases: readonly Release[]): unknown[
   const source = chartSources().find(({ chart }) => chart?.repository === `https://github.com/${project}`);
   const assets = [{ name: source?.chart?.manifests?.file }];
   return (
-    source && versionsOf(source, releases).map((version) => ({ tag_name: `v${version}`, prerelease: false, assets }))
+    source &&
+    versionsOf(source, releases).map((version) => ({
+      tag_name: `v${plainVersion(version)}`,
+      prerelease: false,
+      assets,
+    }))
   );
 }
 

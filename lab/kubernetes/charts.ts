@@ -4,6 +4,7 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import { readArchive } from "../../catalogue/charts/archive.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
+import { providers } from "../../catalogue/versions/providers.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { Release } from "../../config/index.ts";
@@ -50,6 +51,8 @@ const autoscaler: ChartSource = {
   workloads: ({ fullnameOverride }) => [{ kind: "Deployment", name: String(fullnameOverride) }],
 };
 
+const providerSources: ChartSource[] = providers.map(({ name, chart }) => ({ name, chart, namespace: { name: "" } }));
+
 export const ownNetworkWorkload = "network-plugin";
 
 let ownCharts: readonly ChartSource[] = [];
@@ -80,7 +83,7 @@ export function versionsOf(source: ChartSource, releases: readonly Release[] = [
 
 /** All charts of the lab: the catalogue's, the autoscaler of downstream clusters, and those of the stack files. */
 export function chartSources(): ChartSource[] {
-  return [...catalogue(), autoscaler, ...ownCharts];
+  return [...catalogue(), autoscaler, ...providerSources, ...ownCharts];
 }
 
 /** @throws Error with Helm's message if the chart or version does not exist in the repository: `https://`, `oci://` */

@@ -1,5 +1,6 @@
 /** Turns the Machines and Secrets of a downstream cluster into the `RunningCluster` that all operations take. */
 
+import { type BootstrapConfig, installedTalos } from "../../facts/downstream-talos.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
@@ -11,7 +12,7 @@ import { machinesOf } from "./machines.ts";
 
 type CredentialFile = "kubeconfig" | "talosconfig";
 
-type PlanesObject = { spec?: { replicas?: number; controlPlaneConfig?: { controlplane?: { talosVersion?: string } } } };
+type PlanesObject = { spec?: { replicas?: number; controlPlaneConfig?: { controlplane?: BootstrapConfig } } };
 
 /** Access to a management cluster. */
 export interface Management {
@@ -41,14 +42,14 @@ export async function readDownstreamCluster(management: Management, name: string
     machinesOf(management.kubectl, name),
     readPlanes(management.kubectl, name),
   ]);
-  const minor = planes?.spec?.controlPlaneConfig?.controlplane?.talosVersion;
+  const minor = installedTalos(planes?.spec?.controlPlaneConfig?.controlplane);
   const nodes = machines.flatMap(({ name, hostName = name, node = hostName, address, controlPlane }): GateNode[] =>
     address ? [{ name: node, address, role: controlPlane ? "controlplane" : "worker" }] : [],
   );
   return downstreamCluster({ ...management, talos: minor ?? management.talos }, name, nodes);
 }
 
-/** Returns the TalosControlPlane of a cluster. Its `talosVersion` has no patch, and any patch of `talosctl` fits. */
+/** Returns the TalosControlPlane of a cluster. */
 export function readPlanes(management: Kubectl, cluster: string): Promise<PlanesObject | undefined> {
   return readObject(management, resourceTypes.controlPlane, `${cluster}-control-plane`, "--namespace", cluster);
 }

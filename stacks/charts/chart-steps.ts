@@ -1,7 +1,9 @@
 /** Refuses versions that a running chart cannot change to, and those that do not work. */
+
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
+import { installingAddon } from "../../catalogue/versions/providers.ts";
 import { hasUpgradeRule, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import { ConfigError, clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
@@ -26,7 +28,7 @@ function guardedCharts(plan: ChartsPlan): PlannedChart[] {
 /** Returns a problem of a version with its file. */
 function located(stack: string, chart: PlannedChart, problem: Omit<Problem, "path">): Problem[] {
   const ofVersion = { ...problem, value: chart.chart.version };
-  return chart.source === "release"
+  return chart.source === "release" || !chart.clusterPath
     ? locate([{ ...ofVersion, path: chart.releasePath }], stackFileName(sharedStack), sharedKey)
     : locate([{ ...ofVersion, path: `${chart.clusterPath}.version` }], stackFileName(stack), clusterKey);
 }
@@ -62,8 +64,14 @@ function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: Planne
     }),
   );
   return oneOfEachGroup(refused).flatMap((each) => {
-    const { addon, cluster = plan.facts.name, from, between, clusterPath } = each;
-    const setting = `${clusterPath}.version`;
+    const {
+      addon,
+      cluster = plan.facts.name,
+      from,
+      between,
+      clusterPath = `addons.${installingAddon(addon)}.chart`,
+    } = each;
+    const setting = each.clusterPath ? `${clusterPath}.version` : each.releasePath;
     const way = between ? `first deploy the newest patch of ${between}, or keep ${from}` : `keep ${from}`;
     return located(stack, each, {
       message: `cluster ${cluster} has ${addon} ${from}, which ${each.reason}`,

@@ -1,4 +1,5 @@
 /** Lists the charts of a cluster and of its downstream clusters, with the origin of each version. Pure functions. */
+
 import type {
   Addon,
   AddonPlan,
@@ -17,6 +18,7 @@ import {
   releaseKeys,
 } from "../../catalogue/versions/chart-version.ts";
 import { breaksOf } from "../../catalogue/versions/limits.ts";
+import { installingAddon, plannedProviders, providers } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { type ClusterConfig, pathOf } from "../../config/index.ts";
@@ -41,7 +43,7 @@ export interface PlannedChart extends ChartId {
   isUntested: boolean;
   /** The version without a named one. */
   usual: string;
-  /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler, which only a release can change. */
+  /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler and providers, which only a release can change. */
   clusterPath?: string;
   /** Path of its version below `orrery:shared`. */
   releasePath: string;
@@ -84,7 +86,12 @@ export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan)
       ...chartsAt({ ...place, keysOf: undefined }, scalers, [{ name: autoscalerChart.name, chart: autoscalerChart }]),
     ].map((chart) => ({ ...chart, cluster }));
   });
-  return [...chartsAt({ facts, configured: config.addons, keysOf: () => [] }, addons, catalogue()), ...ofDownstream];
+  const own = { facts, configured: config.addons };
+  return [
+    ...chartsAt({ ...own, keysOf: () => [] }, addons, catalogue()),
+    ...chartsAt(own, plannedProviders(addons), providers),
+    ...ofDownstream,
+  ];
 }
 
 interface Place {
@@ -105,7 +112,7 @@ function chartsAt(
     const { source, addon: written } = namedVersion(name, facts) ?? { source: "catalogue" as const, addon: name };
     const key = releaseKeys.get(name);
     const ofGroup = (setting: string): unknown[] =>
-      versionGroup(name).map((addon) => valueAt(configured, [addon, "chart", setting]));
+      versionGroup(name).map((addon) => valueAt(configured, [installingAddon(addon), "chart", setting]));
     return {
       ...{ addon: name, chart, values, source, releaseName: facts.releaseName },
       followsRelease: source === "release" || typeof entry?.chart?.version === "function",

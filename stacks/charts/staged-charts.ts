@@ -1,5 +1,7 @@
 /** Delays the new version of a chart until the cluster in `after` has run it for some time. */
+
 import { releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { installingAddon } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Warning } from "../../facts/effects.ts";
@@ -153,12 +155,12 @@ async function liveCauses(
   const problemOf = await readStaging(
     after,
     predecessor,
-    changes.flatMap(({ addon }) => versionGroup(addon)),
+    changes.flatMap(({ addon }) => versionGroup(installingAddon(addon))),
   );
   return ({ addon, chart }) =>
     versionGroup(addon)
       .map((each) => causeOf(each, chart.version))
-      .find(Boolean) ?? problemOf(versionGroup(addon));
+      .find(Boolean) ?? problemOf(versionGroup(installingAddon(addon)));
 }
 
 function staged(changes: readonly ChangedChart[], waitOf: (change: ChangedChart) => Wait): StagedCharts {

@@ -1,6 +1,7 @@
 /** Reads the versions of charts from a state or from rendered files, and records when they change. */
 
 import { chartVersionIn } from "../../catalogue/delivery/release-inputs.ts";
+import { operatorAddon, providerChart } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { plainVersion } from "../../config/addons.ts";
@@ -9,6 +10,7 @@ import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { type ChartId, chartKey, type PlannedChart } from "./planned-charts.ts";
+import { earlierProviders } from "./providers.compat.ts";
 
 /** Returns undefined for a chart that is not deployed. */
 export type VersionOf = (chart: ChartId) => string | undefined;
@@ -17,6 +19,8 @@ export type VersionOf = (chart: ChartId) => string | undefined;
 export function versionsIn(objects: readonly Partial<KubernetesObject>[]): VersionOf {
   const versions = new Map<unknown, string>();
   for (const object of objects) {
+    const provider = providerChart(object);
+    if (provider) versions.set(provider.name, provider.version);
     const version = chartVersionIn(object);
     if (version) versions.set(object.metadata?.name ?? object.name, version);
   }
@@ -30,7 +34,13 @@ export function versionsIn(objects: readonly Partial<KubernetesObject>[]): Versi
 /** Returns the versions of the last successful `up`, for the cluster's own add-ons. */
 export function finishedCharts({ outputs }: Deployed): VersionOf {
   const addons = (outputs?.().addons ?? []) as { name: string; version: string }[];
-  return (chart) => addons.find(({ name }) => name === chartKey(chart))?.version || undefined;
+  const hasOperator = addons.some(({ name }) => name === operatorAddon);
+  const providers = new Map(
+    Object.entries<string>(
+      hasOperator ? ((outputs?.().clusterApiProviders as Record<string, string>) ?? earlierProviders) : {},
+    ),
+  );
+  return (chart) => addons.find(({ name }) => name === chartKey(chart))?.version || providers.get(chartKey(chart));
 }
 
 /** Returns the versions in the resources. Add-ons that only Git manages have none, so the outputs count for them. */

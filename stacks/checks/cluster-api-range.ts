@@ -1,7 +1,8 @@
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import { kubernetesByCore } from "../../catalogue/addons/cluster-api-operator.ts";
 import { minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
-import { minorOf } from "../../config/compatibility.ts";
+import { bootstrapProvider, coreProvider, providerVersions } from "../../catalogue/versions/providers.ts";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -30,4 +31,19 @@ export function clusterApiProblems(
       allowed: `a release with Kubernetes ${range && rangeText(range)}`,
     });
   });
+}
+
+/** Cluster API 1.16 ends the contract v1beta1, which the providers for Talos have. Source: its versions.md of v1.14.2. */
+export function contractProblems(addons: readonly AddonPlan[]): Problem[] {
+  const versions = providerVersions(addons);
+  const core = versions[coreProvider];
+  if (!core || compareVersions(core, "1.16") < 0) return [];
+  return Object.entries({ [bootstrapProvider]: "0.7", "cluster-api-control-plane-talos": "0.6" }).flatMap(
+    ([name, next]) =>
+      problemIf(compareVersions(versions[name] ?? next, next) < 0, {
+        path: "release",
+        message: `has Cluster API ${core}, which no longer supports ${name} ${versions[name]}`,
+        allowed: `charts.${coreProvider} up to 1.15`,
+      }),
+  );
 }

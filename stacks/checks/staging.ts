@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { RunError } from "@pulumi/pulumi";
 import { builtInFiles } from "../../catalogue/addons/index.ts";
+import { installingAddon } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
@@ -83,6 +84,7 @@ export async function releaseProblem(
 export function affectedAddons({ release: before, outputs }: Deployed, next: Release): string[] {
   const charts = Object.keys({ ...before?.charts, ...next.charts })
     .filter((addon) => before?.charts?.[addon] !== next.charts?.[addon])
+    .map(installingAddon)
     .flatMap(versionGroup);
   const platform = isSameRelease(before, { ...next, charts: before?.charts }) ? [] : builtInFiles().keys();
   const affected = new Set([...charts, ...platform]);

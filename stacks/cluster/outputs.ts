@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
+import { providerVersions } from "../../catalogue/versions/providers.ts";
 import { addonSummaries } from "../../components/stack-plan.ts";
 import type { NodeSummary } from "../../components/talos-cluster.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
@@ -28,6 +29,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
   const backupStore = backupStoreOf(plan);
   const earlier = earlierPasswordsIn(deployed.resources?.());
   const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
+  const clusterApiProviders = providerVersions(addons);
   const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
     isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
   );
@@ -62,6 +64,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
         afterUp(new Date().toISOString()),
     },
     addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
+    ...(Object.keys(clusterApiProviders).length > 0 ? { clusterApiProviders } : {}),
     ...(changes ? { chartChanges: changes } : {}),
     ...(plan.config.rollout.healthChecks.length > 0 ? { healthChecks: plan.config.rollout.healthChecks } : {}),
     ...(plan.isReleasePaused ? { releasePaused: true } : {}),
@@ -72,6 +75,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
           downstream: {
             clusters: downstream.clusters.map(({ name }) => name),
             router: downstream.router,
+            ...(downstream.keptForms ? { keptForms: downstream.keptForms } : {}),
             ...(saved.length > 0 ? { backups: Object.fromEntries(saved) } : {}),
           },
         }

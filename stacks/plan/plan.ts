@@ -40,6 +40,7 @@ import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import type { DataBackups } from "../../operations/backup/data/record.ts";
 import { newlyNamedCharts } from "../charts/stored-charts.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
+import { contractProblems } from "../checks/cluster-api-range.ts";
 import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems, removedRouterProblems } from "../checks/fixed-settings.ts";
@@ -63,6 +64,7 @@ import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-
 import { planDnsDomain } from "./dns-domain.ts";
 import { capacityWarnings } from "./downstream/capacity.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
+import { deployedForms } from "./downstream/talos-form.compat.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { netbootProblems, withNetbootMachines } from "./netboot.ts";
@@ -111,6 +113,8 @@ export interface Existing extends WithGroups {
   downstreamAccess?: Deployed["downstreamAccess"];
   /** The objects in the repository, for a plan without a state. @default those in `deployed` */
   delivered?: Delivered;
+  /** Talos versions whose downstream machines have their own form. @default those in `deployed` */
+  forms?: () => string[];
   /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
   target?: "cluster" | "repository";
 }
@@ -330,11 +334,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(deployed?.downstream ? { running: deployed.downstream } : {}),
     observed: deployed,
     delivered,
+    forms: existing.forms ?? (() => deployedForms(deployed)),
     access: deployed?.downstreamAccess ?? existing.downstreamAccess,
     installers:
       installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
   });
-  problems.push(...downstreamProblems);
+  problems.push(...contractProblems(addons), ...downstreamProblems);
   downstream?.warnings.push(...capacityWarnings(stack, { ...site, guests }, nodes));
   const warnings = {
     ...(patched?.warnings.length ? { patchWarnings: patched.warnings } : {}),

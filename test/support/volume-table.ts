@@ -74,6 +74,7 @@ function ceph(nodes: string[]): KubernetesObject[] {
   return [
     ...csi("shop.rbd.csi.ceph.com", { clusterID: "shop", pool: "blocks" }),
     object("ceph.rook.io/v1", "CephCluster", "ceph", { status }),
+    ...["CephFilesystem", "CephObjectStore"].map((kind) => object("ceph.rook.io/v1", kind, "unused", {})),
     object("ceph.rook.io/v1", "CephBlockPool", "blocks", { spec: { replicated: { size: nodes.length } } }),
     ...nodes.flatMap((node) => [daemon("rook-ceph-mon", node), daemon("rook-ceph-osd", node)]),
   ];

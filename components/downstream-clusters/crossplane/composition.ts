@@ -11,6 +11,7 @@ import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { defaultPool } from "../../../facts/machine-groups.ts";
+import { downstreamForm } from "../../../machines/config/forms/versions.ts";
 import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import { planDownstreamCluster } from "../cluster-plan.ts";
 import { readinessOf } from "../readiness.ts";
@@ -66,7 +67,7 @@ function preamble(...[base, releases, blocks, offered]: Parameters<typeof tenant
       name,
       {
         kubernetes: release.kubernetes,
-        talos: release.talos.split(".").slice(0, 2).join("."),
+        talos: downstreamForm(release.talos, base.keptForms),
         installer,
         tags: templateTags,
         image: yamlScalar(base.downstream.harvester?.images[name] ?? ""),

@@ -41,6 +41,7 @@ export function withPlaceholders(
     ...base,
     name: placeholders.name,
     groups: undefined,
+    keptForms: [placeholders.talos],
     releaseName: placeholders.image,
     managementId: placeholders.managementId,
     selection: { labels: {}, annotations: { [placeholders.annotation]: placeholders.annotation } },

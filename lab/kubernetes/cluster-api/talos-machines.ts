@@ -4,7 +4,10 @@
  * (bootstraps once), controllers/etcd.go (`auditEtcd`); github.com/kubernetes-sigs/cluster-api-ipam-provider-in-cluster:
  * internal/poolutil/pool.go (the lowest address that no object has).
  */
+import { compareVersions } from "../../../config/compatibility.ts";
+import type { BootstrapConfig } from "../../../facts/downstream-talos.ts";
 import { nthAddress, parseRange } from "../../../facts/ranges.ts";
+import { hasDocuments } from "../../../machines/config/forms/versions.ts";
 import type { Guests } from "../../talos/guests.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { downstreamKey } from "../cluster-keys.ts";
@@ -35,6 +38,7 @@ export function userDataOf(
   const template = `TalosConfigTemplate.bootstrap.cluster.x-k8s.io/${metadata.namespace}/${spec.template?.spec.bootstrap.configRef.name}`;
   const config: Yaml = spec.controlPlaneConfig?.controlplane ?? api.state.objects[template]?.spec.template.spec;
   if (!config) throw new Error("waiting for its TalosConfigTemplate");
+  requireOneForm(api, config);
   const { pods, services } = cluster.spec.clusterNetwork;
   const network = { podSubnets: pods.cidrBlocks, serviceSubnets: services.cidrBlocks };
   const text = guests.configuration({
@@ -49,6 +53,14 @@ export function userDataOf(
   });
   if (config.generateType === "controlplane") writeKubeconfig(api, cluster, text);
   return text;
+}
+
+/** A newer provider generates the form that it is asked for, and Talos 1.14.1 refuses older keys next to those documents. */
+export function requireOneForm(api: Context["api"], { talosVersion = "", strategicPatches = [] }: BootstrapConfig): void {
+  const version = api.all("bootstrapproviders.operator.cluster.x-k8s.io")[0]?.spec.version ?? "";
+  if (compareVersions(version, "v0.6.13") < 0 || !hasDocuments(talosVersion)) return;
+  if (strategicPatches.some((patch) => /^ {2}(kubelet|install):/m.test(patch)))
+    throw new Error(`Talos refuses a configuration of the form ${talosVersion} with patches of the older form`);
 }
 
 /** Gives a machine the lowest free address, and starts Talos in its VM. */

@@ -74,6 +74,7 @@ import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, p
 import { type RouteSite, routeProblems } from "./route.ts";
 import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
+import { formFindings, keptForms } from "./talos-form.compat.ts";
 import { ignoresConfiguration, talosPlatformWarnings } from "./talos-platform.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "addonFacts" | "files"> {
@@ -84,6 +85,8 @@ export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" |
   /** The same configuration, to be applied by the program. */
   routerPlan: VyosPlan;
   wait: boolean;
+  /** Talos versions that keep the form of an earlier Orrery. @default no version in use has two forms */
+  keptForms?: string[];
   warnings: string[];
 }
 
@@ -102,6 +105,8 @@ interface Management extends RouteSite, Pick<BackupSite, "backups"> {
   access?: DeployedAccess | undefined;
   /** @default nothing was delivered */
   delivered?: Delivered;
+  /** Returns the Talos versions that were deployed with their own form. @default none */
+  forms?: () => string[];
   /** Installers with digests. The others have none. */
   installers: readonly string[];
 }
@@ -165,9 +170,25 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   );
   problems.push(...platform.problems, ...routeProblems(withCapsuleProxy, platform.objects, management));
   const earlier = ((hasOtherWriters(downstream) && management.delivered?.()) || []) as readonly Inputs[];
+  const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
+  const usable =
+    isNeeded || downstream.takesOver ? Object.values(shared.releases) : targets.map(({ release }) => release);
+  const kept = keptForms(
+    downstream,
+    usable.map(({ talos }) => talos),
+    management.forms ?? (() => []),
+  );
+  const forms = formFindings(downstream, management.addons, kept);
+  problems.push(...forms.problems);
   const planned = targets
     .map((target) =>
-      argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
+      argsOf(
+        { ...target, keptForms: kept },
+        planImage(target.release, shared.proxmox),
+        downstream,
+        management,
+        platform.parts[target.name],
+      ),
     )
     .map((args) => withStrategy(args, apiOf(args.config, downstream) === "tenant-cluster", downstream, earlier));
   problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
@@ -177,7 +198,6 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     ...downstreamRollout(config, name),
     allowDataLoss: config.allowDataLoss,
   }));
-  const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
   const base = isNeeded && planned[0] ? withStrategy(planned[0], true, downstream, earlier) : undefined;
   const isUnchecked = !downstream.controlPlaneUpdates && [base, ...planned].some((args) => args?.waitsForUp === false);
   const router = downstreamRouterOf(config, shared);
@@ -223,7 +243,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       routerPlan,
       delivery: downstream.delivery,
       wait: downstream.wait,
+      ...(kept && { keptForms: kept }),
       warnings: [
+        ...forms.warnings,
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
         ...planned.flatMap((cluster) => groupWarnings(cluster, shared)),
@@ -264,7 +286,7 @@ function placeOf(downstream: DownstreamConfig, shared: SharedConfig) {
 }
 
 function argsOf(
-  { labels: _, ...target }: PlatformTarget,
+  { labels: _, ...target }: PlatformTarget & Pick<DownstreamCluster, "keptForms">,
   image: ImagePlan,
   downstream: DownstreamConfig,
   management: Management,

@@ -97,6 +97,7 @@ describe("a downstream cluster with a local volume", () => {
       site.changeWorld((state) => {
         for (const [key, cluster] of Object.entries(state.parts.kubernetes.clusters)) {
           const api = new ClusterApi(new World(state, () => undefined), cluster);
+          api.delete("v1", "PersistentVolume", "library");
           const spec = { csi: { driver: "my.csi", volumeAttributes }, persistentVolumeReclaimPolicy: "Retain" };
           if (key.endsWith("media"))
             api.apply({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "nas" }, spec });

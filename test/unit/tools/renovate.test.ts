@@ -1,3 +1,4 @@
+import { earlierProviders } from "../../../stacks/charts/providers.compat.ts";
 import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -37,10 +38,12 @@ const notPinned = [
   "catalogue/addons/gateway-api/version.ts 1.6.1",
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",
+  "catalogue/versions/providers.ts 0.6.12",
   "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",
   "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
   "config/compatibility.ts 0.0.0",
   "operations/sdk-patches/supported-sdk.ts 3.279.0",
+  ...Object.values(earlierProviders).map((version) => `stacks/charts/providers.compat.ts ${version}`),
 ];
 
 describe("renovate.json", () => {

@@ -131,6 +131,11 @@ describe("outdated", () => {
     assert.equal(rowOf(await run({ ...published, cilium: ["1.99.0"] }), "kubernetes").fits, "1.36.2");
   });
 
+  it("raises Cluster API as far as its providers allow", async () => {
+    deploy({ a: { "cert-manager": true, "cluster-api-operator": true } });
+    assert.match(String(await written({ "cluster-api": ["1.15.1", "1.16.0"] })), /^charts.cluster-api v?1.15.1 a$/);
+  });
+
   it("obeys the kubeVersion of the charts in all clusters of a release", async () => {
     deploy({ a: {}, b: { app } });
     const published = { kubernetes, app: ["1.0.0 <1.35.0-0", "1.1.0 >=1.30.0-0", "2.0.0 >=1.36.0-0"] };

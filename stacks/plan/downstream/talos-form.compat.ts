@@ -1,0 +1,75 @@
+/**
+ * Orrery 1.2 and 1.3 asked the bootstrap provider for the form of the release, but sent patches of the older form. That
+ * only works while the provider's library has no newer form. A correction replaces all machines, so a deployed site keeps
+ * the request for the Talos versions that it has, and cannot get a newer provider until then.
+ * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: api/v1alpha3 (configurations and their
+ * templates are immutable); cluster-api-control-plane-provider-talos, v0.5.13: controllers/controlplane.go (compares them).
+ */
+import type { PlannedAddons } from "../../../catalogue/addon.ts";
+import { bootstrapProvider, lastOlderFormProvider, providerVersions } from "../../../catalogue/versions/providers.ts";
+import { compositionValues } from "../../../components/downstream-clusters/new-machines.ts";
+import { compareVersions } from "../../../config/compatibility.ts";
+import type { DownstreamConfig } from "../../../config/index.ts";
+import { type Problem, problemIf } from "../../../config/problems.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { type BootstrapConfig, installerVersion } from "../../../facts/downstream-talos.ts";
+import type { Deployed } from "../../../facts/facts.ts";
+import { hasDocuments, olderForm } from "../../../machines/config/forms/versions.ts";
+import { type Delivered, deliveredIn } from "../dns/annotation-prefix.compat.ts";
+
+/** Returns the Talos versions for which objects ask for the newer form; undefined if no object configures machines. */
+export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {
+  const requests = objects.flatMap((object): { talos?: string; installer?: string }[] => {
+    const path = object.kind === "TalosConfigTemplate" ? ["template", "spec"] : ["controlPlaneConfig", "controlplane"];
+    const config = valueAt(object.spec, path) as BootstrapConfig | undefined;
+    if (config) return [{ talos: config.talosVersion, installer: config.strategicPatches?.[0] }];
+    return Object.values(compositionValues(object).releases) as object[];
+  });
+  if (requests.length === 0) return undefined;
+  return requests.flatMap(({ talos = "", installer }) => (hasDocuments(talos) && installerVersion(installer)) || []);
+}
+
+/** The state lacks the objects that Git delivers. Without the output, an earlier Orrery has rendered them. */
+export function deployedForms(deployed: Deployed | undefined): string[] {
+  const objects = deliveredIn(deployed)();
+  const output = deployed?.outputs?.().downstream as { keptForms?: string[] } | undefined;
+  const found = formsIn(objects);
+  if (found || !output || output.keptForms) return [...(found ?? []), ...(output?.keptForms ?? [])];
+  // A tag of each VM template begins with its Talos version.
+  return [deployed?.release?.talos ?? [], ...objects.map(({ tags = [] }) => tags as string[])].flat();
+}
+
+/**
+ * Returns the Talos versions that keep the newer form; undefined if none of them has one.
+ * @param versions that downstream clusters can have
+ */
+export function keptForms(
+  { talosForm }: DownstreamConfig,
+  versions: string[],
+  before: () => string[],
+): string[] | undefined {
+  const newer = [...new Set(versions)].filter(hasDocuments).sort();
+  if (newer.length === 0) return undefined;
+  if (talosForm) return talosForm === "release" ? newer : [];
+  const deployed = before().map((version) => version.split("-")[0]);
+  return newer.filter((version) => deployed.includes(version.split("-")[0]));
+}
+
+export function formFindings(
+  { talosForm }: DownstreamConfig,
+  addons: PlannedAddons,
+  kept: string[] = [],
+): { problems: Problem[]; warnings: string[] } {
+  if (kept.length === 0) return { problems: [], warnings: [] };
+  const version = providerVersions(addons)[bootstrapProvider] ?? lastOlderFormProvider;
+  const subject = `new downstream machines with Talos ${kept.join(", ")}`;
+  const setting = `set downstream.talosForm to ${olderForm}, which replaces all their machines`;
+  const remedy = talosForm ? setting : `upgrade Talos in these clusters, or ${setting}`;
+  const problems = problemIf(compareVersions(version, lastOlderFormProvider) > 0, {
+    path: "release",
+    message: `has ${bootstrapProvider} ${version}, with which ${subject} would not start`,
+    hint: `set charts.${bootstrapProvider} to ${lastOlderFormProvider} in the release; to get a newer one, first ${remedy}`,
+  });
+  const warning = `${subject} only start with ${bootstrapProvider} up to ${lastOlderFormProvider}; before you update that provider, ${remedy}`;
+  return { problems, warnings: talosForm ? [] : [warning] };
+}
