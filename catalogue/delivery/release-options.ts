@@ -61,7 +61,7 @@ export function releaseOptions(
         ...(resets ? { resetValues: true } : {}),
         ...(description ? { description: String(description) } : {}),
       },
-      isForced: fault !== undefined,
+      isForced: Boolean(fault || (resets && !stored.resetValues)),
       warning: problem && `add-on ${name}: its Helm release ${problem}`,
     });
   }

@@ -70,7 +70,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         for (const object of drifted) {
           drift.findings.push({ addon, cluster, object, text: about(addon, `${object.title} ${object.difference}`) });
         }
-        if (drifted.length === 0) problems.push(...unchecked.map((text) => about(addon, text)));
+        problems.push(...unchecked.map((text) => about(addon, text)));
       }
     } catch (error) {
       problems.push(`the charts of ${cluster ?? run.stack} were not compared: ${messageOf(error)}`);

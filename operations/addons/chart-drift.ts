@@ -2,10 +2,13 @@
  * Finds and reverts manual changes to the objects of a Helm release. An upgrade could not replace this: Helm does not
  * restore the fields of custom resources, runs the chart's hooks, and can generate new passwords.
  */
+import { valueAt } from "../../config/schema-tree.ts";
+import type { FieldChange } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { compareObjects } from "../charts/compare.ts";
-import { idOf, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
+import { idOf, isBuiltIn, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
+import { userTools } from "../charts/merge.ts";
 import { maskOf, secretsIn } from "../charts/secrecy.ts";
 import { engineTypes } from "../clients/custom-objects.ts";
 import { listType, withKubectl } from "../clients/kubectl.ts";
@@ -43,6 +46,7 @@ export async function driftOfRelease(
   const complete = wanted.map((each) => normalized(each, namespace));
   const mask = maskOf([...secrets, ...secretsIn(complete)]);
   const maskName = maskOf(secrets);
+  const doubts = new Set<string>();
   const drifted = transitions().flatMap(({ live, result }): DriftedObject | [] => {
     if (!result) return [];
     const { apiVersion, kind, metadata } = result;
@@ -56,7 +60,15 @@ export async function driftOfRelease(
     const isClaim = kind === "PersistentVolumeClaim";
     // A claim is enlarged by hand, and cannot shrink again.
     if (!change || (live && (isClaim || !isCompared(live)))) return [];
-    const paths = change.fields.map(({ path }) => path);
+    const paths = change.fields.filter((field) => live && !isRewritten(live, field)).map(({ path }) => path);
+    if (live && paths.length === 0) return [];
+    // Without a dry run, a difference can be another spelling of the same value.
+    const doubt =
+      live && unchecked.find((text) => [",", " "].some((end) => text.includes(` ${titleOf(result)}${end}`)));
+    if (doubt) {
+      doubts.add(doubt);
+      return [];
+    }
     const more = paths.length > shownFields ? ` and ${paths.length - shownFields} more` : "";
     // The result of a dry run has made-up addresses and ports, so a missing object is created from the manifest.
     const original = complete.find((each) => [idOf(each), idOf(each, "")].includes(idOf(result))) ?? result;
@@ -70,13 +82,27 @@ export async function driftOfRelease(
         }),
     };
   });
-  return { drifted, unchecked };
+  return { drifted, unchecked: [...doubts] };
 }
 
 /** Returns the Applications of Argo CD, whose status has its own comparison. */
 export function readApplications(kubeconfig: string): Promise<object[]> {
   return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
     listType<object>(kubectl, engineTypes.argocd),
+  );
+}
+
+/** An operator that writes its custom resource back omits empty values, and changes others, such as `60s` to `1m0s`. */
+function isRewritten(live: KubernetesObject, { path, before, after }: FieldChange): boolean {
+  if (isBuiltIn(live)) return false;
+  if (before === undefined) return ["false", "0", "", "{}"].includes(after ?? "");
+  const keys = path
+    .replace(/\[.*/, "")
+    .split(".")
+    .map((key) => `f:${key}`);
+  const managers = (valueAt(live, ["metadata", "managedFields"]) ?? []) as { manager: string; fieldsV1?: object }[];
+  return managers.some(
+    (each) => !userTools.test(each.manager) && JSON.stringify(valueAt(each.fieldsV1, keys)) === "{}",
   );
 }
 

@@ -38,7 +38,8 @@ export function itemsByKey(field: string, list: unknown = []): Map<string, unkno
 /** Fields for which a chart only has a first value, if a controller has set them since. */
 const controlledFields = ["replicas", "failurePolicy", "rules"];
 
-const userTools = /^(kubectl|helm|pulumi|orrery|argocd|k9s|headlamp|node-fetch|mozilla|curl|before-first-apply)/i;
+export const userTools =
+  /^(kubectl|helm|pulumi|orrery|argocd|k9s|headlamp|node-fetch|mozilla|curl|before-first-apply)/i;
 
 /** @param previous the object in the deployed chart; without it, every field of `wanted` is restored */
 export function patched(

@@ -25,6 +25,21 @@ describe("drift of charts", () => {
     await assert.rejects(missing.restore(), { message: "cannot restore the Secret shop/key: denied: [secret]" });
   });
 
+  it("omits what an operator has rewritten, and is unknown if the dry run fails", async () => {
+    const spec = { interval: "60s", paused: false };
+    const wanted = { apiVersion: "example.net/v1", kind: "Widget", metadata: { name: "a", namespace: "shop" }, spec };
+    const after = async (manager: string, dryRun: string | Error = JSON.stringify(wanted)) => {
+      const managedFields = [{ manager, fieldsV1: { "f:spec": { "f:interval": {} } } }];
+      const live = { ...wanted, metadata: { ...wanted.metadata, managedFields }, spec: { interval: "1m0s" } };
+      kubectl.respond = (command) => (command.startsWith("get ") ? JSON.stringify(live) : dryRun);
+      const { drifted, unchecked } = await driftOfRelease(place, JSON.stringify(wanted));
+      return [drifted.map(({ difference }) => difference), unchecked.length];
+    };
+    assert.deepEqual(await after("rook"), [[], 0]);
+    assert.deepEqual(await after("kubectl-edit"), [["differs in spec.interval"], 0]);
+    assert.deepEqual(await after("kubectl-edit", new Error("Error from server: failed calling webhook")), [[], 1]);
+  });
+
   it("is what Argo CD reports, without hooks and kept objects", () => {
     const web = { kind: "Service", namespace: "shop", name: "web", status: "OutOfSync" };
     const resources = [web, { ...web, status: "Synced" }, { ...web, hook: true }, { ...web, requiresPruning: true }];
