@@ -9,13 +9,15 @@ import * as pulumi from "@pulumi/pulumi";
 import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
 import { messageOf } from "../../facts/message.ts";
+import { enforce } from "../../facts/verdict.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { downstreamPrefix } from "../../operations/backup/store.ts";
 import type { ControlPlaneRequest } from "../../operations/downstream/control-plane-rollout.ts";
 import { type ControlPlaneSpec, waitsForUp } from "../../operations/downstream/control-planes.ts";
+import type { Look } from "../../operations/downstream/look.ts";
 import type { LossSettings } from "../../operations/downstream/machine-loss.ts";
-import { handOver, rollWith, waitsIn } from "../../operations/downstream/rollout-steps.ts";
+import { handOver, lookAtWait, rollWith, waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { type SnapshotPlace, snapshotOf } from "../../operations/downstream/snapshot.ts";
 import type { Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
@@ -35,7 +37,13 @@ export interface RolloutArgs {
 /** `before` belongs to the steps that change machines, and the others to a step after all of them. */
 export function controlPlaneHooks(
   name: string,
-  { downstream, kubeconfig, component, management, ...settings }: DeletionArgs & LossSettings & RolloutArgs,
+  {
+    downstream,
+    kubeconfig,
+    component,
+    management,
+    ...settings
+  }: DeletionArgs & LossSettings & RolloutArgs & Partial<Pick<Look, "proxmox" | "templateHosts">>,
   inputs: StepInputs,
 ): Record<"before" | "finish" | "snapshot", pulumi.ResourceHook> {
   const plans = downstream?.clusters ?? [];
@@ -100,13 +108,18 @@ export function controlPlaneHooks(
     if (!management || plans.length === 0) return;
     for (const cluster of handOvers.keys()) await handedOver(cluster);
     const problems: string[] = [];
-    // A cluster that fails does not hold back the others.
-    for (const { cluster } of await waitsIn(
-      await whenKnown(kubeconfig),
-      plans.map((plan) => plan.name),
-    )) {
-      const plan = plans.find((each) => each.name === cluster) ?? { name: cluster };
-      await roll(plan, {}).catch((error: unknown) => problems.push(messageOf(error)));
+    const [access, listed] = [await whenKnown(kubeconfig), plans.map((plan) => plan.name)];
+    for (const wait of await waitsIn(access, listed)) {
+      const plan = plans.find((each) => each.name === wait.cluster);
+      if (plan?.isParked) continue;
+      const look = { ...settings, ...downstreamRollout(settings.policy, wait.cluster), log: warn };
+      try {
+        enforce(await lookAtWait(access, wait, { ...look, templateHosts: settings.templateHosts ?? [] }));
+        await roll(plan ?? { name: wait.cluster }, {});
+      } catch (error) {
+        // A cluster that fails does not hold back the others.
+        problems.push(messageOf(error));
+      }
     }
     if (problems.length > 0) throw new Error(problems.join("\n"));
   });

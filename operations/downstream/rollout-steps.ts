@@ -1,4 +1,7 @@
 /** The rollout of control planes around a step of Pulumi. Each function takes the management cluster's kubeconfig. */
+
+import { messageOf } from "../../facts/message.ts";
+import { allowed, unknown, type Verdict } from "../../facts/verdict.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { throwIfStopped } from "../../machines/tools/run-tool.ts";
 import { pause } from "../../machines/wait.ts";
@@ -6,6 +9,9 @@ import { type Kubectl, kubectlFor } from "../clients/kubectl.ts";
 import { type ControlPlaneRequest, rollControlPlanes } from "./control-plane-rollout.ts";
 import { readWaits, type Wait } from "./control-plane-waits.ts";
 import { release } from "./control-planes.ts";
+import { type Look, lookAt } from "./look.ts";
+import type { LossSettings } from "./machine-loss.ts";
+import { managementView } from "./management-view.ts";
 
 /** Time for Pulumi and Crossplane to apply a specification. */
 const applySeconds = 900;
@@ -37,6 +43,20 @@ export function handOver(kubeconfig: string, cluster: string, replicas: number):
 /** See {@link readWaits}. */
 export function waitsIn(kubeconfig: string, listed: readonly string[]): Promise<Wait[]> {
   return use(kubeconfig, (kubectl) => readWaits(kubectl, listed));
+}
+
+/** The look before the replacement. An unfinished one can be why its cluster does not answer, so it must continue. */
+export async function lookAtWait(
+  kubeconfig: string,
+  wait: Wait,
+  settings: LossSettings & Pick<Look, "overrideBudgets" | "proxmox" | "templateHosts" | "log">,
+): Promise<Verdict> {
+  if (wait.isUnfinished) return allowed;
+  const step = { awaited: [], isRequested: false, updatesWorkers: false, isEarly: false };
+  const look = { ...settings, ...step, cluster: wait.cluster, departures: [wait] };
+  return use(kubeconfig, (kubectl) => lookAt(managementView(kubectl), look)).catch((error: unknown) =>
+    unknown(messageOf(error)),
+  );
 }
 
 function use<T>(kubeconfig: string, work: (kubectl: Kubectl) => Promise<T>): Promise<T> {

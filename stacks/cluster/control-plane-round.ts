@@ -4,16 +4,22 @@ import { hasOtherWriters } from "../../components/downstream-clusters/rollout-st
 import { downstreamRollout } from "../../config/rollout.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { decided } from "../../facts/guards.ts";
-import { departureVerdict, describeDeparture } from "../../operations/downstream/machine-loss.ts";
-import { withManagementView } from "../../operations/downstream/management-view.ts";
-import { waitsIn } from "../../operations/downstream/rollout-steps.ts";
+import { stopsRun } from "../../facts/verdict.ts";
+import { describeDeparture } from "../../operations/downstream/machine-loss.ts";
+import { lookAtWait, waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /** Reports the machines that wait. Returns the stored number of the round, or the next one if any wait. */
-export async function controlPlaneRound({ config, deployed, destroying }: CheckedPlan): Promise<string | undefined> {
+export async function controlPlaneRound({
+  config,
+  deployed,
+  destroying,
+  downstream,
+  apiContext,
+}: CheckedPlan): Promise<string | undefined> {
   const stored = (deployed.resources?.() ?? [])
     .map(({ outputs }) => valueAt(outputs, ["environment", "ORRERY_ROUND"]) as string | undefined)
     .find(Boolean);
@@ -21,21 +27,27 @@ export async function controlPlaneRound({ config, deployed, destroying }: Checke
   const [kubeconfig, listed, warn] = [deployed.kubeconfig(), Object.keys(config.downstream.clusters), hookLog("warn")];
   const seen = await observe(() => waitsIn(kubeconfig, listed));
   if (!seen.isKnown) warn(`cannot check whether downstream control planes wait for \`up\`: ${seen.reason}`);
-  if (!seen.isKnown || seen.value.length === 0) return stored;
-  for (const wait of seen.value) {
+  const parked = downstream?.clusters.flatMap(({ name, isParked }) => (isParked ? name : []));
+  const waits = seen.isKnown ? seen.value.filter(({ cluster }) => !parked?.includes(cluster)) : [];
+  if (waits.length === 0) return stored;
+  for (const wait of waits) {
     const { cluster, machines, isUnfinished } = wait;
     if (isUnfinished) {
       warn(`the cluster ${cluster} finishes or undoes a replacement of control planes`, { effects: ["new-machine"] });
       continue;
     }
     warn(describeDeparture(cluster, wait), { effects: ["new-machine"], nodes: machines.map(({ name }) => name) });
-    // In an update, the rollout asks this guard.
+    // In an update, the step looks for itself.
     if (!pulumi.runtime.isDryRun()) continue;
-    const read = () => observe(() => withManagementView(kubeconfig, cluster, (view) => view.volumes(cluster)));
-    const settings = { ...downstreamRollout(config, cluster), allowDataLoss: config.allowDataLoss };
-    const verdict = await departureVerdict(cluster, [wait], read, settings);
-    // A cluster that is off only fails the last step, and so stops no other change.
-    if (verdict.kind === "unknown") warn(verdict.text);
+    const verdict = await lookAtWait(kubeconfig, wait, {
+      ...downstreamRollout(config, cluster),
+      allowDataLoss: config.allowDataLoss,
+      proxmox: apiContext.api,
+      templateHosts: downstream?.templates.map(({ host }) => host) ?? [],
+      log: warn,
+    });
+    // What a tenant has applied must not keep `up` from repairing the management cluster.
+    if (stopsRun(verdict)) warn(`the last step of \`up\` will fail: ${verdict.text}`);
     else verdictLog()(decided("downstream-machines", verdict));
   }
   return String(Number(stored ?? 0) + 1);

@@ -127,7 +127,24 @@ describe("downstream clusters that Git takes over", () => {
     assert.equal((await up())?.failure, undefined);
     await commit(both(1));
     assert.deepEqual(names(), old, "the workers wait too");
+    const inMedia = (change: (objects: Record<string, object>) => void): void =>
+      site.changeWorld(({ parts }) => {
+        for (const [key, { objects }] of Object.entries(parts.kubernetes?.clusters ?? {}))
+          if (key.endsWith("media")) change(objects);
+      });
+    inMedia((objects) => {
+      const spec = { hostPath: { path: "/var/library" }, persistentVolumeReclaimPolicy: "Retain" };
+      objects["PersistentVolume.//library"] = {
+        apiVersion: "v1",
+        kind: "PersistentVolume",
+        metadata: { name: "library" },
+        spec,
+      };
+    });
     const { stacks } = await site.run("preview sol --only", undefined, { skipUpToDate: true });
+    assert.match(String(stacks[0]?.warnings), /the last step of `up` will fail: .*library/);
+    assert.match(JSON.stringify((await up())?.failure), /will not delete machines of the cluster media.*library/);
+    inMedia((objects) => delete objects["PersistentVolume.//library"]);
     assert.match(
       String(stacks[0]?.warnings),
       /media replaces machines, one at a time: media-control-plane-\w+ \(Kubernetes v1.35.12 -> v1.36.8\)/,
