@@ -1,7 +1,13 @@
 import { z } from "zod";
 import { plainVersion } from "../../config/addons.ts";
 import { defineAddon, type KubernetesObject, type KubernetesRange } from "../addon.ts";
-import { commonProviders, infrastructureProviders, operatorApi, type Provider } from "../versions/providers.ts";
+import {
+  commonProviders,
+  infrastructureProviders,
+  operatorApi,
+  type Provider,
+  usualVersion,
+} from "../versions/providers.ts";
 
 const settings = z.strictObject({
   /** Providers that create machines. `harvester` and `tinkerbell` are experimental. @default [proxmox] */
@@ -60,9 +66,12 @@ export default defineAddon({
     enableHelmHook: false,
     resources: { manager: { requests: { cpu: "100m", memory: "100Mi" }, limits: { memory: "300Mi" } } },
   }),
-  objects: ({ heldCharts, release }, chosen) =>
+  objects: (facts, chosen) =>
     [...commonProviders, ...chosen.infrastructure.flatMap((name) => infrastructureProviders[name])].map((each) =>
-      providerObject(each, heldCharts?.[each.name] ?? release.charts?.[each.name]),
+      providerObject(
+        each,
+        facts.heldCharts?.[each.name] ?? facts.release.charts?.[each.name] ?? usualVersion(each, facts),
+      ),
     ),
   needs: () => [{ capability: "crd:cert-manager.io" }],
   provides: (_, chosen) => ["crd:cluster.x-k8s.io", ...chosen.infrastructure.map((name) => `infrastructure:${name}`)],
@@ -76,8 +85,8 @@ export default defineAddon({
 });
 
 /** The operator installs a provider into its object's namespace. `npm run charts` checks that they can share one. */
-function providerObject({ kind, objectName: name, chart }: Provider, named?: string): KubernetesObject {
-  const version = `v${plainVersion(named ?? chart.version)}`;
+function providerObject({ kind, objectName: name, chart }: Provider, selected: string): KubernetesObject {
+  const version = `v${plainVersion(selected)}`;
   const patches = Object.entries(replacements[name] ?? {}).map(([target, fields]) => ({
     target: { kind: target },
     patch: JSON.stringify(Object.entries(fields).map(([path, value]) => ({ op: "replace", path, value }))),

@@ -1,6 +1,7 @@
 /** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
+import { minorNumber } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Chart, KubernetesObject, PlannedAddons } from "../addon.ts";
+import type { Chart, ClusterFacts, KubernetesObject, PlannedAddons } from "../addon.ts";
 
 export const operatorAddon = "cluster-api-operator";
 export const operatorApi = "operator.cluster.x-k8s.io/v1alpha2";
@@ -34,7 +35,7 @@ function provider(kind: Provider["kind"], objectName: string, version: string, p
 }
 
 export const commonProviders: readonly Provider[] = [
-  provider("CoreProvider", "cluster-api", "v1.12.10", "kubernetes-sigs/cluster-api"),
+  provider("CoreProvider", "cluster-api", "v1.14.2", "kubernetes-sigs/cluster-api"),
   provider("BootstrapProvider", "talos", "v0.6.12", "siderolabs/cluster-api-bootstrap-provider-talos"),
   provider("ControlPlaneProvider", "talos", "v0.5.13", "siderolabs/cluster-api-control-plane-provider-talos"),
 ];
@@ -54,6 +55,11 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 };
 
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
+
+/** Returns the version without a named one. The current core needs Kubernetes 1.33 in the management cluster. */
+export function usualVersion({ name, chart }: Provider, { release }: ClusterFacts): string {
+  return name === coreProvider && minorNumber(release.kubernetes) < 33 ? "v1.12.10" : chart.version;
+}
 
 export function providerNamed(name: string): Provider | undefined {
   return providers.find((each) => each.name === name);

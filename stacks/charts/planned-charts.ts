@@ -18,7 +18,7 @@ import {
   releaseKeys,
 } from "../../catalogue/versions/chart-version.ts";
 import { breaksOf } from "../../catalogue/versions/limits.ts";
-import { installingAddon, plannedProviders, providers } from "../../catalogue/versions/providers.ts";
+import { installingAddon, plannedProviders, providers, usualVersion } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { type ClusterConfig, pathOf } from "../../config/index.ts";
@@ -89,7 +89,11 @@ export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan)
   const own = { facts, configured: config.addons };
   return [
     ...chartsAt({ ...own, keysOf: () => [] }, addons, catalogue()),
-    ...chartsAt(own, plannedProviders(addons), providers),
+    ...chartsAt(
+      own,
+      plannedProviders(addons),
+      providers.map((each) => ({ ...each, chart: { ...each.chart, version: usualVersion(each, facts) } })),
+    ),
     ...ofDownstream,
   ];
 }

@@ -5,16 +5,14 @@ import { bootstrapProvider, coreProvider, providerVersions } from "../../catalog
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
-import { valueAt } from "../../config/schema-tree.ts";
 
 /** Returns the management and downstream clusters whose Kubernetes the planned Cluster API does not support. */
 export function clusterApiProblems(
   { facts, addons }: { facts: ClusterFacts; addons: readonly AddonPlan[] },
   config: ClusterConfig,
   shared: SharedConfig,
+  version: string = providerVersions(addons)[coreProvider] ?? "",
 ): Problem[] {
-  const core = addons.flatMap(({ objects }) => objects).find(({ kind }) => kind === "CoreProvider");
-  const version = String(valueAt(core, ["spec", "version"]));
   const downstream = Object.entries(config.downstream?.clusters ?? {}).flatMap(
     ([name, { release = config.release }]) => {
       const { kubernetes } = shared.releases[release] ?? {};
@@ -29,6 +27,7 @@ export function clusterApiProblems(
       path,
       message: `has Kubernetes ${minorOf(kubernetes)}, which Cluster API ${version} does not support`,
       allowed: `a release with Kubernetes ${range && rangeText(range)}`,
+      hint: `or set charts.${coreProvider} in the release ${config.release} to a version that supports it`,
     });
   });
 }

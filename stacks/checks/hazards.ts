@@ -4,6 +4,7 @@ import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { discoveryPath } from "../../catalogue/login.ts";
+import { coreProvider } from "../../catalogue/versions/providers.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
@@ -15,6 +16,7 @@ import { types } from "../../facts/resource-types.ts";
 import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
 import { stackPatches } from "../../machines/config/stack-patches.ts";
 import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
+import { storedCharts } from "../charts/stored-charts.ts";
 import { usesSiteBucket } from "../plan/backups/settings.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
 import { isNewValue } from "./addon-hazards.ts";
@@ -64,7 +66,7 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
     // A cluster that has lost all nodes needs the Kubernetes of its snapshots.
     ...clusterApiProblems(plan, plan.config, plan.shared).map((problem) => ({
       problem,
-      isNew: isNew && !deployed.hasSecrets,
+      isNew: (isNew && !deployed.hasSecrets) || losesSupport(plan, deployed, problem),
     })),
     ...plan.addons.flatMap((addon) =>
       (addon.hazards ?? []).map((problem) => ({ problem, isNew: isNewValue(addon, problem.value, deployed) })),
@@ -74,6 +76,14 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
     ...vlanHazards(plan, deployed),
     ...volumeOwnerHazards(plan, deployed),
   ];
+}
+
+/** Returns whether a new version of Cluster API causes a problem. That upgrade cannot be undone. */
+function losesSupport(plan: Planned, deployed: MaybeObserved | undefined, { path }: Problem): boolean {
+  const running = deployed && storedCharts(deployed)({ addon: coreProvider });
+  return (
+    Boolean(running) && !clusterApiProblems(plan, plan.config, plan.shared, running).some((each) => each.path === path)
+  );
 }
 
 function conditionProblems({ config }: Planned): Problem[] {

@@ -20,6 +20,7 @@ const account = ["serviceaccount", "role", "rolebinding"];
 const expected = Object.values({
   "new versions of charts": [
     "update sol-cert-manager: chart, version",
+    "update sol-cluster-api-operator-coreprovider-cluster-api: spec",
     "update sol-openbao: chart, version",
     "update sol-sveltos: chart, version",
     "update sol-clusterprofile-downstream-cert-manager: spec",

@@ -1,4 +1,3 @@
-import { earlierProviders } from "../../../stacks/charts/providers.compat.ts";
 import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -8,6 +7,7 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { effectiveChart } from "../../../catalogue/versions/chart-version.ts";
 import { knownPatches } from "../../../config/compatibility.ts";
 import { firstRelease } from "../../../fleet/init/templates.ts";
+import { earlierProviders } from "../../../stacks/charts/providers.compat.ts";
 import { exampleFolder, projectFolder } from "../../../tools/setup/places.js";
 import { looksAt, type Manager, regexDependencies, sourceOf } from "../../support/renovate.ts";
 
@@ -39,6 +39,7 @@ const notPinned = [
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",
   "catalogue/versions/providers.ts 0.6.12",
+  "catalogue/versions/providers.ts v1.12.10",
   "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",
   "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
   "config/compatibility.ts 0.0.0",

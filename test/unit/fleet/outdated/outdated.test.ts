@@ -126,7 +126,7 @@ describe("outdated", () => {
     const published = { kubernetes, talos: ["v1.14.5", "v1.99.0"] };
     assert.deepEqual(await written(published), ["talos v1.14.5 a", "kubernetes 1.36.2 a"]);
     assert.equal(rowOf(await run({ kubernetes, cilium: ["1.99.0"] }), "kubernetes").fits, "1.37.0");
-    deploy({ a: { "cert-manager": true, "cluster-api-operator": true } });
+    deploy({ a: { "cert-manager": true, "cluster-api-operator": true } }, { charts: { "cluster-api": "v1.12.10" } });
     deployed.clear();
     assert.equal(rowOf(await run({ ...published, cilium: ["1.99.0"] }), "kubernetes").fits, "1.36.2");
   });

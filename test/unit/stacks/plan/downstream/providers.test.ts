@@ -105,6 +105,17 @@ describe("the providers of Cluster API", () => {
     assert.match(from("v1.15.0"), /cannot be downgraded.*addons.cluster-api-operator.chart.allowFrom/);
   });
 
+  it("keep the older core for a Kubernetes that the current one does not support", () => {
+    const old = { talos: "v1.13.9", kubernetes: "1.32.10", cilium: "1.18.4", gatewayApi: undefined };
+    assert.deepEqual(
+      [old, {}].map((each) => providerVersions(plan(each).addons)["cluster-api"]),
+      ["v1.12.10", "v1.14.2"],
+    );
+    const { deployed } = stateWith([], { addons: [{ name: "cluster-api-operator" }] });
+    const existing = { deployed: { ...deployed, hasSecrets: true } };
+    assert.throws(() => plan({ ...old, charts: { "cluster-api": "v1.14.2" } }, {}, existing), /has Kubernetes 1.32/);
+  });
+
   it("can shrink a cluster with Longhorn", () => {
     const extensions = ["qemu-guest-agent", "iscsi-tools", "util-linux-tools"].map((name) => `siderolabs/${name}`);
     for (const workers of [2, { min: 2, max: 4 }]) {
