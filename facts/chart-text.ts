@@ -104,9 +104,12 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
 
   const objects = release.objects.toSorted((a, b) => title(a).localeCompare(title(b), "en"));
   const relabeled = objects.filter(({ onlyVersionLabels }) => onlyVersionLabels);
-  const changed = (action: ObjectChange["action"]): string[] => {
+  // The schemas of CRDs have many fields, which would hide the changes of workloads.
+  const definitions = objects.filter(isChangedDefinition);
+  const others = objects.filter((object) => !object.onlyVersionLabels && !isChangedDefinition(object));
+  const changed = (action: ObjectChange["action"], candidates = others): string[] => {
     const label = `${marks[action]} ${action}`;
-    const found = objects.filter((object) => object.action === action && !object.onlyVersionLabels);
+    const found = candidates.filter((object) => object.action === action);
     const text = (object: ObjectChange): string => title(object) + remarkOn(object, withFields);
     if (!withFields) return section(label, found.map(text), found.some(isLoss));
     return found.flatMap((object) => [...section(label, [text(object)]), ...object.fields.flatMap(fieldLines)]);
@@ -120,10 +123,22 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
     ...images,
     ...changed("create"),
     ...changed("update"),
+    ...(withFields || definitions.length < 2
+      ? changed("update", definitions)
+      : section("~ update", [definitionsText(definitions)])),
     ...section("~ update", relabeled.length > 0 ? [`${count(relabeled, "object")}: only version labels`] : []),
     ...section("  note", generated.sort()),
     ...section("  hook", hooks.map(title).sort()),
   ];
+}
+
+function isChangedDefinition({ kind, action, onlyVersionLabels }: ObjectChange): boolean {
+  return kind === "CustomResourceDefinition" && action === "update" && !onlyVersionLabels;
+}
+
+function definitionsText(definitions: readonly ObjectChange[]): string {
+  const plurals = definitions.map(({ name }) => name.replace(/\..*/, ""));
+  return `${count(definitions, "CRD")}: ${limited(plurals, listed).join(", ")}`;
 }
 
 function remarkOn({ action, fields }: ObjectChange, withFields: boolean): string {
@@ -135,10 +150,10 @@ function remarkOn({ action, fields }: ObjectChange, withFields: boolean): string
   return `: ${limited([...new Set(others.length > 0 ? others : paths)], 3).join(", ")}`;
 }
 
-/** Returns `containers[web].args` for `spec.template.spec.containers[web].args[0]`. */
+/** Returns `args` for `spec.template.spec.containers[web].args[0]`. */
 function shortPath(path: string): string {
-  const rest = path.replace(/^((spec|jobTemplate|template|metadata)\.)+/, "");
-  return /^(labels|annotations)\b|^[^.[]+(\[[^\]]*\])?(\.[^.[]+)?/.exec(rest)?.[0] ?? rest;
+  const rest = path.replace(/^((spec|jobTemplate|template|metadata|containers\[[^\]]*\])\.)+/, "");
+  return /^(labels|annotations|args|command)\b|^[^.[]+(\[[^\]]*\])?(\.[^.[]+)?/.exec(rest)?.[0] ?? rest;
 }
 
 /** Names the repository once if it stays, and omits digests if the tags differ. */

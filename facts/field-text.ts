@@ -7,7 +7,11 @@ const inlineLength = 80;
 /** The comparison needs memory for each pair of lines. Beyond this number, all lines count as changed. */
 const mostPairs = 4_000_000;
 
-export function fieldLines({ path, before, after }: FieldChange): string[] {
+/** In the schema of a CRD, the path omits the words that each level repeats. */
+export function fieldLines({ path: fullPath, before, after }: FieldChange): string[] {
+  const path = fullPath.includes(".openAPIV3Schema")
+    ? fullPath.replace(/\.(openAPIV3Schema|properties)(?=\.)/g, "")
+    : fullPath;
   const both = `${before ?? ""}${after ?? ""}`;
   if (both.length <= inlineLength && !both.includes("\n")) {
     const [old, next] = [before, after].map((text) => (text === "" ? '""' : (text ?? "(none)")));

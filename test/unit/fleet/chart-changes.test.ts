@@ -52,11 +52,21 @@ describe("changes of charts", () => {
       "  ! restart Deployment web",
       "    image   example.net:5000/web:1 -> 2",
       "  + create  Role default/web",
-      "  ~ update  Deployment web: containers[web].args",
+      "  ~ update  Deployment web: args",
       "  ~ update  2 objects: only version labels",
       "--verbose shows the old and new values of these fields",
     ]);
     assert.match(chartLines([shop], true).join("\n"), /args\[0\]: \(none\) -> --fast/);
+  });
+
+  it("have the CRDs after the workloads, in one line", () => {
+    const fields = [{ path: "spec.versions[0].schema.openAPIV3Schema.properties.spec.type", after: "object" }];
+    const definitions = ["a.example.net", "b.example.net"].map((name) =>
+      object("update", "CustomResourceDefinition", { name, fields }),
+    );
+    const release = { ...shop, objects: [...definitions, web] };
+    assert.equal(chartLines([release], false).at(-1), "  ~ update  2 CRDs: a, b");
+    assert.equal(chartLines([release], true).at(-1).trim(), "spec.versions[0].schema.spec.type: (none) -> object");
   });
 
   it("summarize an installation, but list every deletion", () => {
