@@ -270,7 +270,8 @@ export const clusterSchema = z.strictObject({
    * Removed add-ons whose volumes can be permanently deleted. By default, `up` refuses to remove an add-on with bound
    * claims. `downstream/<name>` allows the deletion of a downstream cluster with all its machines,
    * `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or
-   * `downstream.network.router` that of the configuration on a removed router. @default none
+   * `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an
+   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
   /**

@@ -70,3 +70,17 @@ export function isPlainSecret(key: string, value: string): boolean {
 function isLiteral(text: string): boolean {
   return text !== "" && !/^(\/|https?:\/\/|[${[|>&*<]|true$|false$|null$)/.test(text);
 }
+
+export function keysIn(text: string): string[] {
+  return [...new Set([...text.matchAll(secretReference)].map(([, key = ""]) => key))];
+}
+
+/** Replaces references in parsed values, because a secret can contain special characters of YAML. */
+export function replaceIn<T>(value: T, keys: string[], values: string[]): T {
+  if (typeof value === "string") {
+    return value.replace(secretReference, (_reference, key) => values[keys.indexOf(key)] ?? "") as T;
+  }
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map((inner) => replaceIn(inner, keys, values)) as T;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, replaceIn(inner, keys, values)])) as T;
+}

@@ -117,6 +117,7 @@ export const guardGroups = {
     "render-namespaces": { refuses: "another namespace for an add-on" },
     "render-versions": { refuses: "versions or networks that downstream machines cannot change to" },
     "render-digests": { refuses: "an installer that has lost its digest" },
+    "render-charts": { refuses: "a changed chart that does not render, or that drops an object with data" },
     "render-settings": { refuses: "other changes that `up` would refuse" },
     "render-foreign-files": { refuses: "overwriting a file of another tool" },
   },

@@ -32,10 +32,7 @@ export function usesRevision(templates: Templates): boolean {
 /** Returns what the templates that an error of Helm names, and those that they include, read from the cluster. */
 export function dependenciesOf(error: string, templates: Templates): { onObjects: boolean; onApis: boolean } {
   const isOfRun = /execution error at|executing "|YAML parse error/.test(error);
-  const named = [...templates].filter(
-    ([path]) => isOfRun && error.includes(path.slice(path.lastIndexOf("/templates/"))),
-  );
-  const texts = new Set(named.map(([, text]) => text));
+  const texts = new Set(isOfRun ? [...templates].map(([path, text]) => partBefore(error, path, text)) : []);
   const definitions = [...templates.values()].flatMap((text) => text.split(/\{\{-?\s*define\s+/).slice(1));
   for (const text of texts) {
     for (const [, name = ""] of text.matchAll(/\b(?:include|template)\s+("[^"]+")/g)) {
@@ -43,4 +40,12 @@ export function dependenciesOf(error: string, templates: Templates): { onObjects
     }
   }
   return { onObjects: calls(texts, /\blookup\s/), onApis: calls(texts, /\.Capabilities\.APIVersions/) };
+}
+
+/** Returns the part of a template that has run until an error; empty if the error does not name it. */
+function partBefore(error: string, path: string, text: string): string {
+  const [, ...places] = error.split(path.slice(path.lastIndexOf("/templates/")));
+  if (places.length === 0) return "";
+  const line = Math.max(...places.map((place) => Number(/^:(\d+)/.exec(place)?.[1] ?? 0)));
+  return line === 0 ? text : `${text.split("\n", line).join("\n")}}}`;
 }

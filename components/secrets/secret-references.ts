@@ -1,7 +1,7 @@
 /** Inserts secrets: `${secret:<name>}` in settings, and values in the Secrets of add-ons. */
 import * as pulumi from "@pulumi/pulumi";
 import { parse, stringify } from "yaml";
-import { secretReference } from "../../config/secret-text.ts";
+import { keysIn, replaceIn, secretReference } from "../../config/secret-text.ts";
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../facts/facts.ts";
 
 /** Values of the stack's secret keys, by name. */
@@ -78,18 +78,4 @@ function isJson(text: string): boolean {
   } catch {
     return false;
   }
-}
-
-export function keysIn(text: string): string[] {
-  return [...new Set([...text.matchAll(secretReference)].map(([, key = ""]) => key))];
-}
-
-/** Replaces references in parsed values, because a secret can contain special characters of YAML. */
-export function replaceIn<T>(value: T, keys: string[], values: string[]): T {
-  if (typeof value === "string") {
-    return value.replace(secretReference, (_reference, key) => values[keys.indexOf(key)] ?? "") as T;
-  }
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map((inner) => replaceIn(inner, keys, values)) as T;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, replaceIn(inner, keys, values)])) as T;
 }

@@ -30,6 +30,8 @@ export interface Commit {
   /** Current text of the files that are rendered again. */
   again: Files;
   next: Files;
+  /** From `checkChartUpgrades`. @default none */
+  chartRefusals?: readonly string[];
 }
 
 const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Problem[] }) => string | undefined> = {
@@ -41,6 +43,7 @@ const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Pr
   "render-versions": ({ again, next }) => versionsProblem(again, next),
   "render-digests": ({ again, next }) => lostDigestsProblem(again, next),
   "render-settings": ({ problems }) => (problems.length > 0 ? new ConfigError(problems).message : undefined),
+  "render-charts": ({ chartRefusals }) => chartRefusals?.join("\n"),
   "render-foreign-files": ({ again, folder }) =>
     Object.entries(again)
       .filter(([, text]) => !text.startsWith(firstLine))

@@ -20,6 +20,7 @@ import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../picture/program-clusters.ts";
+import { checkChartUpgrades } from "./chart-upgrades.ts";
 import { requireHarmless } from "./guards.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
@@ -43,7 +44,7 @@ interface RenderPlan extends ClusterPlan {
   earlier: Record<string, string>;
 }
 
-/** Like `renderStack`, but charts wait for the cluster in `after`. */
+/** Like `renderStack`, but charts wait for the cluster in `after`, and changed ones are rendered. */
 export async function renderStaged(request: RenderRequest, project: string): Promise<Rendered> {
   const first = planRender(request, project);
   const { delivery, keptForms } = first.downstream ?? {};
@@ -53,19 +54,31 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
     keptForms &&
     !first.config.downstream?.talosForm &&
     !formsIn(Object.values(first.earlier).flatMap(objectsIn));
-  if (first.config.after === undefined && !needsForms) return renderStack(request, project, first);
+  if (first.config.after === undefined && !needsForms) return renderChecked(request, project, first);
   // Imported on demand, because it loads the engine.
   const { readForms, stageRender, unstagedInFiles } = await import("./staged-render.ts");
   const { forms, doubts = [] } = needsForms ? await readForms(request, project) : {};
   const plan = forms?.length ? planRender(request, project, undefined, forms) : first;
-  if (plan.config.after === undefined) return renderStack(request, project, plan, doubts);
+  if (plan.config.after === undefined) return renderChecked(request, project, plan, doubts);
   const { heldCharts, warnings } = await stageRender(request, project, plan);
   const staged = heldCharts ? planRender(request, project, heldCharts, forms) : plan;
-  return renderStack(request, project, staged, [
+  return renderChecked(request, project, staged, [
     ...doubts,
     ...warnings.map(({ text }) => text),
     ...unstagedInFiles(staged),
   ]);
+}
+
+async function renderChecked(
+  request: RenderRequest,
+  project: string,
+  plan: RenderPlan,
+  waiting: readonly string[] = [],
+): Promise<Rendered> {
+  const commit = { stack: request.stack, plan, earlier: plan.earlier, next: manifestsOf(plan.part.files, plan.part) };
+  const isLab = Boolean(request.lab || process.env.ORRERY_LAB || process.env.ORRERY_IN_TESTS);
+  const { refusals, warnings } = await checkChartUpgrades(commit, project, isLab);
+  return renderStack(request, project, plan, [...waiting, ...warnings], refusals);
 }
 
 function planRender(
@@ -108,13 +121,23 @@ export function renderStack(
   project: string,
   plan: RenderPlan = planRender(request, project),
   waiting: readonly string[] = [],
+  chartRefusals: readonly string[] = [],
 ): Rendered {
   const { stack, to, takenBack = false } = request;
   const { addons, downstream, part } = plan;
   const folder = resolve(to);
   const before = manifestsOf(noLongerRendered(folder, part), part);
   const again = renderedAgain(folder, part);
-  requireHarmless({ stack, plan, folder, earlier: plan.earlier, leaving: before, again, next: part.files });
+  requireHarmless({
+    stack,
+    plan,
+    folder,
+    earlier: plan.earlier,
+    leaving: before,
+    again,
+    next: part.files,
+    chartRefusals,
+  });
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");

@@ -1,5 +1,5 @@
-/** Reads and tries the objects of a chart, each with one call of kubectl, which continues after an error. */
-import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+/** Reads and tries the objects of a chart with as few calls of kubectl as possible. */
+import type { KubernetesObject } from "../../facts/facts.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { idOf, itemsOf } from "./manifest.ts";
@@ -19,11 +19,17 @@ export async function readLive(kubeconfig: string, objects: readonly KubernetesO
   const { found, errors, logs } = await send(kubeconfig, names, "get", "--ignore-not-found", "--show-managed-fields");
   // kubectl also reports an unknown kind if it could not read the kinds of its group.
   const isUnread = (object: KubernetesObject): boolean =>
-    !found(object) &&
-    logs.some((line) => /API group list/.test(line) || line.includes(` ${groupOf(object.apiVersion)}/`));
+    errors.some((line) => line.includes(`in version "${object.apiVersion}"`)) &&
+    logs.some((line) => /API group list/.test(line) || line.split(/[\s":]/).includes(object.apiVersion));
   const failure = errors.find((line) => !unknownKind.test(line) || objects.some(isUnread));
   if (failure) throw new Error(`cannot read the objects of the chart: ${failure}`);
-  return found;
+  if (errors.length === 0) return found;
+  // If one kind in a file is unknown, `get` prints none of the other objects.
+  const known = objects.filter(
+    ({ kind, apiVersion }) => !errors.some((line) => line.includes(`kind "${kind}" in version "${apiVersion}"`)),
+  );
+  if (known.length === objects.length) throw new Error(`cannot read the objects of the chart: ${errors[0]}`);
+  return readLive(kubeconfig, known);
 }
 
 export interface Trial {

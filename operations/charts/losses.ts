@@ -43,7 +43,21 @@ export async function lossesOf(kubeconfig: string, transitions: readonly Transit
   return (await Promise.all(losses)).filter(({ volumes, instances }) => volumes.length + instances.length > 0);
 }
 
-export function claimOf({ claim }: Volume): KubernetesObject {
+/** Without the cluster, only the kind and the fields of an object show whether it can have data. */
+export function possibleLosses(previous: readonly KubernetesObject[], wanted: readonly KubernetesObject[]): Loss[] {
+  const hasData = (object: KubernetesObject): boolean => {
+    if (object.kind === "StatefulSet") return deletesClaims(object, "whenDeleted");
+    if (isBuiltIn(object)) return canHaveData(object);
+    return /"(storage|persistence|volume|volumeClaimTemplates?)":/.test(JSON.stringify(object.spec ?? {}));
+  };
+  return previous.flatMap((object) => {
+    const result = wanted.find((each) => idOf(each) === idOf(object));
+    const isLost = result ? dropsClaims(object, result) : hasData(object);
+    return isLost ? { object, isDeleted: !result, volumes: [], instances: [] } : [];
+  });
+}
+
+function claimOf({ claim }: Volume): KubernetesObject {
   return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim };
 }
 
@@ -75,8 +89,9 @@ export function canHaveData(object: KubernetesObject): boolean {
   return !isBuiltIn(object) || isDefinition(object) || /^(PersistentVolume|Namespace|StatefulSet)/.test(object.kind);
 }
 
-export function deletesClaims({ spec }: KubernetesObject, when: "whenDeleted" | "whenScaled"): boolean {
-  return valueAt(spec, ["persistentVolumeClaimRetentionPolicy", when]) === "Delete";
+function deletesClaims({ spec }: KubernetesObject, when: "whenDeleted" | "whenScaled"): boolean {
+  const hasClaims = valueAt(spec, ["volumeClaimTemplates", 0]) !== undefined;
+  return hasClaims && valueAt(spec, ["persistentVolumeClaimRetentionPolicy", when]) === "Delete";
 }
 
 function replicasOf({ spec }: KubernetesObject): number {

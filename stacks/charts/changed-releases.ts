@@ -11,10 +11,10 @@ import {
   replacePlaceholders,
 } from "../../catalogue/delivery/sveltos-downstream.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
-import { keysIn, replaceIn } from "../../components/secrets/secret-references.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { keysIn, replaceIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
@@ -178,7 +178,8 @@ export function changedReleases(
       const isRepaired = forced?.get(name)?.isForced || valueAt(stored, ["status", "status"]) === "failed";
       // The outputs also have the values that a user has set with Helm.
       const inputs = valueAt(stored, [inputsField]) ?? stored;
-      if (isSameChart && !isRepaired && isSame(valueAt(inputs, ["values"]), withSecrets(release.values, secrets))) return [];
+      if (isSameChart && !isRepaired && isSame(valueAt(inputs, ["values"]), withSecrets(release.values, secrets)))
+        return [];
       const leaves = flat(stored?.values);
       const paths = [...(secretValues?.[name] ?? []), ...secretPaths(release)];
       return {

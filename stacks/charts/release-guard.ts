@@ -1,7 +1,7 @@
 /** Checks all new and changed releases of a stack before its first change. */
 import * as pulumi from "@pulumi/pulumi";
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
-import { keysIn } from "../../components/secrets/secret-references.ts";
+import { keysIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -19,7 +19,9 @@ import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { type ChangedRelease, changedReleases, type ForcedReleases, keyOf } from "./changed-releases.ts";
 import { checkRelease, type ReleaseCheck, type ReleaseCluster, type ReleaseContext } from "./check-release.ts";
+import { checkOffline } from "./offline-check.ts";
 import type { ChartsPlan } from "./planned-charts.ts";
+import { requestedIn } from "./requested-charts.ts";
 
 const timeoutSeconds = 30;
 
@@ -53,6 +55,7 @@ export class ReleaseGuard {
       keysIn(JSON.stringify(values)).every((key) => key in secrets),
     );
     this.checked = await checkAll(releases, this.context);
+    for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
     if (changes.length > 0) reportChartChanges(changes);
     // No resource changes with a chart from Git, but `up` must record that it was checked.
@@ -78,6 +81,16 @@ export class ReleaseGuard {
         warn(`the claims of ${releases.map(keyOf).join(", ")} are not protected during the upgrade: ${done.reason}`);
     });
     await Promise.all(attempts);
+  }
+
+  /** Sveltos upgrades a silent downstream cluster whenever it returns, so there is no later step to check. */
+  private async findingsWithoutAnswer({ release, changes, isComplete }: Checked): Promise<Finding[]> {
+    if (!release.cluster || release.isFresh || !changes || isComplete) return [];
+    if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
+    const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
+    const before = requestedIn(objects, release, this.plan);
+    // The release is already reported as not checked.
+    return before ? checkOffline(release, before, this.context).catch(() => []) : [];
   }
 
   /** This run can be the one that repairs the cluster. */
@@ -118,7 +131,8 @@ export class ReleaseGuard {
     const isStored = this.deployed.downstream?.has(name);
     if (!isStored && this.plan.config.downstream?.delivery !== "git") return undefined;
     return downstreamKubeconfig(clusterInState(this.deployed, this.plan.facts.name), name, timeoutSeconds).catch(
-      (error: unknown) => (!isStored && /has no kubeconfig$/.test(messageOf(error)) ? undefined : Promise.reject(error)),
+      (error: unknown) =>
+        !isStored && /has no kubeconfig$/.test(messageOf(error)) ? undefined : Promise.reject(error),
     );
   }
 }

@@ -53,7 +53,7 @@ function replacementSteps({ cluster, application, source }: PlannedRelease, { ob
     isCustom || kind === "CustomResourceDefinition" ? "back up the data that is deleted with it, " : "",
     application ? (source === "git" ? "pause Argo CD, " : pauseStep({ kind: "Application", metadata })) : "",
     `run \`${command}\`${cluster ? ` in cluster ${cluster}` : ""}, `,
-    kind === "StatefulSet" ? "delete its pods if its selector changes, " : "",
+    kind === "StatefulSet" ? "enlarge its claims if their size changes, delete its pods if its selector changes, " : "",
   ];
   return `${steps.join("")}then run \`up\` again`;
 }

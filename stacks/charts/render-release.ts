@@ -12,7 +12,8 @@ import {
   usesRevision,
 } from "../../catalogue/charts/template-texts.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
-import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
+import { clusterKey, locate, stackFileName } from "../../config/index.ts";
+import { describe } from "../../config/problems.ts";
 import { type HelmOutput, renderTemplate, renderUpgrade } from "../../operations/charts/helm.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
 
@@ -32,9 +33,9 @@ export async function archiveOf(chart: Chart, project: string): Promise<string> 
 }
 
 /** Like {@link archiveOf}; undefined for a stand-in of the lab. */
-export async function realArchiveOf(chart: Chart, project: string): Promise<string | undefined> {
+export async function realArchiveOf(chart: Chart, project: string, isLab = isSimulated()): Promise<string | undefined> {
   const isPresent = chart.local || [chartsFolder, cacheFolder].some((each) => new ChartStore(project, each).has(chart));
-  if (isSimulated() && (chart.manifests || !isPresent)) return undefined;
+  if (isLab && (chart.manifests || !isPresent)) return undefined;
   const archive = await archiveOf(chart, project);
   return hasTemplates(readFileSync(archive)) ? archive : undefined;
 }
@@ -112,13 +113,13 @@ function doubtOf(
 
 /** Returns a refusal with the file and the key of a release. */
 export function refusalOf(stack: string, path: string, message: string, hint: string): string {
-  return new ConfigError(locate([{ path, message, hint }], stackFileName(stack), clusterKey)).message;
+  return locate([{ path, message, hint }], stackFileName(stack), clusterKey).map(describe).join();
 }
 
 /** @param error of Helm, without secrets */
 export function renderRefusal(stack: string, { path, chart }: PlannedRelease, error: string): string {
   const isOfSchema = error.startsWith("values don't meet");
-  const [, owner, pointer = ""] = /^([\w.-]+):\n- at '([^']*)'/m.exec(error) ?? [];
+  const [, owner, pointer = ""] = /^([\w.-]+):\n[\s\S]*?- at '([^']*)': (?!validation failed)/m.exec(error) ?? [];
   const keys = [...(owner && owner !== chart.name ? [owner] : []), ...pointer.split("/").filter(Boolean)];
   return refusalOf(
     stack,

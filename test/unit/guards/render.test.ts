@@ -3,6 +3,11 @@ import { cascade } from "../../../catalogue/delivery/argocd.ts";
 import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
 import { ConfigError } from "../../../config/problems.ts";
 import { requireHarmless } from "../../../fleet/render/guards.ts";
+import { objectsIn } from "../../../fleet/render/removed-files.ts";
+import { possibleLosses } from "../../../operations/charts/losses.ts";
+import { plannedReleases } from "../../../stacks/charts/changed-releases.ts";
+import { lossFinding } from "../../../stacks/charts/release-refusals.ts";
+import { requestedIn } from "../../../stacks/charts/requested-charts.ts";
 import { firstLine, repositoryPart } from "../../../stacks/plan/git-repository.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { testGuard } from "../../support/guards.ts";
@@ -36,6 +41,25 @@ describe("the guards of render", () => {
   testGuard("render-data", /cannot remove longhorn/, (isHarmful) =>
     render({ leaving: application(isHarmful ? "longhorn" : "reloader") }),
   );
+
+  testGuard("render-charts", /deletes PersistentVolumeClaim shop\/data, which can have data/, (isHarmful) => {
+    const kind = isHarmful ? "PersistentVolumeClaim" : "ConfigMap";
+    const losses = possibleLosses([{ apiVersion: "v1", kind, metadata: { name: "data", namespace: "shop" } }], []);
+    const [release, context] = [
+      { name: "shop", path: "addons.shop" },
+      { stack: "sol", allowDataLoss: [] },
+    ];
+    return render({ chartRefusals: losses.map((loss) => lossFinding(release, loss, context).text) });
+  });
+
+  it("read the version and the values of each downstream release back from the files", () => {
+    const plan = planOf();
+    const objects = Object.values(filesOf(plan)).flatMap(objectsIn);
+    const releases = plannedReleases(plan).filter(({ cluster, chart }) => cluster && !chart.manifests);
+    assert.ok(releases.some(({ name }) => name === "cilium"));
+    for (const release of releases)
+      assert.deepEqual(requestedIn(objects, release, plan), { version: release.chart.version, values: release.values });
+  });
 
   testGuard("render-clusters", /media: Argo CD would delete all machines/, (isHarmful) =>
     render(

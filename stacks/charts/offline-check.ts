@@ -1,0 +1,43 @@
+/** Checks an upgrade that Argo CD, Flux or Sveltos applies later, without asking the cluster. */
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { type Finding, refused } from "../../facts/verdict.ts";
+import { findHelm } from "../../machines/tools/helm.ts";
+import { isKeptBy } from "../../operations/charts/kept-claims.ts";
+import { possibleLosses } from "../../operations/charts/losses.ts";
+import { hookEvents, normalized, objectsIn } from "../../operations/charts/manifest.ts";
+import type { PlannedRelease } from "./changed-releases.ts";
+import type { ReleaseContext } from "./check-release.ts";
+import { lossFinding } from "./release-refusals.ts";
+import { inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render-release.ts";
+import type { RequestedChart } from "./requested-charts.ts";
+
+/**
+ * Renders both versions, and refuses the deletion of each object that can have data. These values contain no secrets.
+ * @param isLab whether charts must not be downloaded
+ * @throws Error with the reason why the upgrade cannot be checked
+ */
+export async function checkOffline(
+  release: PlannedRelease,
+  before: RequestedChart,
+  context: Pick<ReleaseContext, "stack" | "folder" | "allowDataLoss">,
+  isLab?: boolean,
+): Promise<Finding[]> {
+  const versions: KubernetesObject[][] = [];
+  for (const side of [{ version: release.chart.version, values: release.values }, before]) {
+    const archive = await realArchiveOf({ ...release.chart, version: side.version }, context.folder, isLab);
+    if (!archive) return [];
+    const { program: helm, reason } = await findHelm();
+    if (helm === undefined) throw new Error(reason);
+    const { output, doubt } = await renderRelease(release, side.values, { helm, archive, isUpgrade: true });
+    if (output.error !== undefined) {
+      if (doubt || side === before) throw new Error(`cannot render ${side.version}: ${inOneLine(output.error)}`);
+      return [refused(renderRefusal(context.stack, release, output.error))];
+    }
+    const objects = objectsIn(output.manifest).filter((object) => hookEvents(object).length === 0);
+    versions.push(objects.map((object) => normalized(object, release.namespace)));
+  }
+  const [wanted = [], previous = []] = versions;
+  return possibleLosses(previous, wanted)
+    .filter(({ object, isDeleted }) => !(isDeleted && isKeptBy(release, object)))
+    .map((loss) => lossFinding(release, loss, context));
+}
