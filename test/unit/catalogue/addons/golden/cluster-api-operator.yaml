@@ -24,9 +24,9 @@ sol:
         annotations:
           pulumi.com/waitFor: condition=Ready
       spec:
-        version: v1.12.10
+        version: v1.14.2
         fetchConfig:
-          url: https://github.com/kubernetes-sigs/cluster-api/releases/v1.12.10/core-components.yaml
+          url: https://github.com/kubernetes-sigs/cluster-api/releases/v1.14.2/core-components.yaml
     - apiVersion: operator.cluster.x-k8s.io/v1alpha2
       kind: BootstrapProvider
       metadata:
