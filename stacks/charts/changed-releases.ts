@@ -17,6 +17,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { keysIn, replaceIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { ReleaseOwner } from "../../operations/charts/kept-claims.ts";
 import { hasRenderedAddons } from "./chart-steps.ts";
@@ -80,7 +81,8 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
       JSON.parse(replacePlaceholders(JSON.stringify(values), (key) => annotations[downstreamAnnotations[key]] ?? "0"));
     const place = ["downstream", "clusters", cluster];
     const releases = neighbors.flatMap(({ name, chart, namespace, values }): PlannedRelease | [] => {
-      if (!chart) return [];
+      // Sveltos and Argo CD apply published manifests without Helm.
+      if (!chart || chart.manifests) return [];
       const isCommon = config.downstream?.addons[name] && !valueAt(config, [...place, "addons", name]);
       return {
         ...{ name, namespace: namespace.name, cluster, chart, values: filled(values), neighbors },
@@ -168,6 +170,9 @@ export function changedReleases(
   const handed = engineObjectsOf(plan.addons, plan.facts);
   const storedDigest = valueDigests(resources.map(({ outputs }) => outputs));
   const plannedDigest = valueDigests(plan.downstream?.platform ?? []);
+  const requests = resources
+    .filter(({ urn }) => isPartOf(urn, types.platformAddons))
+    .map(({ outputs }) => releaseIn(outputs[inputsField] ?? outputs));
   const helmReleases = resources.flatMap(({ type, outputs }) => (type === types.helmRelease ? [outputs] : []));
 
   return plannedReleases(plan).flatMap((release): ChangedRelease | [] => {
@@ -192,7 +197,7 @@ export function changedReleases(
     const isNewCluster = cluster !== undefined && source === "object" && !deployed.downstream?.has(cluster);
     const from = isNewCluster ? undefined : versionOf(id);
     const isSameChart = isSameVersion(from, chart.version);
-    const stored = cluster ? undefined : deployed.chartOf?.(name);
+    const stored = cluster ? undefined : requests.find((each) => each.name === name && each.values);
     const isUnchanged = (): boolean => {
       if (source === "git") return gitCharts?.[keyOf(release)] === digestOf(release);
       if (cluster) return isSameChart && storedDigest(id) === plannedDigest(id);

@@ -145,9 +145,8 @@ async function readDeployed(
   if (!release.application) return { cluster, previous: await deployedManifest(cluster.kubeconfig, release, parsed) };
   const source = await cluster.appliedSource(release.application);
   if (!source) return { cluster };
-  const revision = String(valueAt(source, ["targetRevision"]));
+  const version = String(valueAt(source, ["targetRevision"]));
   const name = String(valueAt(source, ["chart"]) ?? release.chart.name);
-  const version = release.chart.manifests ? revision.replace(/^v/, "") : revision;
   const archive = await archiveOf({ ...release.chart, name, version }, folder);
   const values =
     valueAt(source, ["helm", "valuesObject"]) ?? parse(String(valueAt(source, ["helm", "values"]) ?? "{}"));

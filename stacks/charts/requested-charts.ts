@@ -16,12 +16,11 @@ export interface RequestedChart {
 
 export function requestedIn(
   objects: readonly Partial<KubernetesObject>[],
-  { name, cluster, chart }: PlannedRelease,
+  { name, cluster }: PlannedRelease,
   plan: ChartsPlan,
 ): RequestedChart | undefined {
-  const found = versionsIn(objects)({ addon: name, cluster });
-  if (!found) return undefined;
-  const version = chart.manifests ? found.replace(/^v/, "") : found;
+  const version = versionsIn(objects)({ addon: name, cluster });
+  if (!version) return undefined;
   const facts = (cluster && plan.downstream?.addonFacts[cluster]) || plan.facts;
   for (const prefix of cluster ? [`${cluster}-${name}`, `downstream-${name}`] : [name]) {
     for (const object of objects) {

@@ -21,6 +21,8 @@ export function getFile(api: ClusterApi, call: Call): ToolResult {
     if (live || call.parsed.switches["ignore-not-found"]) return live;
     throw notFound(pluralOf(object.kind), object.metadata.name);
   });
+  // kubectl prints none of the objects in a file if one of them has an unknown kind.
+  if (result.stderr.includes("no matches for kind")) return { ...result, stdout: "" };
   const whole = items.length > 1 ? { apiVersion: "v1", items, kind: "List" } : items[0];
   return { ...result, stdout: whole ? printed(whole) : "" };
 }

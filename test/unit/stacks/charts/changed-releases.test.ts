@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { archivePath } from "../../../../catalogue/charts/archive.ts";
+import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
+import { types } from "../../../../facts/resource-types.ts";
+import {
+  changedReleases,
+  chartRecords,
+  keyOf,
+  plannedReleases,
+  withSecrets,
+} from "../../../../stacks/charts/changed-releases.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
+import { managementSite } from "../../guards/management-site.ts";
+
+describe("the releases that a run renders", () => {
+  const secrets = { key: "hunter2" };
+
+  function stateOf(plan: ClusterPlan) {
+    const releases = plannedReleases(plan)
+      .filter(({ source }) => source === "release")
+      .map(({ name, namespace, chart, values }) => ({
+        name,
+        namespace,
+        chart: archivePath(chart),
+        version: chart.version,
+        values: withSecrets(values, secrets),
+      }));
+    const objects = [...engineObjectsOf(plan.addons, plan.facts).values()].flatMap((each) => each.objects);
+    const entries = (parent: string, type: string, all: readonly object[]) =>
+      all.map((outputs, index) => [`urn:pulumi:sol::orrery::${parent}$${type}::${index}`, { type, outputs }]);
+    const state = Object.fromEntries([
+      ...entries(types.cluster, types.platformAddons, [chartRecords(plan, deployedIn({}))]),
+      ...entries(types.platformAddons, types.helmRelease, releases),
+      ...entries(types.platformAddons, "object", objects),
+      ...entries(types.downstreamClusters, "object", plan.downstream?.platform ?? []),
+    ]);
+    return { ...deployedIn(state), downstream: new Map([["media", {}]]) };
+  }
+
+  function own(delivery: string, nameOverride: string): ClusterPlan {
+    const settings = delivery === "argocd" ? { repository: { url: "https://git.example.net/a.git" } } : {};
+    const addons = {
+      ...(delivery !== "direct" && { [delivery]: { settings } }),
+      reloader: { delivery, values: { nameOverride } },
+    };
+    return planCluster("sol", { shared: testShared(), clusters: { sol: testCluster({ addons }) } });
+  }
+
+  function assertChanges(planOf: (value: string) => ClusterPlan, key: string): void {
+    const changed = (value: string) => changedReleases(planOf(value), stateOf(planOf("a")), secrets).map(keyOf);
+    assert.deepEqual([changed("a"), changed("b")], [[], [key]]);
+  }
+
+  for (const delivery of ["direct", "argocd", "flux", "sveltos"]) {
+    it(`are only the changed ones with the delivery ${delivery}`, () =>
+      assertChanges((value) => own(delivery, value), "reloader"));
+  }
+
+  for (const delivery of ["direct", "git"]) {
+    it(`are only the changed ones of downstream clusters with the delivery ${delivery}`, () =>
+      assertChanges(
+        (nameOverride) =>
+          planCluster("sol", managementSite({ delivery }, { addons: { reloader: { values: { nameOverride } } } })),
+        "media/reloader",
+      ));
+  }
+
+  it("include one whose secret changes or is removed, with its earlier text", () => {
+    const plan = own("direct", `\${secret:key}`);
+    const earlier = (next: ClusterPlan, keys: Record<string, string>) =>
+      changedReleases(next, stateOf(plan), keys).map(({ storedSecrets }) => storedSecrets[0]);
+    assert.deepEqual(earlier(plan, secrets), []);
+    assert.deepEqual(earlier(plan, { key: "other" }), ["hunter2"]);
+    assert.deepEqual(earlier(own("direct", "plain"), {}), ["hunter2"]);
+  });
+});
