@@ -152,7 +152,10 @@ function failuresOf(
     const reason = mask(reasonIn(error));
     const isInvalid = / is invalid|cannot be handled as/.test(error) && !/allocate|denied/.test(error);
     const isImmutable = live !== undefined && immutable.test(reason);
-    if (isInvalid && (isImmutable || isBuiltIn(result))) rejected.push({ object: shown(result), reason, isImmutable });
+    // A label or an annotation is not text.
+    const isMalformed = /unable to decode.*ObjectMeta/.test(error);
+    if (isMalformed || (isInvalid && (isImmutable || isBuiltIn(result))))
+      rejected.push({ object: shown(result), reason, isImmutable });
     else doubts.set(reason, [...(doubts.get(reason) ?? []), mask(titleOf(result))]);
   }
   const unchecked = [...doubts].map(([reason, titles]) => `the dry run of ${titles.join(", ")} failed: ${reason}`);
@@ -165,7 +168,7 @@ function reasonIn(error: string): string {
   return causes
     .map((line) =>
       line
-        .replace(/^\* |^.*?" is invalid: ?|^Error from server.*?: (error when \w+: )?/, "")
+        .replace(/^\* |^error: |^.*?" is invalid: ?|^Error from server.*?: (error when \w+: )?/, "")
         .replace(/(Invalid|Unsupported) value: ("(\\.|[^"\\])*"|.*[}\]]): /, ""),
     )
     .filter(Boolean)

@@ -4,7 +4,7 @@ import { listObjects, withKubectl } from "../clients/kubectl.ts";
 import { objectsIn, type ParsedDocuments } from "./manifest.ts";
 
 interface HelmRecord {
-  metadata: { labels: { status: string; version: string } };
+  metadata: { name: string; labels: { status: string; version: string } };
   data: { release: string };
 }
 
@@ -19,10 +19,12 @@ export async function deployedManifest(
   { name, namespace }: { name: string; namespace: string },
   parsed?: ParsedDocuments,
 ): Promise<KubernetesObject[] | undefined> {
-  const selector = `owner=helm,name=${name},status!=superseded,status!=uninstalled`;
-  const records = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
+  // After an interrupted move to another delivery, the records have another owner until the upgrade begins.
+  const selector = `owner,name=${name},status!=superseded,status!=uninstalled`;
+  const found = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
     listObjects<HelmRecord>(kubectl, "secrets", "--namespace", namespace, "--selector", selector),
   );
+  const records = found.filter(({ metadata }) => metadata.name.startsWith("sh.helm.release.v1."));
   records.sort((a, b) => Number(b.metadata.labels.version) - Number(a.metadata.labels.version));
   const record = records.find(({ metadata }) => metadata.labels.status === "deployed") ?? records[0];
   if (!record) return undefined;

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { ownAnnotations } from "./manifest.ts";
 import { itemsByKey } from "./merge.ts";
 
 export interface Difference {
@@ -14,9 +15,10 @@ export function differences(before: KubernetesObject, after: KubernetesObject): 
   return below("", "", contentOf(before), contentOf(after));
 }
 
-function contentOf({ apiVersion: _, status: __, metadata, ...content }: KubernetesObject): object {
+function contentOf(object: KubernetesObject): object {
+  const { apiVersion: _, status: __, metadata, ...content } = object;
   // The API server counts the changes of a DaemonSet in this annotation.
-  const { "deprecated.daemonset.template.generation": ___, ...annotations } = metadata.annotations ?? {};
+  const { "deprecated.daemonset.template.generation": ___, ...annotations } = ownAnnotations(object);
   return { metadata: { labels: metadata.labels ?? {}, annotations }, ...content };
 }
 

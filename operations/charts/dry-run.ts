@@ -2,7 +2,7 @@
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
-import { idOf, itemsOf } from "./manifest.ts";
+import { idOf, itemsOf, ownAnnotations } from "./manifest.ts";
 
 /** Returns the cluster's version of an object of a chart. */
 export type Lookup = (object: KubernetesObject) => KubernetesObject | undefined;
@@ -70,7 +70,8 @@ export async function dryRun(
 
 /** A controller can update the status of an object at any time, which would be a conflict. */
 function withoutVersion(object: KubernetesObject): KubernetesObject {
-  const metadata = { ...object.metadata, resourceVersion: undefined, managedFields: undefined };
+  const annotations = ownAnnotations(object);
+  const metadata = { ...object.metadata, annotations, resourceVersion: undefined, managedFields: undefined };
   return { ...object, metadata };
 }
 

@@ -3,12 +3,13 @@
  * Source: github.com/helm/helm, v3.20.2: pkg/kube/client.go (an upgrade reads the policy from the live object);
  * argo-cd.readthedocs.io/en/stable/user-guide/sync-options.
  */
+import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
 import type { ClaimObject } from "../clients/objects.ts";
 import { keptInUpgrades } from "../clients/persistent-volumes.ts";
 import { withOwners } from "./losses.ts";
-import { idOf } from "./manifest.ts";
+import { idOf, isBuiltIn } from "./manifest.ts";
 
 const helmPolicy = "helm.sh/resource-policy";
 const argoOptions = "argocd.argoproj.io/sync-options";
@@ -36,7 +37,8 @@ function isPartOf(release: ReleaseOwner, { metadata: { annotations = {} } }: Kub
 }
 
 /**
- * Marks the objects of releases whose deletion would delete a bound claim: the claim, its owners and its namespace.
+ * Marks the objects of releases whose deletion would delete a bound claim: the claim, its namespace, its owners, and
+ * their definitions.
  * @throws Error with the output of kubectl
  */
 export async function keepClaims(kubeconfig: string, releases: readonly ReleaseOwner[]): Promise<void> {
@@ -53,7 +55,8 @@ export async function keepClaims(kubeconfig: string, releases: readonly ReleaseO
     claims.some(({ metadata }) => metadata.namespace === name),
   );
   const owned = claims.filter(({ metadata }) => metadata.ownerReferences?.length);
-  const objects = [...claims, ...used, ...(await withOwners(kubeconfig, owned)).flat()];
+  const owners = (await withOwners(kubeconfig, owned)).flat();
+  const objects = [...claims, ...used, ...owners, ...(await definitionsOf(kubeconfig, owners))];
   for (const object of new Map(objects.map((each) => [idOf(each), each])).values()) {
     const release = releases.find((each) => isPartOf(each, object));
     if (!release || isKeptBy(release, object)) continue;
@@ -64,4 +67,17 @@ export async function keepClaims(kubeconfig: string, releases: readonly ReleaseO
     const type = [object.kind.toLowerCase(), groupOf(object.apiVersion)].filter(Boolean).join(".");
     await patchObject(kubeconfig, { ...object.metadata, type }, { metadata: { annotations } });
   }
+}
+
+async function definitionsOf(kubeconfig: string, objects: readonly KubernetesObject[]): Promise<KubernetesObject[]> {
+  if (objects.every(isBuiltIn)) return [];
+  const all = await withKubectl(kubeconfig, "cannot protect the claims", (kubectl) =>
+    listObjects<KubernetesObject>(kubectl, "customresourcedefinitions"),
+  );
+  return all.filter(({ spec }) =>
+    objects.some(
+      ({ apiVersion, kind }) =>
+        valueAt(spec, ["group"]) === groupOf(apiVersion) && valueAt(spec, ["names", "kind"]) === kind,
+    ),
+  );
 }

@@ -60,6 +60,12 @@ export function isBuiltIn({ apiVersion = "" }: KubernetesObject): boolean {
   );
 }
 
+/** Omits the copy of the object that `kubectl apply` stores. `kubectl replace` would rewrite it, and Helm does not. */
+export function ownAnnotations({ metadata }: KubernetesObject): Record<string, string> {
+  const { "kubectl.kubernetes.io/last-applied-configuration": _, ...annotations } = metadata.annotations ?? {};
+  return annotations;
+}
+
 /** Returns the events at which Helm creates an object; none for the objects of the release itself. */
 export function hookEvents({ metadata }: KubernetesObject): string[] {
   return String(metadata.annotations?.["helm.sh/hook"] ?? "").match(/[\w-]+/g) ?? [];

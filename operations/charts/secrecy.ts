@@ -37,6 +37,15 @@ export function maskOf(secrets: readonly string[]): Mask {
       .replaceAll("\0", hiddenValue);
 }
 
+/**
+ * Hides the words of an error that depend on a secret. Templates can transform a secret, and parsers quote parts of it.
+ * @param other the error that the same chart has with other secrets
+ */
+export function withoutDerived(error: string, other: string): string {
+  const common = new Set(other.match(/\S+/g));
+  return error.replace(/\S+/g, (word) => (common.has(word) ? word : hiddenValue));
+}
+
 /** Returns the texts in the Secrets among these objects, except for the names of the objects. */
 export function secretsIn(objects: readonly KubernetesObject[]): string[] {
   const names = new Set(objects.map(({ metadata }) => metadata.name));

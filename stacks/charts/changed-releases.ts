@@ -4,12 +4,13 @@ import type { AddonPlan, Chart, Values } from "../../catalogue/addon.ts";
 import { archivePath } from "../../catalogue/charts/archive.ts";
 import { engineObjectsOf } from "../../catalogue/delivery/engine-objects.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
-import { inputsField } from "../../catalogue/delivery/stored-inputs.ts";
+import { hasSameValues, inputsField } from "../../catalogue/delivery/stored-inputs.ts";
 import {
   downstreamAnnotations,
   downstreamValues,
   replacePlaceholders,
 } from "../../catalogue/delivery/sveltos-downstream.ts";
+import { mergeValues } from "../../catalogue/merge.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
@@ -46,6 +47,8 @@ export interface ChangedRelease extends PlannedRelease {
   /** Whether Helm installs it without the records of an earlier release, so that it deletes nothing. */
   isFresh: boolean;
   isSameChart: boolean;
+  /** Whether Git delivers it, and the state does not show whether it has changed. @default false */
+  isUnrecorded?: boolean;
   /** @default the state does not have them */
   storedValues?: Values;
   /** Deployed values that contain secrets. */
@@ -154,6 +157,23 @@ export function withSecrets(values: Values, secrets: Readonly<Record<string, str
   return replaceIn(values, Object.keys(secrets), Object.values(secrets));
 }
 
+/**
+ * Returns whether the provider upgrades a release with the same chart. Each upgrade reverts what a user has done with
+ * Helm, which a refresh stores in the outputs. Source: pulumi-kubernetes v4.32.0, helm_release.go (`Diff`, `Read`).
+ */
+function isUpgraded(outputs: Values, release: PlannedRelease, secrets: Readonly<Record<string, string>>): boolean {
+  const inputs = (outputs[inputsField] ?? outputs) as Values;
+  const [values, recorded] = [withSecrets(release.values, secrets), (outputs.values ?? {}) as Values];
+  const addon = release.neighbors.find(({ name }) => name === release.name);
+  return (
+    valueAt(outputs, ["status", "status"]) === "failed" ||
+    !isSameVersion(String(outputs.version), release.chart.version) ||
+    !isSame(inputs.values, values) ||
+    !hasSameValues(recorded, mergeValues(recorded, values)) ||
+    (addon !== undefined && (inputs.timeout !== addon.timeoutSeconds || Boolean(inputs.skipAwait) !== !addon.awaited))
+  );
+}
+
 /** By add-on: whether `up` upgrades its release although the state has the same chart and values. */
 export type ForcedReleases = ReadonlyMap<string, { isForced: boolean }>;
 
@@ -180,11 +200,7 @@ export function changedReleases(
     if (source === "release") {
       const stored = helmReleases.find((each) => each.name === name && each.namespace === namespace);
       const isSameChart = stored?.chart === archivePath(chart);
-      const isRepaired = forced?.get(name)?.isForced || valueAt(stored, ["status", "status"]) === "failed";
-      // The outputs also have the values that a user has set with Helm.
-      const inputs = valueAt(stored, [inputsField]) ?? stored;
-      if (isSameChart && !isRepaired && isSame(valueAt(inputs, ["values"]), withSecrets(release.values, secrets)))
-        return [];
+      if (isSameChart && !forced?.get(name)?.isForced && !isUpgraded(stored, release, secrets)) return [];
       const leaves = flat(stored?.values);
       const paths = [...(secretValues?.[name] ?? []), ...secretPaths(release)];
       return {
@@ -208,6 +224,16 @@ export function changedReleases(
       return isSameChart && stored?.delivery === planned?.delivery && isSame(stored?.values, planned?.values);
     };
     if (isUnchanged()) return [];
-    return { ...release, from, isSameChart, isFresh: isNewCluster, storedValues: stored?.values, storedSecrets: [] };
+    const isUnrecorded =
+      source === "git" && !gitCharts && !stored && (cluster ? deployed.outputs !== undefined : isSameChart);
+    return {
+      ...release,
+      from,
+      isSameChart,
+      isUnrecorded,
+      isFresh: isNewCluster,
+      storedValues: stored?.values,
+      storedSecrets: [],
+    };
   });
 }

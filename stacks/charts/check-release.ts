@@ -1,7 +1,6 @@
 /** Finds out what one new or changed release does to its cluster. */
 import { parse } from "yaml";
-import type { Values } from "../../catalogue/addon.ts";
-import { generatesValues } from "../../catalogue/charts/template-texts.ts";
+import { generatesValues, usesLookup } from "../../catalogue/charts/template-texts.ts";
 import { definitionsIn } from "../../catalogue/delivery/chart-definitions.ts";
 import { classChanges } from "../../catalogue/plan/chart-classes.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
@@ -9,11 +8,12 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { ChartObject, ReleaseChanges } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type Finding, refused } from "../../facts/verdict.ts";
+import { type Finding, refused, stopsRun, unknown } from "../../facts/verdict.ts";
 import { findHelm } from "../../machines/tools/helm.ts";
 import { compareObjects, type Transition } from "../../operations/charts/compare.ts";
 import { deployedManifest } from "../../operations/charts/deployed-manifest.ts";
 import { readLive } from "../../operations/charts/dry-run.ts";
+import type { HelmOutput } from "../../operations/charts/helm.ts";
 import { isKeptBy } from "../../operations/charts/kept-claims.ts";
 import { canHaveData, lossesOf } from "../../operations/charts/losses.ts";
 import {
@@ -24,7 +24,7 @@ import {
   objectsIn,
   type ParsedDocuments,
 } from "../../operations/charts/manifest.ts";
-import { maskOf } from "../../operations/charts/secrecy.ts";
+import { maskOf, withoutDerived } from "../../operations/charts/secrecy.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type ChangedRelease, secretPaths, withSecrets } from "./changed-releases.ts";
 import { lossFinding, rejectionRefusal } from "./release-refusals.ts";
@@ -33,6 +33,7 @@ import {
   inOneLine,
   type RenderTarget,
   realArchiveOf,
+  refusalOf,
   renderRefusal,
   renderRelease,
 } from "./render-release.ts";
@@ -51,6 +52,8 @@ export interface ReleaseContext {
   /** Secrets of the stack, by their keys. */
   secrets: Readonly<Record<string, string>>;
   allowDataLoss: readonly string[];
+  /** Whether the run changes no other release, which could install a kind. @default false */
+  isAlone?: boolean;
   /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
   reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
 }
@@ -65,6 +68,14 @@ export interface ReleaseCheck {
 
 /** Never throws: a check that fails is reported as incomplete. */
 export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
+  const check = await inspect(release, context);
+  if (!release.isUnrecorded || !check.findings.some(stopsRun)) return check;
+  // The cluster can already run these settings, with the user's own patches in Git.
+  const findings = check.findings.map((each) => (stopsRun(each) ? unknown(each.text) : each));
+  return { ...check, findings, isComplete: false };
+}
+
+async function inspect(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
   const mask = maskOf(secretsOf(release, context));
   let gap = "the chart was not rendered";
   try {
@@ -78,26 +89,39 @@ export async function checkRelease(release: ChangedRelease, context: ReleaseCont
     const isUpgrade = live.isKnown ? previous !== undefined : release.from !== undefined;
     const target = { helm, archive, cluster, isUpgrade };
     const values = withSecrets(release.values, context.secrets);
-    const { output, doubt, templates, again } = await renderRelease(release, values, target);
+    const hasSecrets = secretPaths(release).length > 0;
+    const otherValues = withSecrets(release.values, altered(context.secrets));
+    const { output, doubt, templates, again, missingKinds } = await renderRelease(release, values, target);
     if (output.error !== undefined) {
-      if (doubt) throw new Error(`${doubt}; for now, Helm reports: ${output.error}`);
-      return { findings: [refused(renderRefusal(context.stack, release, mask(output.error)))], isComplete: false };
+      const other = hasSecrets ? (await again(otherValues)).error : undefined;
+      const error = other === undefined ? mask(output.error) : withoutDerived(mask(output.error), other);
+      if (doubt) throw new Error(`${doubt}; for now, Helm reports: ${error}`);
+      return { findings: [refused(renderRefusal(context.stack, release, error))], isComplete: false };
     }
     gap = "the chart was not compared with the cluster";
     if (!live.isKnown) throw new Error(live.reason);
 
-    const variant = async (other: Values): Promise<KubernetesObject[]> => {
-      const result = await again(other);
-      return result.error === undefined ? objectsIn(result.manifest, parsed) : [];
+    const objectsOf = (result: HelmOutput): KubernetesObject[] =>
+      result.error === undefined ? objectsIn(result.manifest, parsed) : [];
+    const withoutSecrets = async (): Promise<KubernetesObject[] | undefined> => {
+      // A chart of the user can copy any Secret of the cluster. Without the cluster, it finds none.
+      if (!entryOf(release.name) && !release.application && usesLookup(templates))
+        return objectsOf((await renderRelease(release, otherValues, { helm, archive, isUpgrade: false })).output);
+      return hasSecrets ? objectsOf(await again(otherValues)) : undefined;
     };
     const [repeated, withOtherSecrets] = await Promise.all([
-      cluster && generatesValues(templates) ? variant(values) : undefined,
-      cluster && secretPaths(release).length > 0
-        ? variant(withSecrets(release.values, altered(context.secrets)))
-        : undefined,
+      cluster && generatesValues(templates) ? again(values).then(objectsOf) : undefined,
+      cluster && withoutSecrets(),
     ]);
     const rendered = objectsIn(output.manifest, parsed);
-    return await compareRelease(release, context, target, { rendered, previous, repeated, withOtherSecrets, doubt });
+    return await compareRelease(release, context, target, {
+      rendered,
+      previous,
+      repeated,
+      withOtherSecrets,
+      doubt,
+      missingKinds,
+    });
   } catch (error) {
     const unchecked = [`${gap}: ${inOneLine(mask(messageOf(error)))}`];
     const changes = { ...headOf(release), objects: [], images: [], restarts: [], unchecked };
@@ -165,13 +189,14 @@ interface Renderings extends Pick<Deployment, "previous"> {
   repeated?: KubernetesObject[];
   withOtherSecrets?: KubernetesObject[];
   doubt?: string;
+  missingKinds?: string[];
 }
 
 async function compareRelease(
   release: ChangedRelease,
   context: ReleaseContext,
   { archive, cluster, isUpgrade }: RenderTarget,
-  { rendered, doubt, ...others }: Renderings,
+  { rendered, doubt, missingKinds = [], ...others }: Renderings,
 ): Promise<ReleaseCheck> {
   const { namespace, application } = release;
   // Helm also deletes a definition that moves from the templates to the folder `crds`.
@@ -202,6 +227,11 @@ async function compareRelease(
   const doubts = open.map(
     ({ object, reason }) => `${doubt}, so ${object.kind} ${object.name} may be invalid: ${reason}`,
   );
+  const lacking = rendered.filter(({ apiVersion, kind }) => missingKinds.includes(`${apiVersion}/${kind}`));
+  const gaps = kindProblems(release, lacking, definitions);
+  // The other deliveries try again until the kind exists.
+  const failsNow = context.isAlone && release.source === "release";
+  const hint = "correct the values or the chart, or first install this kind with a separate `up`";
   return {
     changes: {
       ...headOf(release),
@@ -210,14 +240,34 @@ async function compareRelease(
         each.action === "update" && isReplaced(each) ? { ...each, action: "replace" } : each,
       ),
       hooks: hooks.filter(({ kind }) => kind === "Job" || kind === "Pod").map(nameOf),
-      unchecked: [...unchecked, ...(doubt ? doubts : [])],
+      unchecked: [...unchecked, ...(doubt ? doubts : []), ...(failsNow ? [] : gaps)],
     },
     findings: [
       ...losses.map((loss) => lossFinding(release, loss, context)),
+      ...(failsNow ? gaps.map((text) => refused(refusalOf(context.stack, release.path, text, hint))) : []),
       ...(doubt ? [] : open.map((each) => rejectionRefusal(context.stack, release, each))),
     ],
     isComplete: doubt === undefined,
   };
+}
+
+/** Describes the kinds of these objects, unless an add-on or one of the definitions installs their group. */
+function kindProblems(
+  { neighbors }: ChangedRelease,
+  objects: readonly KubernetesObject[],
+  definitions: readonly KubernetesObject[],
+): string[] {
+  const planned = [...definitions, ...neighbors.flatMap((each) => each.objects).filter(isDefinition)];
+  const groups = [
+    ...planned.map(({ spec }) => valueAt(spec, ["group"])),
+    ...neighbors.flatMap(({ name }) => Object.keys(entryOf(name)?.definitions ?? {}).map(groupOf)),
+  ];
+  const open = objects.filter(({ apiVersion }) => !groups.includes(groupOf(apiVersion)));
+  return [
+    ...new Set(
+      open.map(({ apiVersion, kind }) => `the chart needs the kind ${kind} of ${apiVersion}, which the cluster lacks`),
+    ),
+  ];
 }
 
 /** Returns the definitions in the folder `crds`, which are applied with a new chart. Argo CD renders them itself. */

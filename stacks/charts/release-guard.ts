@@ -54,7 +54,7 @@ export class ReleaseGuard {
     const releases = changedReleases(this.plan, this.deployed, secrets, forced).filter(({ values }) =>
       keysIn(JSON.stringify(values)).every((key) => key in secrets),
     );
-    this.checked = await checkAll(releases, this.context);
+    this.checked = await checkAll(releases, { ...this.context, isAlone: releases.length === 1 });
     for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
     if (changes.length > 0) reportChartChanges(changes);

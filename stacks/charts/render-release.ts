@@ -53,6 +53,8 @@ export interface Rendering {
   templates: Templates;
   /** Why the delivery can get another result. @default it gets the same */
   doubt?: string;
+  /** Kinds of an upgrade that the cluster lacks now, as `group/version/Kind`. @default none is known */
+  missingKinds?: string[];
   /** Renders the chart in the same way with other values. */
   again: (values: Values) => Promise<HelmOutput>;
 }
@@ -65,11 +67,14 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
   // Argo CD always renders a first installation, without access to the cluster.
   const isUpgrade = target.isUpgrade && !application;
   const kubeconfig = application || isSimulated() ? undefined : cluster?.kubeconfig;
+  const missingKinds: string[] = [];
   if (kubeconfig && isUpgrade) {
     const again: Rendering["again"] = (values) => renderUpgrade(helm, { name, namespace, archive, values }, kubeconfig);
     const output = await again(values);
     // An error can end during the run, which adds APIs, upgrades Kubernetes and repairs interrupted releases.
     if (output.error === undefined) return { output, templates, again };
+    for (const [, kind, api] of output.error.matchAll(/no matches for kind "(.*?)" in version "(.*?)"/g))
+      missingKinds.push(`${api}/${kind}`);
   }
   const apis = [...new Set([...((await cluster?.apis()) ?? []), ...plannedApis(release)])];
   const options = { kubernetes, apis, isUpgrade, kubeconfig, withDefinitions: application !== undefined };
@@ -81,6 +86,7 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
     output,
     templates,
     again,
+    missingKinds,
     doubt: output.error ? doubtOf(output.error, release, templates, target) : inexact,
   };
 }

@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
+import childProcess from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, describe, it } from "mocha";
+import { gzipSync } from "node:zlib";
+import { after, before, describe, it } from "mocha";
+import { findHelm } from "../../../../machines/tools/helm.ts";
 import { checkRelease } from "../../../../stacks/charts/check-release.ts";
 import { checkOffline } from "../../../../stacks/charts/offline-check.ts";
 import { releaseWith } from "../../../support/chart-releases.ts";
 import { toolReplies } from "../../../support/guards.ts";
+import { processOf, replaceTools } from "../../../support/processes.ts";
 
 describe("the check of a release with the real Helm", () => {
   const replies = toolReplies();
@@ -31,6 +35,17 @@ describe("the check of a release with the real Helm", () => {
     assert.match(findings[0].text, /Helm cannot render chart shop 1.0.0: .*a.yaml.*: \[secret\]/);
   });
 
+  it("hides the part of a secret that the parser quotes", async () => {
+    const secrets = { key: "*hunter2" };
+    const { findings } = await check("a: {{ .Values.key }}", { values: { key: `\${secret:key}` } }, {}, { secrets });
+    assert.match(findings[0].text, /unknown anchor \[secret\] referenced/);
+  });
+
+  it("only warns about a chart from Git that an earlier release has not recorded", async () => {
+    const { findings, isComplete } = await check('{{ fail "a" }}', { source: "git", isUnrecorded: true });
+    assert.deepEqual([findings.map(({ kind }) => kind), isComplete], [["unknown"], false]);
+  });
+
   it("only warns about a lookup that the run can satisfy, and about a silent cluster", async () => {
     const helpers = { "templates/_a.tpl": '{{ define "key" }}{{ (lookup "v1" "Secret" "a" "b").data }}{{ end }}' };
     const early = await check('{{ include "key" . | fail }}', {}, helpers);
@@ -49,6 +64,50 @@ describe("the check of a release with the real Helm", () => {
     const reach = async () => ({ kubeconfig: "access", apis: async () => [], appliedSource });
     const { findings } = await check(claim, { application: "shop", values: { name: "new" } }, {}, { reach });
     assert.match(findings[0].text, /1 claim would lose its volume: shop\/old/);
+  });
+
+  describe("of a deployed release", () => {
+    const map = (text: string) => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: a }, data: { a: "${text}" } }`;
+    const reach = async () => ({ kubeconfig: "access", apis: async () => [] });
+
+    /** Answers like Helm 3.19. An interrupted move has hidden the record of the release. */
+    function upgrade(answer: { stdout: string; stderr: string }, rendered: string, changes = {}, more = {}) {
+      const release = btoa(gzipSync(JSON.stringify({ manifest: map("old") })).toString("base64"));
+      const metadata = { name: "sh.helm.release.v1.shop.v1", labels: { owner: "orrery", status: "deployed" } };
+      replies.set(/get secrets(?!.*owner=helm)/, [{ metadata, data: { release } }]);
+      replies.set(/get --filename/, {
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        metadata: { name: "a", namespace: "shop" },
+      });
+      const { spawn } = childProcess;
+      const restore = replaceTools((program, args, options) => {
+        if (program.endsWith("kubectl")) return spawn(program, args, options);
+        const printed = args[0] === "upgrade" ? answer : { stdout: rendered, stderr: "" };
+        return processOf({ ...printed, code: printed.stderr ? 1 : 0 });
+      }, /(helm|kubectl)$/);
+      return check('{{ lookup "v1" "Secret" "a" "b" }}', changes, {}, { reach, ...more }).finally(restore);
+    }
+
+    before(() => findHelm());
+
+    it("hides what the chart copies from the cluster", async () => {
+      const { changes } = await upgrade({ stdout: JSON.stringify({ manifest: map("copied") }), stderr: "" }, map(""));
+      assert.deepEqual(changes.objects[0].fields, [{ path: "data.a", after: "[secret]" }]);
+    });
+
+    it("refuses a kind that the cluster lacks, unless the run can install it", async () => {
+      const stderr =
+        'Error: UPGRADE FAILED: no matches for kind "ServiceMonitor" in version "monitoring.coreos.com/v1"';
+      const monitor = "{ apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: { name: a } }";
+      const counts = async (isAlone: boolean, neighbors: object[] = []) => {
+        const { findings, changes } = await upgrade({ stdout: "", stderr }, monitor, { neighbors }, { isAlone });
+        return [findings.length, changes.unchecked.length];
+      };
+      assert.deepEqual(await counts(true), [1, 0]);
+      assert.deepEqual(await counts(false), [0, 1]);
+      assert.deepEqual(await counts(true, [{ name: "kube-prometheus-stack", objects: [] }]), [0, 0]);
+    });
   });
 
   it("refuses a dropped claim without the cluster", async () => {

@@ -81,6 +81,20 @@ describe("the comparison of a chart with its cluster", () => {
     );
   });
 
+  it("rejects an annotation that is not text", async () => {
+    const error =
+      "error: unable to decode: json: cannot unmarshal bool into Go struct field ObjectMeta.metadata.annotations of type string";
+    const { rejected } = await compare([], { wanted: [map({}, { annotations: { a: true } })] }, error);
+    assert.match(rejected[0].reason, /^unable to decode/);
+  });
+
+  it("neither sends nor compares the copy that `kubectl apply` has stored", async () => {
+    const annotations = { "kubectl.kubernetes.io/last-applied-configuration": "{}" };
+    const { objects, transitions } = await compare([map({}, { annotations })], { wanted: [map({ a: "1" })] });
+    assert.deepEqual(objects[0].fields, [{ path: "data.a", after: "1" }]);
+    assert.deepEqual(transitions()[0].result.metadata.annotations, {});
+  });
+
   it("reads YAML like Kubernetes", () => {
     const [{ data }] = objectsIn("kind: A\nmetadata: { name: a }\ndata: [0644, on, 2026-01-01, 12:30, ., e1, 1.5]");
     assert.deepEqual(data, [420, true, "2026-01-01", "12:30", ".", "e1", 1.5]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { decided } from "../../../../facts/guards.ts";
-import { isKeptBy } from "../../../../operations/charts/kept-claims.ts";
+import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { lossesOf } from "../../../../operations/charts/losses.ts";
 import { releaseOf } from "../../../../operations/clients/persistent-volumes.ts";
 import { verdictOf } from "../../../../stacks/charts/release-guard.ts";
@@ -69,6 +69,25 @@ describe("the data that an upgrade deletes", () => {
     assert.deepEqual(await lost(definition), ["shop/first"]);
     replies.set(/get persistentvolumes/, new Error("connection refused"));
     await assert.rejects(lost(definition), /connection refused/);
+  });
+
+  it("is protected without Helm from an upgrade that drops the definition of a database", async () => {
+    const database = object("example.net/v1", "Database", "main");
+    const data = claim("data", { ownerReferences: [{ ...database, name: "main" }] });
+    const annotations = { "meta.helm.sh/release-name": "operator" };
+    const protect = (kind: string) => {
+      const spec = { group: "example.net", names: { kind } };
+      replies.set(/get customresourcedefinitions/, [
+        object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "a", spec, { annotations }),
+      ]);
+      return keepClaims("", [{ name: "operator", namespace: "shop" }]).finally(() =>
+        replies.delete([...replies.keys()].at(-1)),
+      );
+    };
+    replies.set(/get persistentvolumeclaims/, [data]).set(/get --filename/, { kind: "List", items: [database, data] });
+    replies.set(/patch customresourcedefinition/, new Error("patched"));
+    await protect("Other");
+    await assert.rejects(protect("Database"), /patched/);
   });
 
   it("only trusts Orrery's own resource policy in an upgrade by Helm", () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { archivePath } from "../../../../catalogue/charts/archive.ts";
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
+import { inputsField } from "../../../../catalogue/delivery/stored-inputs.ts";
 import { types } from "../../../../facts/resource-types.ts";
 import {
   changedReleases,
@@ -17,7 +18,7 @@ import { managementSite } from "../../guards/management-site.ts";
 describe("the releases that a run renders", () => {
   const secrets = { key: "hunter2" };
 
-  function stateOf(plan: ClusterPlan) {
+  function stateOf(plan: ClusterPlan, refreshed = (outputs: object) => outputs) {
     const releases = plannedReleases(plan)
       .filter(({ source }) => source === "release")
       .map(({ name, namespace, chart, values }) => ({
@@ -26,7 +27,10 @@ describe("the releases that a run renders", () => {
         chart: archivePath(chart),
         version: chart.version,
         values: withSecrets(values, secrets),
-      }));
+        timeout: plan.addons.find((each) => each.name === name)?.timeoutSeconds,
+        skipAwait: !plan.addons.find((each) => each.name === name)?.awaited,
+      }))
+      .map((outputs) => (outputs.name === "reloader" ? refreshed(outputs) : outputs));
     const objects = [...engineObjectsOf(plan.addons, plan.facts).values()].flatMap((each) => each.objects);
     const entries = (parent: string, type: string, all: readonly object[]) =>
       all.map((outputs, index) => [`urn:pulumi:sol::orrery::${parent}$${type}::${index}`, { type, outputs }]);
@@ -66,6 +70,23 @@ describe("the releases that a run renders", () => {
         "media/reloader",
       ));
   }
+
+  it("include one that the provider upgrades with the same chart and values", () => {
+    const plan = own("direct", "a");
+    const count = (outputs: object, values = {}, inputs = {}) => {
+      const refreshed = (old) => ({
+        ...old,
+        ...outputs,
+        values: { ...old.values, ...values },
+        [inputsField]: { ...old, ...inputs },
+      });
+      return changedReleases(plan, stateOf(plan, refreshed), secrets).length;
+    };
+    assert.equal(count({}, { added: true }), 0);
+    assert.equal(count({}, { nameOverride: "set with Helm" }), 1);
+    assert.equal(count({ version: "99.0.0" }), 1);
+    assert.equal(count({}, {}, { timeout: 1 }), 1);
+  });
 
   it("include one whose secret changes or is removed, with its earlier text", () => {
     const plan = own("direct", `\${secret:key}`);
