@@ -48,13 +48,23 @@ export function possibleLosses(previous: readonly KubernetesObject[], wanted: re
   const hasData = (object: KubernetesObject): boolean => {
     if (object.kind === "StatefulSet") return deletesClaims(object, "whenDeleted");
     if (isBuiltIn(object)) return canHaveData(object);
-    return /"(storage|persistence|volume|volumeClaimTemplates?)":/.test(JSON.stringify(object.spec ?? {}));
+    return requestsStorage(object);
   };
   return previous.flatMap((object) => {
     const result = wanted.find((each) => idOf(each) === idOf(object));
     const isLost = result ? dropsClaims(object, result) : hasData(object);
     return isLost ? { object, isDeleted: !result, volumes: [], instances: [] } : [];
   });
+}
+
+/** The Prometheus Operator leaves its claims, unless they have an owner. */
+function isDatabaseOf({ name }: Volume["claim"], object: KubernetesObject): boolean {
+  const isNamed = `-${name}-`.includes(`-${object.metadata.name}-`);
+  return isNamed && requestsStorage(object) && groupOf(object.apiVersion) !== "monitoring.coreos.com";
+}
+
+function requestsStorage(object: KubernetesObject): boolean {
+  return /"(storage|persistence|volume|volumeClaimTemplates?)":/.test(JSON.stringify(object.spec ?? {}));
 }
 
 function claimOf({ claim }: Volume): KubernetesObject {
@@ -102,11 +112,13 @@ function dropsClaims(live: KubernetesObject, result: KubernetesObject): boolean 
   return live.kind === "StatefulSet" && deletesClaims(result, "whenScaled") && replicasOf(result) < replicasOf(live);
 }
 
-function isLostWith({ claim }: Volume, live: KubernetesObject, result: KubernetesObject | undefined): boolean {
+function isLostWith({ claim, owner }: Volume, live: KubernetesObject, result: KubernetesObject | undefined): boolean {
   const { apiVersion, kind, metadata, spec } = live;
   if (kind === "Namespace") return groupOf(apiVersion) === "" && claim.namespace === metadata.name;
   const place = kind === "PersistentVolume" ? valueAt(spec, ["claimRef"]) : metadata;
   if (claim.namespace !== valueAt(place, ["namespace"])) return false;
+  // Some operators delete the claims of a database themselves, so these have no owner.
+  if (!isBuiltIn(live) && kind !== "StatefulSet") return !owner && isDatabaseOf(claim, live);
   if (kind.startsWith("PersistentVolume")) return claim.name === valueAt(place, ["name"]);
   if (kind !== "StatefulSet" || !(result || deletesClaims(live, "whenDeleted"))) return false;
   const [, prefix, ordinal] = /^(.*)-(\d+)$/.exec(claim.name) ?? [];

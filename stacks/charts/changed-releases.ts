@@ -174,6 +174,8 @@ function isUpgraded(outputs: Values, release: PlannedRelease, secrets: Readonly<
   );
 }
 
+const secretName = /(passw(or)?d|token|(client|api)_?secret|(api|access|private)_?key)$/i;
+
 /** By add-on: whether `up` upgrades its release although the state has the same chart and values. */
 export type ForcedReleases = ReadonlyMap<string, { isForced: boolean }>;
 
@@ -202,7 +204,11 @@ export function changedReleases(
       const isSameChart = stored?.chart === archivePath(chart);
       if (isSameChart && !forced?.get(name)?.isForced && !isUpgraded(stored, release, secrets)) return [];
       const leaves = flat(stored?.values);
-      const paths = [...(secretValues?.[name] ?? []), ...secretPaths(release)];
+      // States of earlier releases do not list their secrets, and a user can set one with Helm.
+      const likely = [...leaves].flatMap(([path, leaf]) =>
+        secretName.test(path) && String(leaf).length >= 8 ? path : [],
+      );
+      const paths = [...(secretValues?.[name] ?? []), ...secretPaths(release), ...likely];
       return {
         ...{ ...release, isSameChart, isFresh: !stored, storedValues: stored?.values as Values | undefined },
         from: stored ? String(stored.version) : versionOf({ addon: name }),

@@ -5,7 +5,7 @@ import { keysIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
-import { isPartOf } from "../../facts/urn.ts";
+import { isPartOf, nameOf } from "../../facts/urn.ts";
 import { allowed, type Finding, refused, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
@@ -27,6 +27,9 @@ const timeoutSeconds = 30;
 
 /** Releases that are checked together. Each one keeps its manifests in memory. */
 const mostAtOnce = 4;
+
+/** Ends of the names of the resources that have the version or the values of a chart. */
+const chartResources = ["", "-application", "-helmrelease", "-ocirepository", "-clusterprofile", "-configmap"];
 
 type Checked = ReleaseCheck & { release: ChangedRelease };
 
@@ -75,12 +78,27 @@ export class ReleaseGuard {
         const cluster = await this.reach(name);
         if (cluster) await keepClaims(cluster.kubeconfig, releases);
       });
-      if (done.isKnown) return;
+      if (done.isKnown) return name === undefined ? this.refuseTargets(group) : undefined;
       if (name === undefined) this.checkBeforeUpdate(releases);
       else if (group.some(({ changes }) => changes))
         warn(`the claims of ${releases.map(keyOf).join(", ")} are not protected during the upgrade: ${done.reason}`);
     });
     await Promise.all(attempts);
+  }
+
+  /** An update with `--target` may change other resources, but not those that deploy a refused chart. */
+  private refuseTargets(checked: readonly Checked[]): void {
+    const stopped = checked.filter(({ findings }) => findings.some(stopsRun));
+    const verdict = verdictOf(stopped.flatMap(({ findings }) => findings));
+    if (!stopsRun(verdict)) return;
+    const cluster = this.plan.facts.name;
+    const names = stopped.flatMap(({ release }) => chartResources.map((end) => `${cluster}-${release.name}${end}`));
+    checkLater(cluster, {
+      name: "chart-changes",
+      event: "beforeUpdate",
+      appliesTo: (urn) => names.includes(nameOf(urn)),
+      problemOf: async () => verdict.text,
+    });
   }
 
   /** Sveltos upgrades a silent downstream cluster whenever it returns, so there is no later step to check. */

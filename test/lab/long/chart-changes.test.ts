@@ -5,6 +5,7 @@ import { after, before, describe, it } from "mocha";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
 import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("values with which a chart drops its claim", () => {
@@ -59,5 +60,13 @@ describe("values with which a chart drops its claim", () => {
     );
     assert.equal(claimIn(site.world(), "local", "local"), undefined);
     assert.equal(claimIn(site.world(), "minio", "minio")?.status.phase, "Bound");
+  });
+
+  it("are refused in a plain `pulumi up` with a target", async () => {
+    site.changeWorld((state) => Object.assign(claimIn(state, "local", "other"), { status: { phase: "Bound" } }));
+    configure("third", { mode: "distributed" });
+    const errors = await withPulumi(site, "x", (stack, options) => stack.up({ ...options, target: ["**::x-local"] }));
+    assert.match(errors.join(), /deletes PersistentVolumeClaim local\/other/);
+    assert.equal(claimIn(site.world(), "local", "third"), undefined);
   });
 });

@@ -62,6 +62,13 @@ describe("the data that an upgrade deletes", () => {
     assert.deepEqual(await lost(object("example.net/v1", "Database", "other")), []);
   });
 
+  it("includes the claims without an owner that are named after a database", async () => {
+    replies.set(/get persistentvolumeclaims/, [claim("pgdata-main-0"), claim("pgdata-domain-0")]);
+    assert.deepEqual(await lost(object("acid.zalan.do/v1", "postgresql", "main", { volume: {} })), ["pgdata-main-0"]);
+    assert.deepEqual(await lost(object("cert-manager.io/v1", "Certificate", "main")), []);
+    assert.deepEqual(await lost(object("monitoring.coreos.com/v1", "Prometheus", "main", { storage: {} })), []);
+  });
+
   it("includes the objects of a definition, and is unknown without an answer", async () => {
     const definition = object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "widgets.example.net");
     assert.deepEqual(await lost(definition), []);

@@ -88,6 +88,15 @@ describe("the releases that a run renders", () => {
     assert.equal(count({}, {}, { timeout: 1 }), 1);
   });
 
+  it("hide a password that the state does not list as a secret", () => {
+    const plan = own("direct", "a");
+    const state = stateOf(plan, (old) => ({
+      ...old,
+      values: { db: { password: "long-hunter2", host: "db.example.net" } },
+    }));
+    assert.deepEqual(changedReleases(plan, state, {})[0].storedSecrets, ["long-hunter2"]);
+  });
+
   it("include one whose secret changes or is removed, with its earlier text", () => {
     const plan = own("direct", `\${secret:key}`);
     const earlier = (next: ClusterPlan, keys: Record<string, string>) =>
