@@ -40,10 +40,12 @@ export function releaseOptions(
     const stored = inputs.get(resource);
     if (!stored || !chart || delivery !== "direct") continue;
     const revision = revisionOf?.(name, namespace.name);
-    const fault = revision && faultOf(revision, stored);
-    const description = fault
-      ? `Orrery; repaired after revision ${revision.number} of ${revision.created}`
-      : stored.description;
+    // Once a HelmRelease in Git has taken the release over, an upgrade would go back to the chart of its installation.
+    const fault = revision?.isByFlux ? undefined : revision && faultOf(revision, stored);
+    const description =
+      revision && fault
+        ? `Orrery; repaired after revision ${revision.number} of ${revision.created}`
+        : stored.description;
     const isUpgraded =
       fault || !isEmpty(stored.values) || stored.chart !== archivePath(chart) || stored.timeout !== timeoutSeconds;
     const resets = stored.resetValues || (isEmpty(values) && isUpgraded);

@@ -2,10 +2,18 @@
 import { readFile } from "node:fs/promises";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
+import { orrery } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type DriftedObject, driftOfRelease, readApplications } from "../../operations/addons/chart-drift.ts";
+import {
+  type DriftedObject,
+  driftOfRelease,
+  isSuspended,
+  readApplications,
+} from "../../operations/addons/chart-drift.ts";
 import { readRevisions } from "../../operations/addons/revisions.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
@@ -42,6 +50,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
 
   const compare = async (addons: readonly AddonPlan[], cluster?: string): Promise<void> => {
     const problems = cluster ? drift.unseen : drift.failures;
+    const backups = (cluster ? plan.downstream?.clusters.find(({ name }) => name === cluster) : plan)?.backups;
     const charts = addons.filter(({ chart }) => chart);
     const byArgo = charts.filter(
       ({ delivery }) => (cluster ? plan.config.downstream?.platform : delivery) === "argocd",
@@ -63,12 +72,16 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         const revision = revisionOf(place.name, place.namespace);
         // The plan and the health report releases that are missing, unfinished or failed.
         if (revision?.status !== "deployed") continue;
+        // A HelmRelease of the user has taken it over, and has its own rules for drift.
+        if (revision.isByFlux && addon.delivery !== "flux") continue;
         const { manifest = "" } = revision.content();
         const { drifted, unchecked } = await driftOfRelease(place, manifest, await secretsOf(stack)).catch(
           (error: unknown) => ({ drifted: [], unchecked: [messageOf(error)] }),
         );
-        for (const object of drifted) {
-          drift.findings.push({ addon, cluster, object, text: about(addon, `${object.title} ${object.difference}`) });
+        const isPaused = drifted.length > 0 && addon.delivery === "flux" && (await isSuspended(place));
+        for (const each of drifted) {
+          const { object, text } = findingOf(each, { cluster: cluster ?? run.stack, items: backups?.items, isPaused });
+          drift.findings.push({ addon, cluster, object, text: about(addon, text) });
         }
         problems.push(...unchecked.map((text) => about(addon, text)));
       }
@@ -82,6 +95,23 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const downstream = Object.entries(plan.downstream?.addons ?? {}).filter(([name]) => deployed.includes(name));
   await Promise.all(downstream.map(([name, addons]) => compare(addons, name)));
   return drift;
+}
+
+/** An application would start with an empty volume or database, so one with backups must come back through `restore`. */
+export function findingOf(
+  object: DriftedObject,
+  { cluster, items = [], isPaused }: { cluster: string; items?: readonly BackupItem[]; isPaused: boolean },
+): Pick<ChartFinding, "object" | "text"> {
+  const { title, difference, data } = object;
+  const text = `${title} ${difference}`;
+  if (data && items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)) {
+    const option = data.kind === "volume" ? "--volume" : "--database";
+    const restore = orrery(`restore ${cluster} ${option} ${data.namespace}/${data.name} --at latest`);
+    return { text: `${text}; to get it back with its data, run \`${restore}\`, or add it to backup.startEmpty` };
+  }
+  const obstacle = isPaused ? "its HelmRelease is suspended; resume that first" : object.obstacle;
+  if (obstacle) return { text: `${text}, and is not restored, because ${obstacle}` };
+  return { object, text: data ? `${text}, and comes back empty` : text };
 }
 
 /** Argo CD keeps no record of Helm. It compares the objects itself, and restores them unless it is paused or fails. */

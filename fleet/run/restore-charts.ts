@@ -24,8 +24,9 @@ export async function withRestoredCharts<T>(run: StackRun, stack: EngineStack, d
   const changed = new Set(run.changes.map(({ urn }) => nameOf(urn)));
   const isChanged = (finding: ChartFinding): boolean => resourcesOf(run, finding).some((name) => changed.has(name));
   let drift = await readChartDrift(run, stack);
-  const early = drift.findings.filter((each) => !isChanged(each) && !each.object?.holdsData);
-  await restore(run, early);
+  const early = drift.findings.filter((each) => !isChanged(each) && !each.object?.data);
+  // Another run can have begun since the refresh. The deployment then reports its lock.
+  if (early.length > 0 && (await stack.locks()).length === 0) await restore(run, early);
   const result = await deploy();
   if (drift.findings.length + drift.failures.length > 0) drift = await readChartDrift(run, stack);
   warnOfRest(run, drift);

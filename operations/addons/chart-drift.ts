@@ -3,29 +3,33 @@
  * restore the fields of custom resources, runs the chart's hooks, and can generate new passwords.
  */
 import { valueAt } from "../../config/schema-tree.ts";
-import type { FieldChange } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { compareObjects } from "../charts/compare.ts";
-import { idOf, isBuiltIn, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
-import { userTools } from "../charts/merge.ts";
+import { idOf, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
 import { maskOf, secretsIn } from "../charts/secrecy.ts";
 import { engineTypes } from "../clients/custom-objects.ts";
-import { listType, withKubectl } from "../clients/kubectl.ts";
+import { failedWith } from "../clients/errors.ts";
+import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import type { ReleasePlace } from "./helm-records.ts";
+import { editsOf, isDatabase, riskOf } from "./manual-edits.ts";
 
 export interface DriftedObject {
   /** `Deployment shop/web`. */
   title: string;
   /** `is missing`, or `differs in spec.replicas`. It contains no values. */
   difference: string;
-  /** Whether a backup can restore the object with its content. */
-  holdsData: boolean;
+  /** Only for a missing claim or database, which comes back empty. */
+  data?: { kind: "volume" | "database"; namespace: string; name: string };
+  /** Why the object must not be restored, with the next step. @default it can be restored */
+  obstacle?: string;
   /** @throws Error without secrets if the cluster refuses the change */
   restore: () => Promise<void>;
 }
 
 const shownFields = 4;
+
+const driftDetection = "helm.toolkit.fluxcd.io/driftDetection";
 
 /** Guards recognize what a release has created by the name of this manager. */
 const manager = "--field-manager=pulumi-kubernetes";
@@ -42,47 +46,88 @@ export async function driftOfRelease(
   const { kubeconfig, namespace } = place;
   const wanted = objectsIn(manifest).filter(isCompared);
   if (wanted.length === 0) return { drifted: [], unchecked: [] };
-  const { objects, transitions, unchecked } = await compareObjects(kubeconfig, { namespace, wanted, secrets });
+  const { rejected, transitions, unchecked } = await compareObjects(kubeconfig, { namespace, wanted, secrets });
   const complete = wanted.map((each) => normalized(each, namespace));
   const mask = maskOf([...secrets, ...secretsIn(complete)]);
   const maskName = maskOf(secrets);
   const doubts = new Set<string>();
-  const drifted = transitions().flatMap(({ live, result }): DriftedObject | [] => {
-    if (!result) return [];
-    const { apiVersion, kind, metadata } = result;
-    const change = objects.find(
-      (each) =>
-        each.apiVersion === apiVersion &&
-        each.kind === kind &&
-        each.namespace === metadata.namespace &&
-        each.name === maskName(metadata.name),
-    );
-    const isClaim = kind === "PersistentVolumeClaim";
-    // A claim is enlarged by hand, and cannot shrink again.
-    if (!change || (live && (isClaim || !isCompared(live)))) return [];
-    const paths = change.fields.filter((field) => live && !isRewritten(live, field)).map(({ path }) => path);
-    if (live && paths.length === 0) return [];
+  const drifted: DriftedObject[] = [];
+  const restorer = (object: KubernetesObject, live?: KubernetesObject) => (): Promise<void> =>
+    write(place, object, live).catch((error: unknown) => {
+      throw new Error(mask(messageOf(error)));
+    });
+  for (const { live, result } of transitions()) {
+    if (!result) continue;
+    const title = maskName(titleOf(result));
+    const isClaim = result.kind === "PersistentVolumeClaim";
+    if (!live) {
+      if (await hasOtherVersion(place, result)) continue;
+      // The result of a dry run has made-up addresses and ports, so a missing object is created from the manifest.
+      const original = complete.find((each) => [idOf(each), idOf(each, "")].includes(idOf(result))) ?? result;
+      const item = { namespace: result.metadata.namespace ?? namespace, name: result.metadata.name };
+      const kind = isClaim ? "volume" : isDatabase(result) ? "database" : undefined;
+      drifted.push({ title, difference: "is missing", data: kind && { kind, ...item }, restore: restorer(original) });
+      continue;
+    }
+    const owner = live.metadata.annotations?.["meta.helm.sh/release-name"] ?? place.name;
+    // A claim is enlarged by hand, and cannot shrink again. Two charts can have the same object.
+    if (isClaim || !isCompared(live) || owner !== place.name) continue;
+    const isScaled = valueAt(live.spec, ["replicas"]) !== valueAt(result.spec, ["replicas"]);
+    const { fields, reverted } = editsOf(live, result, isScaled && (await isAutoscaled(place, live)));
+    if (fields.length === 0) continue;
     // Without a dry run, a difference can be another spelling of the same value.
-    const doubt =
-      live && unchecked.find((text) => [",", " "].some((end) => text.includes(` ${titleOf(result)}${end}`)));
+    const doubt = unchecked.find((text) => [",", " "].some((end) => text.includes(` ${titleOf(result)}${end}`)));
     if (doubt) {
       doubts.add(doubt);
-      return [];
+      continue;
     }
-    const more = paths.length > shownFields ? ` and ${paths.length - shownFields} more` : "";
-    // The result of a dry run has made-up addresses and ports, so a missing object is created from the manifest.
-    const original = complete.find((each) => [idOf(each), idOf(each, "")].includes(idOf(result))) ?? result;
-    return {
-      title: maskName(titleOf(result)),
-      difference: live ? `differs in ${paths.slice(0, shownFields).join(", ")}${more}` : "is missing",
-      holdsData: isClaim || groupOf(apiVersion) === "postgresql.cnpg.io",
-      restore: () =>
-        write(place, live ? result : original, live).catch((error: unknown) => {
-          throw new Error(mask(messageOf(error)));
-        }),
-    };
-  });
+    const paths = fields.slice(0, shownFields).map(({ path }) => mask(path));
+    const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : "";
+    const isRejected = rejected.some(({ object }) => titleOf({ ...object, metadata: object }) === title);
+    const risk = isRejected ? "Kubernetes refuses that change" : riskOf(live, fields);
+    drifted.push({
+      title,
+      difference: `differs in ${paths.join(", ")}${more}`,
+      obstacle: risk && `${risk}; revert the edit yourself, or keep it with the annotation ${driftDetection}=disabled`,
+      restore: restorer(reverted, live),
+    });
+  }
   return { drifted, unchecked: [...doubts] };
+}
+
+/** Helm's record keeps the version of an API that an upgrade of Kubernetes or of an operator has removed since. */
+async function hasOtherVersion({ kubeconfig, namespace }: ReleasePlace, object: KubernetesObject): Promise<boolean> {
+  const { apiVersion, kind, metadata } = object;
+  if (!/\/v\d+(alpha|beta)/.test(apiVersion)) return false;
+  const place = [`${kind}.${groupOf(apiVersion)}`.toLowerCase(), metadata.name];
+  return withKubectl(kubeconfig, `cannot read a ${kind}`, (kubectl) =>
+    readObject(kubectl, ...place, "--namespace", metadata.namespace ?? namespace).then(Boolean, (error: unknown) => {
+      if (failedWith(error, "missing-type")) return false;
+      throw error;
+    }),
+  );
+}
+
+async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: KubernetesObject): Promise<boolean> {
+  const autoscalers = await withKubectl(kubeconfig, "cannot read the autoscalers", (kubectl) =>
+    listType<KubernetesObject>(kubectl, "horizontalpodautoscalers"),
+  );
+  // Kubernetes' own autoscaler stays off at zero replicas. Only its owner, such as KEDA, starts the workload again.
+  return autoscalers.some(
+    (each) =>
+      valueAt(each.metadata, ["ownerReferences", 0]) !== undefined &&
+      each.metadata.namespace === metadata.namespace &&
+      valueAt(each.spec, ["scaleTargetRef", "kind"]) === kind &&
+      valueAt(each.spec, ["scaleTargetRef", "name"]) === metadata.name,
+  );
+}
+
+/** A user or a restore suspends a HelmRelease, so that nothing reverts their changes. */
+export async function isSuspended({ kubeconfig, name, namespace }: ReleasePlace): Promise<boolean> {
+  const releases = await withKubectl(kubeconfig, "cannot read the HelmReleases", (kubectl) =>
+    listType<{ spec: Record<string, unknown> }>(kubectl, engineTypes.flux),
+  );
+  return releases.some(({ spec }) => spec.suspend && spec.releaseName === name && spec.targetNamespace === namespace);
 }
 
 /** Returns the Applications of Argo CD, whose status has its own comparison. */
@@ -92,24 +137,10 @@ export function readApplications(kubeconfig: string): Promise<object[]> {
   );
 }
 
-/** An operator that writes its custom resource back omits empty values, and changes others, such as `60s` to `1m0s`. */
-function isRewritten(live: KubernetesObject, { path, before, after }: FieldChange): boolean {
-  if (isBuiltIn(live)) return false;
-  if (before === undefined) return ["false", "0", "", "{}"].includes(after ?? "");
-  const keys = path
-    .replace(/\[.*/, "")
-    .split(".")
-    .map((key) => `f:${key}`);
-  const managers = (valueAt(live, ["metadata", "managedFields"]) ?? []) as { manager: string; fieldsV1?: object }[];
-  return managers.some(
-    (each) => !userTools.test(each.manager) && JSON.stringify(valueAt(each.fieldsV1, keys)) === "{}",
-  );
-}
-
 /** Jobs and single pods can be deleted when they have finished, and must not run again. */
 function isCompared({ kind, metadata: { labels, annotations } }: KubernetesObject): boolean {
   const marks = { ...labels, ...annotations };
-  return kind !== "Job" && kind !== "Pod" && marks["helm.toolkit.fluxcd.io/driftDetection"] !== "disabled";
+  return kind !== "Job" && kind !== "Pod" && marks[driftDetection] !== "disabled";
 }
 
 async function write(

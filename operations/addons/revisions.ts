@@ -9,6 +9,8 @@ export interface Revision {
   created: string;
   /** False if `helm` or a controller has made the revision. */
   isByPulumi: boolean;
+  /** Whether a HelmRelease of Flux has made the revision. */
+  isByFlux: boolean;
   content: () => { config?: Record<string, unknown>; manifest?: string };
 }
 
@@ -27,7 +29,7 @@ interface HelmRecord {
 
 /** @throws Error with the output of kubectl */
 export async function readRevisions(kubeconfig: string): Promise<RevisionOf> {
-  const which = ["--all-namespaces", "--selector", "owner=helm", "--show-managed-fields"];
+  const which = ["--all-namespaces", "--selector", "owner=helm,status!=superseded", "--show-managed-fields"];
   const records = await withKubectl(kubeconfig, "cannot read the Helm releases", (kubectl) =>
     listObjects<HelmRecord>(kubectl, "secrets", ...which),
   );
@@ -44,6 +46,7 @@ function revisionOf({ metadata: { labels, creationTimestamp, managedFields = [] 
     status: labels.status,
     created: creationTimestamp,
     isByPulumi: managedFields.some(({ manager }) => manager.startsWith("pulumi")),
+    isByFlux: managedFields.some(({ manager }) => manager === "helm-controller"),
     content() {
       const zipped = Buffer.from(Buffer.from(data.release, "base64").toString("utf8"), "base64");
       return JSON.parse(gunzipSync(zipped).toString("utf8"));

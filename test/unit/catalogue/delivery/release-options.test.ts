@@ -28,6 +28,7 @@ describe("the options of a Helm release without values", () => {
     status: "deployed",
     created: "then",
     isByPulumi: true,
+    isByFlux: false,
     content: () => ({ manifest: "---" }),
   };
 
@@ -67,6 +68,11 @@ describe("the options of a Helm release without values", () => {
       assert.notDeepEqual(optionsOf(inputs, {}, { ...revision, ...fault, number: 4 }).inputs, inputs);
     });
   }
+
+  it("force no upgrade after a HelmRelease has taken the release over", () => {
+    const byFlux = { ...revision, isByPulumi: false, isByFlux: true, content: () => ({ config: values }) };
+    assert.deepEqual(optionsOf({}, values, byFlux), { inputs: {}, isForced: false, warning: undefined });
+  });
 
   it("reset removed values with Sveltos, and change no other profile", () => {
     const objectsWith = (given: Values) =>
