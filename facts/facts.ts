@@ -183,6 +183,8 @@ export interface ClusterFacts {
   charts?: Readonly<Record<string, string>>;
   /** Deployed versions that stay while new ones wait, by add-on, or by `<downstream cluster>/<add-on>`. @default none */
   heldCharts?: Readonly<Record<string, string>>;
+  /** True if a downstream cluster has a Kubernetes that the current Cluster API no longer supports. @default false */
+  hasOldDownstream?: true;
   /**
    * Talos version whose form the machine configurations have: the first one of the cluster. Talos accepts older forms,
    * and another form would reboot each node a second time after an upgrade. @default the release's

@@ -1,5 +1,6 @@
 /** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
 import { minorNumber } from "../../config/compatibility.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Chart, ClusterFacts, KubernetesObject, PlannedAddons } from "../addon.ts";
 
@@ -57,8 +58,17 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
 
 /** Returns the version without a named one. The current core needs Kubernetes 1.33 in the management cluster. */
-export function usualVersion({ name, chart }: Provider, { release }: ClusterFacts): string {
-  return name === coreProvider && minorNumber(release.kubernetes) < 33 ? "v1.12.10" : chart.version;
+export function usualVersion({ name, chart }: Provider, { release, hasOldDownstream }: ClusterFacts): string {
+  return name === coreProvider && (hasOldDownstream || minorNumber(release.kubernetes) < 33)
+    ? "v1.12.10"
+    : chart.version;
+}
+
+/** The current core needs Kubernetes 1.31 in downstream clusters. */
+export function hasOldDownstream({ downstream }: ClusterConfig, { releases }: SharedConfig): boolean {
+  return Object.values(downstream?.clusters ?? {})
+    .flatMap(({ release = "" }) => releases[release] ?? [])
+    .some(({ kubernetes }) => minorNumber(kubernetes) < 31);
 }
 
 export function providerNamed(name: string): Provider | undefined {

@@ -7,7 +7,8 @@ import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
 import { type ChartInputs, ownDefinitionsNotice } from "../../catalogue/delivery/own-definitions.ts";
 import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../catalogue/versions/limits.ts";
-import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { providerNamed } from "../../catalogue/versions/providers.ts";
+import { entryOf, refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
@@ -63,7 +64,10 @@ export function limitWarnings(charts: readonly PlannedChart[]): string[] {
 
 export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf): string[] {
   return changedCharts(charts, stored).flatMap((each) => {
-    const warning = entryOf(each.addon)?.stepWarning?.(each.from, each.chart.version);
+    const { addon, from, chart, releasePath } = each;
+    if (providerNamed(addon) && refusedStep(addon, chart.version, from))
+      return `provider ${addon}: the upgrade from ${from} to ${chart.version} cannot be undone; to postpone it, set ${releasePath} to ${from} in ${stackFileName(sharedStack)}`;
+    const warning = entryOf(addon)?.stepWarning?.(from, chart.version);
     return warning ? `${subjectOf([each])}: ${warning}` : [];
   });
 }

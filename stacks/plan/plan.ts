@@ -7,6 +7,7 @@ import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
 import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../catalogue/versions/chart-version.ts";
+import { hasOldDownstream } from "../../catalogue/versions/providers.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
@@ -279,6 +280,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...keptIssuer(deployed, addresses.plan.endpoint),
     ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
     ...(Object.keys(heldCharts).length > 0 ? { heldCharts } : {}),
+    ...(hasOldDownstream(config, shared) ? { hasOldDownstream: true as const } : {}),
   };
   const facts = withOverrides(ofRelease, config);
   // Another ID or suffix, or an invalid network, also changes addresses.

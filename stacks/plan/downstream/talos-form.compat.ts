@@ -29,12 +29,14 @@ export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {
   return requests.flatMap(({ talos = "", installer }) => (hasDocuments(talos) && installerVersion(installer)) || []);
 }
 
-/** The state lacks the objects that Git delivers. Without the output, an earlier Orrery has rendered them. */
+/** The state lacks the objects that Git delivers. Without the newer outputs, an earlier Orrery has rendered them. */
 export function deployedForms(deployed: Deployed | undefined): string[] {
   const objects = deliveredIn(deployed)();
-  const output = deployed?.outputs?.().downstream as { keptForms?: string[] } | undefined;
+  const { downstream, clusterApiProviders } = deployed?.outputs?.() ?? {};
+  const output = downstream as { keptForms?: string[] } | undefined;
   const found = formsIn(objects);
-  if (found || !output || output.keptForms) return [...(found ?? []), ...(output?.keptForms ?? [])];
+  if (found || !output || output.keptForms || clusterApiProviders)
+    return [...(found ?? []), ...(output?.keptForms ?? [])];
   // A tag of each VM template begins with its Talos version.
   return [deployed?.release?.talos ?? [], ...objects.map(({ tags = [] }) => tags as string[])].flat();
 }

@@ -50,9 +50,9 @@ const expected = Object.values({
   .flat()
   .sort();
 
-/** The stored site has no receiver for its alerts. */
+/** The stored site has no receiver for its alerts, and an older Cluster API. */
 function unexpected(warnings: string[] = []): string[] {
-  return warnings.filter((text) => !text.includes("alerts have no receiver"));
+  return warnings.filter((text) => !/alerts have no receiver|^provider cluster-api: the upgrade/.test(text));
 }
 
 function changesOf(stacks: Record<string, StackOutcome>): string[] {
@@ -117,6 +117,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     for (const { warnings, effects = [], verdicts = [] } of Object.values(stacks))
       assert.deepEqual([...unexpected(warnings), ...effects, ...verdicts], []);
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
+    assert.match(String(stacks.sol?.warnings), /upgrade from v1.12.10 to .* cannot be undone; to postpone it/);
   });
 
   it("gets these changes despite an outage, and keeps all nodes and machines", async () => {

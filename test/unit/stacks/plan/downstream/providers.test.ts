@@ -77,6 +77,22 @@ describe("the providers of Cluster API", () => {
     ]);
   });
 
+  it("do not take a site that first gets Talos 1.14 for an older one", () => {
+    const state = stateWith([{ tags: ["v1.14.1-abc"] }], { downstream: {}, clusterApiProviders: {} });
+    assert.deepEqual(formsOf(plan(newer, { delivery: "git" }, state)), ["v1.13"]);
+  });
+
+  it("keep the older core for a deployed downstream cluster that needs it", () => {
+    plan();
+    const site = structuredClone(readStackFiles(folder));
+    const { releases } = site.shared;
+    const versions = { talos: "v1.12.12", kubernetes: "1.30.14", cilium: "1.18.4", gatewayApi: undefined };
+    releases.old = { ...releases.stable, ...versions };
+    site.clusters.x.downstream.clusters.media.release = "old";
+    const { addons } = planCluster("x", site, stateWith([], { addons: [{ name: "cluster-api-operator" }] }));
+    assert.equal(providerVersions(addons)["cluster-api"], "v1.12.10");
+  });
+
   it("get their versions from the release, with its range of Kubernetes", () => {
     const withCore = (version: string) =>
       plan({ kubernetes: "1.37.4", charts: { "cluster-api": version } }, {}, stateWith([]));
