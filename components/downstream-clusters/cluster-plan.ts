@@ -45,8 +45,8 @@ export interface DownstreamPlan {
   tenant?: KubernetesObject;
   /** True if a tenant applies that object. @default false */
   isByTenant?: true;
-  /** True if `up` never replaces its control planes itself. @default false */
-  isLeftToProvider?: true;
+  /** When `up` leaves its control planes to their provider. @default only as its `rollout` allows */
+  leftToProvider?: "always" | "without a route";
 }
 
 /** Content of the namespace of the services that all clusters share. Pulumi always creates the Secrets. */

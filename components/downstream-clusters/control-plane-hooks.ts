@@ -53,10 +53,10 @@ export function controlPlaneHooks(
   const handOvers = new Map<string, Promise<string | undefined>>();
 
   const roll = async (
-    plan: Pick<DownstreamPlan, "name" | "startTimeoutSeconds" | "isLeftToProvider">,
+    plan: Pick<DownstreamPlan, "name" | "startTimeoutSeconds" | "leftToProvider">,
     request: Partial<ControlPlaneRequest>,
   ): Promise<boolean> => {
-    if (!management || plan.isLeftToProvider) return true;
+    if (!management || plan.leftToProvider === "always") return true;
     const { cluster, snapshots } = management;
     const rollout = downstreamRollout(settings.policy, plan.name);
     const store = async () => {
@@ -66,7 +66,7 @@ export function controlPlaneHooks(
     const place = { snapshotFolder: join(snapshots.folder, stack, plan.name), store };
     const { allowDataLoss, trustedVolumeDrivers } = { ...settings, ...rollout };
     const limits = { rollout, startTimeoutSeconds: plan.startTimeoutSeconds, allowDataLoss, trustedVolumeDrivers };
-    const all = { ...place, ...limits, log, progress, ...request };
+    const all = { ...place, ...limits, isOptional: plan.leftToProvider !== undefined, log, progress, ...request };
     const access = await whenKnown(kubeconfig);
     const hints = { name: `${stack}/${plan.name}`, hasArguments: false };
     return aboutStack(hints, () => rollWith(access, cluster.talos, plan.name, all));

@@ -62,11 +62,18 @@ export function getsControlPlane(
     const old = before.find(({ kind, metadata }) => kind === next.kind && metadata?.name === next.metadata?.name);
     return old && tenant && replacedOfTenants(old, next, [tenant]).some(({ controlPlanes }) => controlPlanes);
   });
-  const old = own.find(({ kind }) => kind === "TalosControlPlane" || kind === "TenantCluster");
+  const old = ownerIn(own, name);
   if (isRecomposed || !old) return isRecomposed;
   const next: Inputs = tenant && old.kind === tenant.kind ? tenant : controlPlaneOf(cluster);
   const count = ({ spec }: Inputs) => Number(spec?.replicas ?? spec?.controlPlanes);
   if (countsFurther && count(next) > count(old)) return true;
   const spec = old.kind === "TenantCluster" ? old.spec : withoutDefaults(old.spec, next.spec);
   return old.kind === next.kind && replacedBy({ ...old, spec }, next).controlPlanes !== undefined;
+}
+
+export function ownerIn(objects: readonly Inputs[], cluster: string): Inputs | undefined {
+  return objects.find(
+    ({ kind, metadata }) =>
+      metadata?.namespace === cluster && (kind === "TalosControlPlane" || kind === "TenantCluster"),
+  );
 }

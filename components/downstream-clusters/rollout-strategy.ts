@@ -9,8 +9,8 @@ import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { waitsForUp } from "../../operations/downstream/control-planes.ts";
-import { planDownstreamCluster } from "./cluster-plan.ts";
-import { controlPlaneOf, getsControlPlane, type Planned } from "./misnamed-control-planes.ts";
+import { type DownstreamPlan, planDownstreamCluster } from "./cluster-plan.ts";
+import { controlPlaneOf, getsControlPlane, ownerIn, type Planned } from "./misnamed-control-planes.ts";
 import type { Inputs } from "./new-machines.ts";
 
 const setting = "downstream.controlPlaneUpdates";
@@ -49,6 +49,15 @@ export function withStrategy(
   return { ...cluster, waitsForUp: chosen ? chosen === "up" : !isKept() };
 }
 
+/** Up to Orrery 1.3, `up` needed no route to the Talos API of machines on Harvester. */
+export function providerFallback(
+  { config }: DownstreamCluster,
+  { controlPlaneUpdates: chosen }: DownstreamConfig,
+): Pick<DownstreamPlan, "leftToProvider"> {
+  if (config.infrastructure !== "harvester" || chosen === "up") return {};
+  return { leftToProvider: chosen ? "always" : "without a route" };
+}
+
 /** Returns the clusters in which a commit would make the provider delete a control plane that etcd can need. */
 export function uncheckedDeletionProblems(before: readonly Inputs[], { clusters, interfaces }: Planned): Problem[] {
   return clusters.flatMap((cluster) => {
@@ -77,11 +86,4 @@ export function waitingClusters(before: readonly Inputs[], { clusters, interface
     .filter((cluster) => ownerIn(before, cluster.name) && waitsForUp(controlPlaneOf(cluster).spec))
     .filter((cluster) => getsControlPlane(cluster, before, interfaces, false))
     .map(({ name }) => name);
-}
-
-function ownerIn(objects: readonly Inputs[], cluster: string): Inputs | undefined {
-  return objects.find(
-    ({ kind, metadata }) =>
-      metadata?.namespace === cluster && (kind === "TalosControlPlane" || kind === "TenantCluster"),
-  );
 }

@@ -50,6 +50,8 @@ export interface ControlPlaneRequest extends Pick<StepOptions, "log" | "progress
   planned?: readonly KubernetesObject[];
   /** Names of machines that are replaced even if they match. @default none */
   replace?: readonly string[];
+  /** Whether the provider takes over if this computer reaches no machine, whatever `rollout` says. @default false */
+  isOptional?: boolean;
   snapshotFolder: string;
   /** Bucket for a second copy of the snapshot. @default none */
   store?: SnapshotPlace["store"];
@@ -123,13 +125,14 @@ class Rollout {
 
   /** If Cluster API reaches the machines and this computer does not, only the provider can replace them. */
   private async isLeftToProvider(machines: ControlPlane[]): Promise<boolean> {
-    if (isHeld(this.owner) || !machines.every(({ ready }) => ready)) return false;
+    const { isOptional } = this.request;
+    if (isHeld(this.owner) || !(isOptional || machines.every(({ ready }) => ready))) return false;
     if (await this.steps.reaches(machines)) return false;
     const reason = "this computer does not reach the port 50000 of the control planes";
     const unchecked = "without a snapshot and without the health gate";
     if (waitsForUp(this.wanted))
       throw new Error(`${reason} (with \`downstream.controlPlaneUpdates: provider\`, it replaces them ${unchecked})`);
-    if (this.options.requireReady)
+    if (this.options.requireReady && !isOptional)
       throw new Error(`${reason} (with \`rollout.requireReady: false\`, their provider replaces them ${unchecked})`);
     this.options.log(`warning: ${reason} of ${this.cluster}, so their provider replaces them ${unchecked}`);
     return true;

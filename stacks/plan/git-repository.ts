@@ -5,9 +5,15 @@ import { fluxNamespace, fluxNamespaceName, fluxObjects, fluxRelease } from "../.
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { type RepositoryFolders, repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
-import { clusterObjects, sharedObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import {
+  clusterObjects,
+  type DownstreamPlan,
+  sharedObjects,
+} from "../../components/downstream-clusters/cluster-plan.ts";
+import { controlPlaneOf } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { waitsForUp } from "../../operations/downstream/control-planes.ts";
 import type { Downstream } from "./downstream/downstream.ts";
 
 export interface RepositoryPart {
@@ -80,9 +86,13 @@ function lastObject(path: string, cluster: string, namespace: string): [string, 
  */
 function downstreamFiles(folder: string, downstream: Downstream | undefined): [string, KubernetesObject[]][] {
   if (downstream?.delivery !== "git") return [];
+  const hasTenants = downstream.clusters.some(({ tenant }) => tenant);
+  // Workers that wait for `up` are not healthy. Before the last wave, they would hold back later commits, such as a revert.
+  const waveOf = (plan: DownstreamPlan): number =>
+    plan.tenant || (hasTenants && waitsForUp(controlPlaneOf(plan).spec)) ? 1001 : 1000;
   const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [
     `${folder}/${plan.name}.yaml`,
-    clusterObjects(plan).map((object) => inOrder(object, plan.tenant !== undefined)),
+    clusterObjects(plan).map((object) => inOrder(object, waveOf(plan), plan.tenant !== undefined)),
   ]);
   return [...clusters, [`${folder}/platform.yaml`, sharedObjects(downstream).map((object) => inWave(object, 1000))]];
 }
@@ -91,8 +101,8 @@ function downstreamFiles(folder: string, downstream: Downstream | undefined): [s
  * Clusters come after the platform, and a TenantCluster after its definition. Objects that wait for a cluster must not
  * be in an earlier wave. Argo CD prunes in reverse, so the credentials in a namespace outlive the machines.
  */
-function inOrder(object: KubernetesObject, isTenant: boolean): KubernetesObject {
-  if (object.kind !== "Namespace") return inWave(object, isTenant ? 1001 : 1000);
+function inOrder(object: KubernetesObject, wave: number, isTenant: boolean): KubernetesObject {
+  if (object.kind !== "Namespace") return inWave(object, wave);
   if (!isTenant) return inWave(object, 999);
   // A TenantCluster that is pruned in the background does not wait for its machines.
   return annotated(inWave(object, 999, "Prune=false"), { "argocd.argoproj.io/compare-options": "IgnoreExtraneous" });

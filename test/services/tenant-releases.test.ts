@@ -1,18 +1,18 @@
-/** The rules of a TenantCluster for releases. Needs etcd, kube-apiserver and kubectl. */
+/** The rules of a TenantCluster for releases and control planes. Needs etcd, kube-apiserver and kubectl. */
 import assert from "node:assert/strict";
 import { platformApiVersion } from "../../components/downstream-clusters/crossplane/definition.ts";
 import { tenantClusterDefinition } from "../../components/downstream-clusters/crossplane/tenant-cluster.ts";
 import type { Yaml } from "../../lab/talos/interface.ts";
 import { eventually, Servers } from "./servers.ts";
 
-describe("a TenantCluster with a release of the platform metal", () => {
+describe("a TenantCluster", () => {
   const servers = new Servers();
   before(() => servers.startKubernetes());
   after(() => servers.stop());
 
   /** Does the work of Crossplane. */
   function define(metal: string[]): void {
-    const { metadata, spec }: Yaml = tenantClusterDefinition(["stable", "bare"], "stable", metal);
+    const { metadata, spec }: Yaml = tenantClusterDefinition(["stable", "bare"], "stable", metal, [2]);
     const versions = spec.versions.map(({ name, schema }: Yaml) => ({ name, schema, served: true, storage: true }));
     const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
     servers.apply({ ...type, metadata, spec: { ...spec, versions } });
@@ -26,7 +26,7 @@ describe("a TenantCluster with a release of the platform metal", () => {
       spec: { id: 1, ...spec },
     });
 
-  it("is refused on Proxmox VE, unless it already has that release", async () => {
+  it("is refused with the platform metal on Proxmox VE, unless it already has that release", async () => {
     define([]);
     await eventually(() => request("old", { release: "bare" }));
     define(["bare"]);
@@ -35,5 +35,11 @@ describe("a TenantCluster with a release of the platform metal", () => {
     request("other", { release: "bare", infrastructure: "harvester" });
     request("usual", {});
     assert.throws(() => request("usual", { release: "bare" }), /platform metal/);
+  });
+
+  it("only gets fewer control planes if its ID is exempt", () => {
+    request("usual", { controlPlanes: 3 });
+    assert.throws(() => request("usual", {}), /controlPlanes cannot decrease/);
+    for (const controlPlanes of [3, 1]) request("exempt", { id: 2, controlPlanes });
   });
 });

@@ -69,15 +69,26 @@ function platformRule(metal: readonly string[]): object {
   };
 }
 
+/** The provider deletes surplus control planes at once, even if they fail to leave etcd. */
+function countRule(exempt: readonly number[]): object {
+  return {
+    rule: ["self.controlPlanes >= oldSelf.controlPlanes", ...exempt.map((id) => `self.id == ${id}`)].join(" || "),
+    message: "controlPlanes cannot decrease, because that can lose the cluster; ask your administrator",
+  };
+}
+
 /**
  * Creates the definition of `TenantCluster`, with the same limits as the stack file.
  * @param metal the releases with the platform metal
+ * @param shrinkable IDs of the clusters that can get fewer control planes. @default all
  */
 export function tenantClusterDefinition(
   releases: readonly string[],
   usual: string,
   metal: readonly string[] = [],
+  shrinkable?: readonly number[],
 ): KubernetesObject {
+  const rules = [...(metal.length > 0 ? [platformRule(metal)] : []), ...(shrinkable ? [countRule(shrinkable)] : [])];
   const integer = (description: string, minimum: number, standard?: number, maximum?: number) => ({
     type: "integer",
     description,
@@ -117,7 +128,7 @@ export function tenantClusterDefinition(
   const spec = {
     type: "object",
     required: ["id"],
-    ...(metal.length > 0 ? { "x-kubernetes-validations": [platformRule(metal)] } : {}),
+    ...(rules.length > 0 ? { "x-kubernetes-validations": rules } : {}),
     properties: {
       id: { ...integer("Number of the cluster. Its addresses are derived from it.", 1, undefined, 14), ...fixed },
       infrastructure: { type: "string", enum: [...infrastructures], default: "proxmox", ...fixed },

@@ -26,6 +26,7 @@ import type { Inputs } from "../../../components/downstream-clusters/new-machine
 import { reservedNameProblems } from "../../../components/downstream-clusters/reserved-names.ts";
 import {
   hasOtherWriters,
+  providerFallback,
   providerWarning,
   withStrategy,
 } from "../../../components/downstream-clusters/rollout-strategy.ts";
@@ -227,9 +228,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
           ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),
           ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
           ...(args.config.createdBy === "tenant" ? { isByTenant: true as const } : {}),
-          ...(args.config.infrastructure === "harvester" && downstream.controlPlaneUpdates === "provider"
-            ? { isLeftToProvider: true as const }
-            : {}),
+          ...providerFallback(args, downstream),
         };
       }),
       services: services.shared,
@@ -381,10 +380,15 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   const isUnfit = own && (waitingExtensions(own).length > 0 || ignoresConfiguration(base.config.infrastructure, own));
   const usual = isUnfit ? base.releaseName : config.release;
   const metal = Object.keys(releases).filter((name) => ignoresConfiguration("proxmox", shared.releases[name]));
+  const applied = Object.values(downstream.clusters).flatMap((each) =>
+    downstream.delivery === "direct" && each.createdBy !== "tenant" && apiOf(each, downstream) === "tenant-cluster"
+      ? each.id
+      : [],
+  );
   const applications = applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain);
   return [
     ...crossplaneAccess(),
-    tenantClusterDefinition(Object.keys(releases), usual, metal),
+    tenantClusterDefinition(Object.keys(releases), usual, metal, base.waitsForUp ? applied : undefined),
     tenantClusterComposition(base, releases, blocks, {
       hosts: placeOf(downstream, shared).hosts,
       storages: machineStorages(downstream, shared),

@@ -7,6 +7,7 @@ import {
   waitingClusters,
 } from "../../../../components/downstream-clusters/rollout-strategy.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { managementSite } from "../../guards/management-site.ts";
 
@@ -67,3 +68,32 @@ for (const writeAs of ["cluster-api", "tenant-cluster"]) {
     });
   });
 }
+
+describe("control planes that wait for `up`, next to a TenantCluster", () => {
+  const clusters = {
+    media: { id: 1 },
+    games: { id: 2, writeAs: "tenant-cluster" },
+    lab: { id: 3, createdBy: "tenant" },
+  };
+  const plan = (settings: object) => planCluster("sol", managementSite({ crossplane: true, clusters, ...settings }));
+
+  it("only become fewer if Pulumi applies them", () => {
+    const rule = (settings: object) =>
+      /oldSelf\.controlPlanes([^"]*)/.exec(JSON.stringify(plan(settings).downstream?.interfaces))?.[1];
+    assert.deepEqual([{}, { delivery: "git" }, { controlPlaneUpdates: "provider" }].map(rule), [
+      " || self.id == 2",
+      "",
+      undefined,
+    ]);
+  });
+
+  it("hold back no wave of Argo CD", () => {
+    const waves = (controlPlaneUpdates: string) => {
+      const { facts, addons, downstream } = plan({ delivery: "git", controlPlaneUpdates });
+      const files = Object.entries(repositoryPart(facts, addons, downstream).files);
+      const [, text = ""] = files.find(([path]) => path.endsWith("/media.yaml")) ?? [];
+      return [...new Set(text.match(/(?<=sync-wave: .)\d+/g))];
+    };
+    assert.deepEqual(["up", "provider"].map(waves), [["1001"], ["1000"]]);
+  });
+});
