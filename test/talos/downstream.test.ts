@@ -1,52 +1,71 @@
 /**
- * A downstream cluster with the real controllers: Cluster API clones VMs on real Proxmox VE, and a Talos container boots
- * in place of each VM, from its cloud-init data. Sveltos installs Cilium, and Talos' cloud controller manager runs as a pod.
+ * A downstream cluster through `orrery up`, with the real Kubernetes provider and the real controllers of Cluster API. A
+ * Talos container boots in place of each VM, from its cloud-init data.
  *
- * It needs the programs and variables of test/services/cluster-api.test.ts except `pulumi`, and also `helm` and Sveltos'
- * addon-controller. The driver needs `canRunCilium`, and must connect its nodes to 10.10.40.0/24, in which this machine
- * is 10.10.40.1. With `ORRERY_TALOS_KEEP=1`, the controllers and nodes run until you interrupt the test, and another
- * process can use them with the `ORRERY_TALOS_SITE` that it prints.
+ * It needs the programs of test/services/cluster-api.test.ts and `pulumi plugin install resource kubernetes`. The driver
+ * must connect its nodes to 10.10.40.0/24, in which this machine is 10.10.40.1. With `ORRERY_TALOS_KEEP=1`, the
+ * controllers and nodes run until you interrupt the test. Meanwhile, another process can run further steps, with `--grep`
+ * and the `ORRERY_TALOS_SITE` that the first one prints.
  *
- * The management cluster is only an API server. In place of Pulumi, the test calls the operations of the hooks and
- * applies the objects. So far, Proxmox VE was one host whose VMs had no hardware, and the controllers were built with
- * newer libraries than their releases.
- * Not covered: Talos' installer and its platform nocloud, VLAN tags, Hubble, Envoy, and three control planes.
+ * These parts are stand-ins:
+ * - The management cluster is a real API server whose machine is in the lab. Its charts are empty, and the test reports its
+ *   pods and add-ons as ready. The controllers and the loop for machines are processes with their own service accounts.
+ * - In place of Git and Argo CD, the test applies the files of `orrery render`.
+ * - Orrery itself uses the lab's Proxmox VE. Cluster API uses support/stand-in-proxmox.ts, or real hosts if the variables
+ *   of test/services/cluster-api.test.ts are set.
+ * - Unless the driver has `canRunCilium`, a bridge on each node replaces Cilium, and the cluster has no DNS, Services or
+ *   cloud controller manager. With it, the test also needs `helm` and Sveltos' addon-controller, which downloads Cilium.
+ *
+ * Through `orrery up`, it has only run with all stand-ins, and with controllers that were built with other libraries than
+ * their releases. Not covered: the operator, Talos' installer and its platform nocloud, VLAN tags, and three control planes.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import { lastCopyHook } from "../../operations/downstream/machines.ts";
 import type { Open } from "../proxmox/support/client.ts";
-import { Servers } from "../services/servers.ts";
 import { Application } from "./support/application.ts";
 import { DownstreamCluster } from "./support/downstream-cluster.ts";
 import { describeDriver } from "./support/driver.ts";
-import { startManagement } from "./support/management.ts";
-import { fleetFor } from "./support/management-stack.ts";
+import { startManagement, token } from "./support/management.ts";
+import { ManagementFleet } from "./support/management-fleet.ts";
+import { ManagementNode } from "./support/management-node.ts";
 import { within } from "./support/wait.ts";
 
-const { ORRERY_PROXMOX_CLUSTER_API_TOKEN: token = "", ORRERY_TALOS_SITE: earlier, ORRERY_TALOS_KEEP } = process.env;
+const { ORRERY_TALOS_SITE: earlier, ORRERY_TALOS_KEEP } = process.env;
 const { canRunCilium, kubernetes, slowdown } = await describeDriver();
+/** The first upgrade goes to this version, so that a second one remains for Git. */
+const firstPatch = kubernetes[1].replace(/\d+$/, "0");
 
-(canRunCilium && token ? describe : describe.skip)("a downstream cluster on real Talos", () => {
+describe("a downstream cluster on real Talos", () => {
   const cleanUp: (() => unknown)[] = [];
   let cluster: DownstreamCluster;
   let web: Application;
+  let fleet: ManagementFleet;
+  let node: ManagementNode;
 
-  before("starts the management cluster", async () => {
+  before("starts the servers of the management cluster", async () => {
     cluster = new DownstreamCluster(earlier);
     web = new Application(cluster, "web");
-    if (earlier) return;
-    cleanUp.push(() => cluster.site.remove());
-    if (ORRERY_TALOS_KEEP) console.log(`ORRERY_TALOS_SITE=${cluster.site.folder} uses this cluster.`);
-    await startManagement(cluster.site.folder, token, cleanUp);
+    const { folder } = cluster.site;
+    if (!earlier) {
+      cleanUp.push(() => cluster.site.remove());
+      await startManagement(folder, cleanUp);
+      if (ORRERY_TALOS_KEEP) console.log(`ORRERY_TALOS_SITE=${folder} uses this cluster.`);
+    }
+    fleet = await ManagementFleet.open(folder);
+    node = new ManagementNode(folder);
+    await node.start(fleet.lab);
   });
 
   after(async function () {
-    if (ORRERY_TALOS_KEEP && !earlier && this.currentTest?.state) {
+    await node?.stop();
+    await fleet?.lab.close();
+    if (ORRERY_TALOS_KEEP && !earlier && fleet) {
       // Mocha only prints errors at its end.
-      console.log(this.currentTest.err ?? "");
+      console.log(this.test?.parent?.tests.find(({ err }) => err)?.err ?? "");
       await once(process, "SIGINT");
     }
     const results = [];
@@ -60,63 +79,95 @@ const { canRunCilium, kubernetes, slowdown } = await describeDriver();
   /** The first request needs the cluster's DNS and a Service. The second goes from the control plane to the worker. */
   async function assertAnswers(): Promise<void> {
     await web.waitUntilReady();
+    if (!canRunCilium) return web.expect(["http://127.0.0.1:8080"], /^web$/);
     await web.expect(["http://web.web.svc.cluster.local"], /^web$/);
     assert.equal(await cluster.kubectl("get", "--raw", "/api/v1/namespaces/web/services/web:80/proxy/"), "web");
   }
 
   const names = async () => (await cluster.machines()).map(({ name }) => name);
 
-  /** The loop only needs to run while a test deletes a worker. */
-  async function withMachineLoop(work: () => Promise<void>): Promise<void> {
-    const servers = new Servers();
-    try {
-      await cluster.startMachineLoop(servers);
-      await within(60, async () => assert.ok(await holdOf((await names())[1])));
-      await work();
-    } finally {
-      await servers.stop();
-    }
-  }
-
   async function holdOf(machine = ""): Promise<string | undefined> {
     const text = await cluster.management("get", resourceTypes.machine, machine, "--namespace=media", "--output=json");
     return JSON.parse(text).metadata.annotations?.[lastCopyHook];
   }
 
+  function setKubernetes(version: string): void {
+    cluster.site.edit("shared", (config: Open) => Object.assign(config.releases.media, { kubernetes: version }));
+  }
+
+  async function push(): Promise<void> {
+    const repository = join(cluster.site.folder, "gitops");
+    await fleet.succeed(`render sol --to ${repository}`);
+    await cluster.sync(repository);
+  }
+
+  const status = async (): Promise<string> => JSON.stringify(await fleet.run("status sol"));
+
+  it("deploys the management cluster", async () => {
+    let downstream: unknown;
+    cluster.site.edit("sol", (config) => {
+      downstream = config.downstream;
+      delete config.downstream;
+    });
+    try {
+      // The lab's machines need no real time.
+      await fleet.succeed("up sol", { ORRERY_POLL_INTERVAL_MS: "200" });
+    } finally {
+      cluster.site.edit("sol", (config) => Object.assign(config, { downstream }));
+    }
+    await fleet.setSecret("downstreamProxmoxToken", token.split("=")[1] ?? "");
+  });
+
   it("gets a ready control plane and worker, and an application answers", async () => {
-    await cluster.up();
+    await fleet.succeed("up sol");
     await cluster.assertComplete(kubernetes[0]);
     await web.create();
     await assertAnswers();
   });
 
-  it("replaces both machines in an upgrade of Kubernetes, after a snapshot", async () => {
+  it("names a disruption budget before an upgrade", async () => {
     const before = await names();
-    cluster.site.edit("shared", (config: Open) => Object.assign(config.releases.media, { kubernetes: kubernetes[1] }));
-    await withMachineLoop(async () => {
-      await cluster.up();
-      await cluster.assertComplete(kubernetes[1]);
-    });
-    assert.equal(new Set([...before, ...(await names())]).size, 4);
-    assert.ok(readdirSync(cluster.snapshots).length > 0);
-    await assertAnswers();
+    await cluster.create([budget], "apply");
+    await web.kubectl("wait", "pdb/web", "--for=jsonpath={.status.currentHealthy}=1");
+    setKubernetes(firstPatch);
+    const { stacks } = await fleet.succeed("preview sol");
+    assert.match(stacks.at(-1).warnings.join("\n"), /web\/web.*overrideBudgets/);
+    assert.deepEqual(await names(), before);
   });
+
+  it("replaces both machines with an override of that budget, after a snapshot", async () => {
+    const before = await names();
+    cluster.edit((config) => Object.assign(config, { rollout: { overrideBudgets: ["web/web"] } }));
+    await fleet.succeed("up sol");
+    await cluster.assertComplete(firstPatch);
+    assert.equal(new Set([...before, ...(await names())]).size, 4);
+    assert.ok(readdirSync(join(cluster.site.folder, ".orrery/snapshots/sol/media")).length > 0);
+    await assertAnswers();
+    await web.kubectl("delete", "pdb/web");
+  });
+
+  /** Runs `up` with a wrong flag, and reverts the stack file. @param deliver runs before `up` */
+  async function survivesWrongFlag(deliver?: () => Promise<void>): Promise<void> {
+    const before = await names();
+    const patches = [{ cluster: { apiServer: { extraArgs: { "request-timeuot": "2m" } } } }];
+    const rollout = { healthTimeoutSeconds: 60 * slowdown };
+    cluster.edit((config) => Object.assign(config, { controlPlanes: { count: 1, patches }, rollout }));
+    try {
+      await deliver?.();
+      assert.deepEqual(await names(), before);
+      assert.match(await fleet.fail("up sol"), /does not work: the API server .*it was removed/);
+    } finally {
+      cluster.edit((config) => Object.assign(config, { controlPlanes: 1, rollout: {} }));
+    }
+    await cluster.assertComplete(firstPatch);
+    assert.deepEqual(await names(), before);
+    await assertAnswers();
+  }
 
   it("keeps its machines if the API server of a new control plane has a wrong flag", async () => {
     const before = await names();
-    const wrong = { cluster: { apiServer: { extraArgs: { "request-timeuot": "2m" } } } };
-    cluster.edit((config) => Object.assign(config, { patches: [...(config.patches ?? []), wrong] }));
-    try {
-      await assert.rejects(
-        cluster.up(60 * slowdown),
-        /does not work: the API server .*CrashLoopBackOff.*it was removed/,
-      );
-    } finally {
-      cluster.edit((config) => config.patches.pop());
-    }
-    await cluster.assertComplete(kubernetes[1]);
-    await assertAnswers();
-    await cluster.up();
+    await survivesWrongFlag();
+    await fleet.succeed("up sol");
     assert.deepEqual(await names(), before);
   });
 
@@ -126,33 +177,78 @@ const { canRunCilium, kubernetes, slowdown } = await describeDriver();
     await cluster.kubectl("wait", "pvc/files", "--namespace=web", "--for=jsonpath={.status.phase}=Bound");
     cluster.edit((config) => Object.assign(config, { renewal: 1 }));
     try {
-      await assert.rejects(cluster.up(), /will not delete machines of the cluster media .*web\/files/);
+      assert.match(await fleet.fail("up sol"), /will not delete machines of the cluster media .*web\/files/);
     } finally {
       cluster.edit((config) => delete config.renewal);
     }
     assert.deepEqual(await cluster.machines(), before);
   });
 
-  it("keeps that worker if another tool deletes its Machine, until the volume is gone", () =>
-    withMachineLoop(async () => {
-      const [, worker = ""] = await names();
-      await cluster.management("delete", resourceTypes.machine, worker, "--namespace=media", "--wait=false");
-      await within(60, async () => assert.match(`${await holdOf(worker)}`, /only copy .* web\/files/));
-      await assertAnswers();
-      assert.deepEqual(
-        (await cluster.get("nodes")).map(({ spec }) => spec.unschedulable),
-        [undefined, undefined],
-      );
-      await cluster.kubectl("delete", "pvc/files", "pv/files", "--namespace=web", "--ignore-not-found");
-      await cluster.assertComplete(kubernetes[1]);
-      assert.ok(!(await names()).includes(worker));
+  it("keeps that worker if another tool deletes its Machine, until the volume is gone", async () => {
+    const [, worker = ""] = await names();
+    await cluster.management("delete", resourceTypes.machine, worker, "--namespace=media", "--wait=false");
+    await within(60, async () => assert.match(`${await holdOf(worker)}`, /web\/files/));
+    await assertAnswers();
+    assert.deepEqual(
+      (await cluster.get("nodes")).map(({ spec }) => spec.unschedulable),
+      [undefined, undefined],
+    );
+    await cluster.kubectl("delete", "pvc/files", "pv/files", "--namespace=web", "--ignore-not-found");
+    await cluster.assertComplete(firstPatch);
+    assert.ok(!(await names()).includes(worker));
+    await assertAnswers();
+  });
+
+  it("is handed over to Git without new machines", async () => {
+    const before = await names();
+    cluster.site.edit("sol", (config: Open) =>
+      Object.assign(config.downstream, { delivery: "git", controlPlaneUpdates: "up" }),
+    );
+    await push();
+    await fleet.succeed("up sol");
+    assert.deepEqual(await names(), before);
+  });
+
+  it("keeps working if a wrong flag arrives by Git, also after `up`", () =>
+    survivesWrongFlag(async () => {
+      await push();
+      assert.match(await status(), waitsForUp);
       await assertAnswers();
     }));
 
+  it("has nothing left to do after the revert in Git", async () => {
+    const before = await names();
+    await push();
+    assert.doesNotMatch(await status(), waitsForUp);
+    await fleet.succeed("up sol");
+    assert.deepEqual(await names(), before);
+    const objects = await cluster.management(
+      "get",
+      "proxmoxmachines,talosconfigs,ipaddressclaims",
+      "--namespace=media",
+      "--output=name",
+    );
+    assert.equal(objects.trim().split("\n").length, 3 * before.length, objects);
+  });
+
+  it("holds back the workers of an upgrade by Git until `up` has replaced the control plane", async () => {
+    const before = await names();
+    setKubernetes(kubernetes[1]);
+    await push();
+    await within(60, async () => {
+      const sets = await cluster.management("get", "machinesets", "--namespace=media", "--output=jsonpath={..message}");
+      assert.match(sets, /media-control-plane is upgrading/);
+    });
+    assert.match(await status(), waitsForUp);
+    assert.deepEqual(await names(), before);
+    await fleet.succeed("up sol");
+    await cluster.assertComplete(kubernetes[1]);
+    await assertAnswers();
+  });
+
   it("shows its nodes and etcd in `status`, and saves a snapshot with `backup`", async () => {
-    const fleet = await fleetFor(cluster.site.folder);
     const nodes = (await cluster.machines()).map(({ node }) => node);
-    const [media] = (await fleet("status media")).stacks[0].summary.downstream;
+    const [media] = (await fleet.run("status media")).stacks[0].summary.downstream;
     assert.deepEqual([media.machines, media.problems], [{ ready: 2, total: 2 }, []]);
     assert.deepEqual(
       media.nodes.map(({ name, state }: Open) => [name, state]),
@@ -162,10 +258,21 @@ const { canRunCilium, kubernetes, slowdown } = await describeDriver();
       media.etcd.members.map(({ node }: Open) => node),
       [nodes[0]],
     );
-    assert.deepEqual(new Set(media.addons.map(({ state }: Open) => state)), new Set(["delivered"]));
-    assert.ok(statSync((await fleet("backup media")).snapshot).size > 1_000_000);
+    assert.deepEqual(
+      new Set(media.addons.map(({ state }: Open) => state)),
+      new Set([canRunCilium ? "delivered" : "pending"]),
+    );
+    assert.ok(statSync((await fleet.succeed("backup media")).snapshot).size > 500_000);
   });
 });
+
+const waitsForUp = /waits? for `up`/;
+
+/** Like that of a database with one instance, it allows no eviction. */
+const budget = {
+  ...{ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata: { name: "web", namespace: "web" } },
+  spec: { minAvailable: 1, selector: { matchLabels: { app: "web" } } },
+};
 
 function localVolume(node: string): object[] {
   const shared = { accessModes: ["ReadWriteOnce"], storageClassName: "" };

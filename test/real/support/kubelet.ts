@@ -93,7 +93,7 @@ export async function runPod(api: Api, pod: ApiObject): Promise<void> {
   await api.patch(`${pathOf(pods, pod)}/status`, { status: statusOf(pod) });
 }
 
-function statusOf({ metadata, spec }: ApiObject): Record<string, unknown> {
+export function statusOf({ metadata, spec }: ApiObject): Record<string, unknown> {
   const time = metadata.creationTimestamp;
   const done = spec.restartPolicy !== "Always";
   const state = done

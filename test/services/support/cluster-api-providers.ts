@@ -55,7 +55,14 @@ export async function startProviders(servers: Servers, only?: readonly string[])
     const command = [program, ...args, ...webhooks, `${health}=0`, "--diagnostics-address=0"];
     providers.push({ command, port, account: pod.serviceAccountName ?? "default" });
   }
-  const controllers = ["clusterrole-aggregation", "garbage-collector", "namespace", "serviceaccount"];
+  const controllers = [
+    "clusterrole-aggregation",
+    "garbage-collector",
+    "namespace",
+    "serviceaccount",
+    "deployment",
+    "replicaset",
+  ];
   servers.start([
     ...["kube-controller-manager", `--kubeconfig=${servers.env.KUBECONFIG}`, "--leader-elect=false", "--secure-port=0"],
     `--controllers=${controllers.map((name) => `${name}-controller`).join()}`,

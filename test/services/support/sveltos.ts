@@ -99,11 +99,12 @@ function documents(objects: readonly object[]): string {
   return objects.map((object) => `${JSON.stringify(object)}\n`).join("---\n");
 }
 
-function definitionsFor(objects: readonly KubernetesObject[]): object[] {
-  const custom = objects.filter(({ apiVersion }) => /\..*(?<!k8s\.io)\//.test(apiVersion));
+/** Returns definitions without a schema for the custom resources among objects. */
+export function definitionsFor(objects: readonly KubernetesObject[]): object[] {
+  const custom = objects.filter(({ apiVersion }) => /\..*(?<!\.k8s\.io)\//.test(apiVersion));
   return [...new Map(custom.map((object) => [object.kind, object])).values()].map(({ apiVersion, kind, metadata }) => {
     const [group, name] = apiVersion.split("/");
-    const plural = `${kind.toLowerCase()}s`;
+    const plural = `${kind.toLowerCase().replace(/(?<!a)y$/, "ie")}s`;
     const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
     return {
       apiVersion: "apiextensions.k8s.io/v1",

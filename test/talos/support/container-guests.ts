@@ -1,13 +1,15 @@
 /** Boots a Talos container in place of each VM of Cluster API, from the data in its cloud-init image. */
 import assert from "node:assert/strict";
-import { parseAllDocuments } from "yaml";
+import { type Document, parseAllDocuments } from "yaml";
+import { valueAt } from "../../../config/schema-tree.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { replaced } from "../../services/example.ts";
 import { type Guest, guestOf } from "../../services/support/talos-guests.ts";
-import { driver } from "./driver.ts";
+import { describeDriver, driver } from "./driver.ts";
 import { forContainer } from "./for-container.ts";
+import { localCniPatch } from "./local-cni.ts";
 import { within } from "./wait.ts";
 
 export class ContainerGuests {
@@ -39,8 +41,9 @@ export class ContainerGuests {
     const { hostname, address, link, config } = guest;
     const [schematic = "", talos = ""] = config.machine.install.image.split("/").at(-1).split(":");
     const network = [link.match.macaddress, link.addresses.join(), link.routes[0].via];
-    await driver("start", hostname, ...network, schematic, talos, "cilium");
-    const text = await forContainer(replaced(withProviderId(guest), this.addresses));
+    const { canRunCilium } = await describeDriver();
+    await driver("start", hostname, ...network, schematic, talos, canRunCilium ? "cilium" : "");
+    const text = await forContainer(replaced(configurationOf(guest, canRunCilium), this.addresses));
     await withPrivateFolder(async ({ write }) => {
       const args = ["apply-config", "--insecure", "--nodes", address, "--file", await write("machine.yaml", text)];
       await within(120, async () => {
@@ -51,9 +54,19 @@ export class ContainerGuests {
   }
 }
 
-/** In a VM, the cloud controller manager copies the ID from the metadata of the platform. A container has none. */
-function withProviderId({ userData, metadata }: Guest): string {
+/** Without Cilium, the cloud controller manager cannot run, so nothing would initialize a node or sign its certificate. */
+function useLocalNetwork(config: Document): void {
+  config.deleteIn(["cluster", "externalCloudProvider"]);
+  config.deleteIn(["machine", "kubelet", "extraArgs", "rotate-server-certificates"]);
+  config.setIn(["cluster", "coreDNS"], { disabled: true });
+  config.setIn(["machine", "files"], valueAt(localCniPatch(true), ["machine", "files"]));
+}
+
+function configurationOf({ userData, metadata }: Guest, hasCilium: boolean): string {
   const documents = parseAllDocuments(userData);
-  documents[0]?.setIn(["machine", "kubelet", "extraConfig", "providerID"], metadata["provider-id"]);
+  const config = documents[0] ?? assert.fail();
+  // In a VM, the cloud controller manager copies the ID from the metadata of the platform. A container has none.
+  config.setIn(["machine", "kubelet", "extraConfig", "providerID"], metadata["provider-id"]);
+  if (!hasCilium) useLocalNetwork(config);
   return documents.map((document) => document.toString({ directives: false })).join("---\n");
 }

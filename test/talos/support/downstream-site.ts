@@ -12,6 +12,8 @@ import type { Description } from "./driver.ts";
 /** The default of `downstream.network.gateway`. */
 export const gateway = "10.10.40.1";
 
+const argocd = { settings: { repository: { url: "https://git.example.net/clusters.git" } } };
+
 const cilium = {
   settings: { gatewayApi: false, hubble: false },
   values: { l7Proxy: false, envoy: { enabled: false }, operator: { replicas: 1 } },
@@ -38,7 +40,14 @@ export function writeSite(folder: string, target: Target, driver: Description, p
   const media = { id: 1, release: "media", workers: 1, cores: 2, memoryMiB: 2048, diskGiB: 10, patches };
   const cluster = {
     ...{ id, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} },
-    addons: { "cert-manager": true, "cluster-api-operator": true, sveltos: true },
+    addons: {
+      "cert-manager": { settings: { gatewayApi: false } },
+      "cluster-api-operator": true,
+      sveltos: true,
+      argocd,
+      cilium,
+      "gateway-api": false,
+    },
     downstream: {
       ...{ network: { bridge }, proxmox, kubeRoute: "none", clusters: { media } },
       addons: { cilium, "gateway-api": false, "cert-manager": false, "external-secrets": false },

@@ -1,51 +1,50 @@
-/** A management cluster that is only an API server, with Cluster API and Sveltos as processes. */
+/** The servers of a management cluster: an API server, with Cluster API and Sveltos as processes. */
 import assert from "node:assert/strict";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { secretPlaceholder } from "../../../facts/facts.ts";
+import { stringify } from "yaml";
 import { openRelay } from "../../proxmox/support/relay.ts";
 import { target as findTarget } from "../../proxmox/support/target.ts";
-import { applyAll, named, replaced } from "../../services/example.ts";
+import { named } from "../../services/example.ts";
 import { Servers } from "../../services/servers.ts";
 import { startProviders } from "../../services/support/cluster-api-providers.ts";
 import { localSource } from "../../services/support/controllers.ts";
-import { credentialsOf } from "../../services/support/downstream-objects.ts";
 import { createTemplateByApi, deleteClones, ImageRecorder } from "../../services/support/proxmox-clones.ts";
 import { serveFiles, startSveltos } from "../../services/support/sveltos.ts";
 import { certificate } from "../../unit/machines/proxmox/test-certificate.ts";
 import { ContainerGuests } from "./container-guests.ts";
 import { gateway, planOf, writeSite } from "./downstream-site.ts";
 import { describeDriver } from "./driver.ts";
+import { serveProxmox, standInToken } from "./stand-in-proxmox.ts";
+
+/** The token of Cluster API for Proxmox VE. */
+export const token = process.env.ORRERY_PROXMOX_CLUSTER_API_TOKEN || standInToken;
 
 /**
- * Writes the stack files and the file `kubeconfig` into a folder, and applies what all clusters share.
- * @param token that of Cluster API
+ * Starts the servers, and writes the stack files and the file `kubeconfig` into a folder.
  * @param cleanUp gets functions that delete and stop everything in reverse order, even if the start fails
  */
-export async function startManagement(folder: string, token: string, cleanUp: (() => unknown)[]): Promise<void> {
-  const target = await findTarget();
+export async function startManagement(folder: string, cleanUp: (() => unknown)[]): Promise<void> {
+  const target = await (token === standInToken ? serveProxmox() : findTarget());
+  const driver = await describeDriver();
   const servers = new Servers();
   cleanUp.push(() => servers.stop());
   const recorder = new ImageRecorder(target.api.endpoint, token);
   const relay = await openRelay({ ...target, api: recorder }, async () => {});
   cleanUp.push(relay.close);
-  const [tokenId, secret = ""] = token.split("=");
+  const [tokenId] = token.split("=");
   const pool = process.env.ORRERY_PROXMOX_MACHINE_POOL || "downstream";
-  writeSite(folder, target, await describeDriver(), { url: relay.url, authority: certificate, tokenId, pool });
+  writeSite(folder, target, driver, { url: relay.url, authority: certificate, tokenId, pool });
   const plan = planOf(folder);
   cleanUp.push(await createTemplateByApi(target, plan.downstream.templates[0] ?? assert.fail()));
   cleanUp.push(() => deleteClones(target, token));
 
-  await servers.startKubernetes();
+  writeFileSync(join(folder, "kubeconfig"), await startApi(servers), { mode: 0o600 });
   await startProviders(servers);
-  await startSveltos(servers, named(plan.addons, "sveltos"));
-  const addresses = await serveSources(servers, plan);
-  const shared = [...credentialsOf(plan.media), ...plan.downstream.platform];
-  applyAll(servers, replaced(shared, { ...addresses, [secretPlaceholder]: secret }));
-  copyFileSync(`${servers.env.KUBECONFIG}`, join(folder, "kubeconfig"));
+  if (driver.canRunCilium) await startSveltos(servers, named(plan.addons, "sveltos"));
 
-  const guests = new ContainerGuests(addresses);
+  const guests = new ContainerGuests(driver.canRunCilium ? await serveManifests(servers, plan) : {});
   let isOver = false;
   // Mocha reports an unhandled rejection as a failure of the current test.
   const following = (async () => {
@@ -58,8 +57,23 @@ export async function startManagement(folder: string, token: string, cleanUp: ((
   });
 }
 
-/** Serves the charts and manifests that `ORRERY_TEST_SOURCES` has. Returns their addresses, by the public ones. */
-async function serveSources(servers: Servers, plan: ReturnType<typeof planOf>): Promise<Record<string, string>> {
+/** Returns a kubeconfig with a client certificate, as Talos does. */
+async function startApi(servers: Servers): Promise<string> {
+  const admin = servers.certificate("admin");
+  await servers.startKubernetes([`--client-ca-file=${admin.certificate}`]);
+  servers.kubectl("create clusterrolebinding admin --clusterrole=cluster-admin --user=admin");
+  const encoded = (file: string): string => readFileSync(file, "base64");
+  const cluster = { server: servers.endpoint, "certificate-authority-data": encoded(servers.authority) };
+  const user = { "client-certificate-data": encoded(admin.certificate), "client-key-data": encoded(admin.key) };
+  const name = "admin@sol";
+  return stringify({
+    ...{ apiVersion: "v1", kind: "Config", clusters: [{ name: "sol", cluster }], users: [{ name, user }] },
+    ...{ contexts: [{ name, context: { cluster: "sol", user: name } }], "current-context": name },
+  });
+}
+
+/** Serves the manifests for Talos that `ORRERY_TEST_SOURCES` has. Returns their addresses, by the public ones. */
+async function serveManifests(servers: Servers, plan: ReturnType<typeof planOf>): Promise<Record<string, string>> {
   const { folder, address } = await serveFiles(servers, gateway);
   const addresses: Record<string, string> = {};
   for (const url of JSON.stringify(plan.media.steps).match(/https:[\w/.-]+\.yml/g) ?? []) {
@@ -68,12 +82,5 @@ async function serveSources(servers: Servers, plan: ReturnType<typeof planOf>): 
     copyFileSync(source, join(folder, basename(url)));
     addresses[url] = `${address}/${basename(url)}`;
   }
-  for (const { chart } of Object.values(plan.downstream.addons).flat()) {
-    const source = chart && localSource(chart.name);
-    if (!source) continue;
-    servers.run(["helm", "package", source, "--destination", folder]);
-    addresses[chart.repository] = address;
-  }
-  servers.run(["helm", "repo", "index", folder]);
   return addresses;
 }
