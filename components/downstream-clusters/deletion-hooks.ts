@@ -29,6 +29,7 @@ import { type LookArgs, machinesHook } from "./machines-hook.ts";
 import { type SecondClusterArgs, secondClusterHook } from "./second-cluster.ts";
 import { StepInputs } from "./step-inputs.ts";
 import { takenBackHook } from "./taken-back.ts";
+import { workerHooks } from "./worker-hooks.ts";
 
 /** Hooks by type of object. `machines` are objects that define machines; `secret` are the credentials of a cluster. */
 export type RemovalHooks = ClusterHooks &
@@ -63,6 +64,8 @@ export function removalHooks(
   const guard = machinesHook(name, args, inputs);
   const beforeMachines = [guard, before];
   const ofMachines = { beforeCreate: beforeMachines, beforeUpdate: beforeMachines };
+  const workers = workerHooks(name, args);
+  const ofOwners = { ...ofMachines, afterUpdate: [workers.after] };
   const hooks = clusterHooks(name, { planned: downstream ?? nothing, first: keep, kubeconfig, deployed, deletion });
   const takenBack = takenBackHook(name, {
     objects: downstream?.delivery === "direct" ? repositoryObjects(downstream) : [],
@@ -85,12 +88,12 @@ export function removalHooks(
     );
   return {
     cluster: guarded({ ...hooks.cluster, beforeCreate: [second, ...(hooks.cluster.beforeCreate ?? [])] }),
-    tenant: guarded({ ...hooks.tenant, ...ofMachines, beforeCreate: [second, ...beforeMachines] }),
+    tenant: guarded({ ...hooks.tenant, ...ofOwners, beforeCreate: [second, ...beforeMachines] }),
     definition: guarded(hooks.definition),
     object: guarded({ beforeDelete: [keep] }),
-    machines: guarded({ beforeDelete: [keep, guard], ...ofMachines }),
+    machines: guarded({ beforeDelete: [keep, guard], ...ofOwners }),
     replace: ofMachines,
-    finish: { beforeCreate: [finish], beforeUpdate: [finish, snapshot] },
+    finish: { beforeCreate: [finish], beforeUpdate: [finish, workers.finish, snapshot] },
     namespace: { beforeCreate: [whole, live.namespace], beforeDelete: [refuseFull] },
     secret: {
       beforeCreate: [live.inside, second],

@@ -3,7 +3,7 @@ import type { KubernetesObject } from "../../facts/facts.ts";
 import { settledMark } from "./crossplane/tenant-cluster.ts";
 
 /** Timeout for all machines of a cluster, which install, start and upgrade one at a time. */
-const timeoutSeconds = 3600;
+export const timeoutSeconds = 3600;
 
 /**
  * Adds annotations that make Pulumi's provider wait for an object. It ignores a status that belongs to a previous

@@ -139,8 +139,11 @@ describe("a downstream cluster on real Talos", () => {
     const before = await names();
     cluster.edit((config) => Object.assign(config, { rollout: { overrideBudgets: ["web/web"] } }));
     await fleet.succeed("up sol");
+    assert.deepEqual(
+      (await names()).map((name) => before.includes(name)),
+      [false, false],
+    );
     await cluster.assertComplete(firstPatch);
-    assert.equal(new Set([...before, ...(await names())]).size, 4);
     assert.ok(readdirSync(join(cluster.site.folder, ".orrery/snapshots/sol/media")).length > 0);
     await assertAnswers();
     await web.kubectl("delete", "pdb/web");

@@ -1,0 +1,47 @@
+/** Makes `up` wait until changed workers have been replaced. The wait of Pulumi's provider can end before that begins. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { aboutStack } from "../../config/hint-context.ts";
+import { withKubectl } from "../../operations/clients/kubectl.ts";
+import { reportMachines } from "../../operations/downstream/machine-progress.ts";
+import { waitForWorkers } from "../../operations/downstream/worker-rollout.ts";
+import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { statusLog } from "../../operations/hooks/status-log.ts";
+import type { DeletionArgs } from "./cluster-deletion.ts";
+import type { LookArgs } from "./machines-hook.ts";
+import type { Inputs } from "./new-machines.ts";
+import { timeoutSeconds } from "./readiness.ts";
+
+/**
+ * `after` follows the update of an object, whose step already shows the machines. `finish` belongs to the last step: after
+ * a failed or interrupted wait, the object has no further update.
+ */
+export function workerHooks(
+  name: string,
+  { downstream, kubeconfig, component, wait }: DeletionArgs & LookArgs,
+): Record<"after" | "finish", pulumi.ResourceHook> {
+  const applied = wait && downstream?.delivery === "direct" ? downstream.clusters : [];
+  const plans = applied.filter(({ isByTenant, isParked }) => !isByTenant && !isParked);
+  const [warn, progress, stack] = [hookLog("warn"), statusLog(component), pulumi.getStack()];
+  const waitIn = async (cluster: string, deployment?: string): Promise<void> =>
+    withKubectl(await whenKnown(kubeconfig), "cannot finish the rollout", (kubectl) =>
+      waitForWorkers(kubectl, cluster, timeoutSeconds, deployment),
+    );
+
+  const after = resourceHook(`${name}-await-workers`, async ({ newInputs }) => {
+    const { kind, metadata }: Inputs = newInputs ?? {};
+    const plan = plans.find((each) => each.name === metadata?.namespace);
+    if (plan && kind === "MachineDeployment") await waitIn(plan.name, metadata?.name);
+    if (plan && kind === "TenantCluster") await waitIn(plan.name);
+  });
+  const finish = resourceHook(`${name}-finish-workers`, async () => {
+    const waits = plans.map(async ({ name: cluster, drains }) => {
+      const access = await whenKnown(kubeconfig);
+      const work = waitIn(cluster);
+      const report = (): Promise<void> => reportMachines(access, cluster, work, progress, undefined, warn, drains);
+      await Promise.all([work, aboutStack({ name: `${stack}/${cluster}`, hasArguments: false }, report)]);
+    });
+    await Promise.all(waits);
+  });
+  return { after, finish };
+}
