@@ -12,10 +12,10 @@ import type { EngineStack } from "../engine/engine.ts";
 import { type ExportedState, resourcesOf, without } from "../state/format.ts";
 
 export function managedByGitIn(state: ExportedState, plan: Pick<ClusterPlan, "addons" | "downstream">): string[] {
-  const owned = new Set(ownedBy(plan).map(objectId));
+  const owned = new Set(ownedBy(plan).map(idOf));
   if (owned.size === 0) return [];
   return resourcesOf(state)
-    .filter(({ type, inputs }) => isOfFamily(type, "kubernetes") && isObject(inputs) && owned.has(objectId(inputs)))
+    .filter(({ type, inputs }) => isOfFamily(type, "kubernetes") && isObject(inputs) && owned.has(idOf(inputs)))
     .map(({ urn }) => urn);
 }
 
@@ -37,6 +37,16 @@ function ownedBy({ addons, downstream }: Pick<ClusterPlan, "addons" | "downstrea
     .flatMap(({ fromGit, secrets }) => (fromGit ? secrets : []))
     .map(({ name, namespace }) => ({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace } }));
   return [...ownedByGit(addons), ...repositoryObjects(downstream), ...credentials];
+}
+
+/**
+ * The name of a machine template ends with a hash of its content, which is ignored here. Only the program knows all of that
+ * content, such as the digest of the installer.
+ */
+function idOf(object: KubernetesObject): string {
+  const { kind, metadata } = object;
+  if (!/(Machine|TalosConfig)Template$/.test(kind)) return objectId(object);
+  return objectId({ ...object, metadata: { ...metadata, name: metadata.name.replace(/-[0-9a-f]{8}$/, "") } });
 }
 
 function isObject(inputs: unknown): inputs is KubernetesObject {

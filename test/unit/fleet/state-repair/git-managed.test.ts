@@ -3,6 +3,7 @@ import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { without } from "../../../../fleet/state/format.ts";
 import { managedByGitIn } from "../../../../fleet/state-repair/git-managed.ts";
+import { downstream } from "../../../services/example.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
 const facts = factsOf("luna");
@@ -36,6 +37,15 @@ describe("fleet/state-repair/git-managed", () => {
     assert.deepEqual(managedByGitIn(state, plan(true)), found);
     assert.deepEqual(managedByGitIn(state, plan(false)), []);
     assert.deepEqual(managedByGitIn({}, plan(true)), []);
+  });
+
+  it("finds the templates of a downstream cluster, although the state has other hashes in their names", () => {
+    const template = (name: string) =>
+      resource("bootstrap.cluster.x-k8s.io/v1alpha3", "TalosConfigTemplate", name, "media");
+    const templates = ["media-workers-00000000", "media-workers-removed-00000000"].map(template);
+    const stored = { ...state, deployment: { manifest: {}, resources: templates } };
+    const found = managedByGitIn(stored, { addons: [], downstream: { ...downstream, delivery: "git" } });
+    assert.deepEqual(found, [urn("media-workers-00000000")]);
   });
 
   it("removes resources from a state with all references to them", () => {
