@@ -1,6 +1,7 @@
 /** Shows what Cluster API and Talos report about machines. Pulumi's provider waits for them without giving a reason. */
 
 import { setTimeout } from "node:timers/promises";
+import { encodeDone } from "../../facts/reports.ts";
 import { stoppedBy, stopSignal } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { summarize } from "../clients/progress.ts";
@@ -43,8 +44,10 @@ export async function reportMachines(
     }
     return causes;
   };
+  let isReady = false;
   const poll = withCauses(diagnose, async () => {
     const machines = await withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)).catch(() => []);
+    isReady = machines.length > 0 && machines.every(({ ready }) => ready);
     if (machines.some(({ isKept }) => isKept)) {
       const refusals = await withKubectl(kubeconfig, cluster, (kubectl) =>
         releaseKeptMachines(kubectl, machines),
@@ -67,8 +70,8 @@ export async function reportMachines(
       .filter((each) => typeof each === "string" || each.phase === undefined)
       .map(summarize)
       .join("; ");
-    if (text === "" || text === last || signal.aborted) continue;
-    report(`waiting for ${text}`);
+    if ((text === "" && !isReady) || text === last || signal.aborted) continue;
+    report(text ? `waiting for ${text}` : encodeDone("waiting"));
     last = text;
   }
 }

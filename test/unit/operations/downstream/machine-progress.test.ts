@@ -17,6 +17,7 @@ describe("the progress of downstream machines", () => {
       new Error("refused"),
       listed("cloning"),
       listed("no memory"),
+      listed("", "True"),
     ];
     const work = new Promise((_, reject) => {
       kubectl.respond = () => {
@@ -26,7 +27,11 @@ describe("the progress of downstream machines", () => {
     });
     const lines: string[] = [];
     await reportMachines("kubeconfig", "media", work, (text) => lines.push(text), 0);
-    assert.deepEqual(lines, ["waiting for media-a (Pending: cloning)", "waiting for media-a (Pending: no memory)"]);
+    assert.deepEqual(lines, [
+      "waiting for media-a (Pending: cloning)",
+      "waiting for media-a (Pending: no memory)",
+      "done: waiting",
+    ]);
   });
 
   it("needs no request for an unchanged object", async () => {
