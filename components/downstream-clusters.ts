@@ -267,10 +267,14 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       // Without workers, no application can start before its lost data is held.
       const before = isWorkers && data ? [...last, data.hold] : last;
       last = step.map((each) =>
-        this.createObject(deletedInBackground(this.args.wait ? awaited(each) : each), before, {
-          deletedWith: cluster,
-          hooks: this.args.removal.machines,
-        }),
+        this.createObject(
+          deletedInBackground(this.args.wait && !plan.unsettled?.includes(each.metadata.name) ? awaited(each) : each),
+          before,
+          {
+            deletedWith: cluster,
+            hooks: this.args.removal.machines,
+          },
+        ),
       );
     }
     data?.finish(last);
@@ -321,8 +325,9 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     const { kind, metadata } = object;
     const name = `${this.name}-${kind.toLowerCase()}-${metadata.name}`;
     const plan = this.args.clusters.find((each) => each.name === metadata.namespace);
+    const ignoreChanges = plan?.unsettled?.includes(metadata.name) ? ["spec"] : ["metadata", "spec"];
     const resource = new KubernetesResource(name, object, {
-      ...(plan?.isParked && definesMachines(object) ? { ignoreChanges: ["metadata", "spec"] } : {}),
+      ...(plan?.isParked && definesMachines(object) ? { ignoreChanges } : {}),
       ...this.opts,
       hooks: this.args.removal.object,
       ...opts,

@@ -35,6 +35,8 @@ export interface DownstreamPlan {
   drains?: ReplaceRequest["drains"];
   /** True if it is off, so that the objects of its machines and the steps for its data stay as deployed. @default false */
   isParked?: true;
+  /** Pools of a parked cluster that lose their wait, because the engine repeats one that has failed. @default none */
+  unsettled?: string[];
   /** With it, etcd and the keys have backups too. @default nothing has */
   backups?: DataBackups;
   /** Time for a machine to become a node. @default 1200 */

@@ -101,7 +101,7 @@ export async function up(run: StackRun): Promise<void> {
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
-  warnings.push(...(await settleKeptMachines(summary)));
+  warnings.push(...(await settleKeptMachines(run.stack, summary, plan.config)));
   if (run.touched) for (const wait of (await waitsOf(run, stack)) ?? []) warnings.push(describeWait(run.stack, wait));
   await reportDownstreamAddons(run, stack);
   const { kubeconfig } = clusterFiles(folders, run.stack);

@@ -19,6 +19,8 @@ export interface ListedHost {
 export interface ListedGuest extends Marks {
   vmId: number;
   isVm: boolean;
+  /** @default false */
+  isTemplate?: true;
   host: string;
   /** @default unknown */
   name?: string;
@@ -41,6 +43,7 @@ export interface Inventory {
 interface Resource {
   type: string;
   vmid: number;
+  template?: number;
   node: string;
   name?: string;
   tags?: string;
@@ -103,8 +106,9 @@ async function readGroup(api: Client): Promise<Inventory> {
       status,
       freeMiB: Math.floor((maxmem - mem) / 1024 ** 2),
     })),
-    guests: resources.map(({ type, vmid, node, name, tags, status = "unknown", lock, hastate }) => ({
+    guests: resources.map(({ type, vmid, node, name, tags, status = "unknown", lock, hastate, template }) => ({
       ...{ vmId: vmid, isVm: type === "qemu", host: node, name, tags: tagsIn(tags), status, lock },
+      ...(template ? { isTemplate: true as const } : {}),
       ...(hastate && hastate !== "ignored" ? { haState: hastate } : {}),
       ...marksIn(tagsIn(tags), names),
     })),

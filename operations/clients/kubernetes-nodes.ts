@@ -199,7 +199,7 @@ export class KubernetesNodes {
     await this.run("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", `--timeout=${timeoutSeconds}s`);
   }
 
-  /** Deletes a pod with its grace period, and waits until it has ended. @param pod `<namespace>/<name>` */
+  /** Deletes a pod with its grace period, and waits until it has ended, unless the timeout is 0. @param pod `<namespace>/<name>` */
   async deletePod(pod: string, timeoutSeconds: number): Promise<void> {
     const [namespace = "", name = ""] = pod.split("/");
     await this.run(
@@ -208,7 +208,7 @@ export class KubernetesNodes {
       "--namespace",
       namespace,
       "--ignore-not-found",
-      `--timeout=${timeoutSeconds}s`,
+      timeoutSeconds > 0 ? `--timeout=${timeoutSeconds}s` : "--wait=false",
     );
   }
 

@@ -5,7 +5,7 @@
  * the host in `proxmoxNode`, even for a VM that is gone), internal/service/vmservice/find.go (follows a moved VM, unless its
  * machine is being deleted).
  */
-import type { Rollout } from "../../config/rollout.ts";
+import { type Rollout, rolloutSetting } from "../../config/rollout.ts";
 import type { WarningLog } from "../../facts/effects.ts";
 import { decided } from "../../facts/guards.ts";
 import { refusedIf, type Verdict } from "../../facts/verdict.ts";
@@ -62,20 +62,33 @@ async function hostProblem(view: ManagementView, machines: Machine[], look: Look
   const earlier = machines.filter(
     ({ deleting, group }) => deleting && !isRequested && leaving.some((each) => each.group === group),
   );
-  const failed = [...new Set([...leaving, ...earlier])].filter(({ ready }) => !ready);
-  if (!proxmox || failed.length === 0) return undefined;
+  const all = [...new Set([...leaving, ...earlier])];
+  const isCloned = departures.some(({ surplus }) => surplus === undefined);
+  if (!proxmox || !all.some(({ ready }) => isCloned || !ready)) return undefined;
   const vms = await view.list<NamespacedObject & { status?: { proxmoxNode?: string } }>(proxmoxTypes.machine);
-  const placed = failed.flatMap(({ name, hostName = name }) => {
+  const placed = all.flatMap(({ name, ready, hostName = name }) => {
     const host = vms.find(({ metadata }) => metadata.namespace === cluster && metadata.name === hostName)?.status
       ?.proxmoxNode;
-    return host ? { name, host } : [];
+    return host ? { name, ready, host } : [];
   });
   if (placed.length === 0) return undefined;
-  const { hosts } = await readInventory(proxmox);
+  const inventory = await observe(() => readInventory(proxmox));
+  if (!inventory.isKnown) {
+    // Cluster API has its own access, and a ready machine is only deleted after its successor has started.
+    if (!isRequested && placed.every(({ ready }) => ready)) return undefined;
+    throw new Error(inventory.reason);
+  }
+  const { hosts, guests } = inventory.value;
   const isDown = (host: string): boolean => !hosts.some(({ name, status }) => name === host && status !== "offline");
-  const stuck = placed.filter(({ host }) => isDown(host)).map(({ name, host }) => `${name} on ${host}`);
-  const hasNoSuccessor = departures.some(({ surplus }) => surplus === undefined) && templateHosts.every(isDown);
-  if (hasNoSuccessor) stuck.push(...new Set(templateHosts.map((host) => `the templates on ${host}`)));
+  const stuck = placed
+    .filter(({ ready, host }) => !ready && isDown(host))
+    .map(({ name, host }) => `${name} on ${host}`);
+  // The provider finds a template by its tags, so also after a user has moved it.
+  const templates = guests.filter(
+    ({ isTemplate, tags }) => isTemplate && tags.some((tag) => tag.startsWith("orrery-template")),
+  );
+  if (isCloned && [...templateHosts, ...templates.map(({ host }) => host)].every(isDown))
+    stuck.push(...new Set(templateHosts.map((host) => `the templates on ${host}`)));
   if (stuck.length === 0) return undefined;
   return (
     `\`up\` will not change machines of the cluster ${cluster}, because Cluster API can neither delete nor clone a VM on a host that is offline: ${stuck.join(", ")}; ` +
@@ -88,7 +101,14 @@ async function waitProblem(view: ManagementView, machines: Machine[], look: Look
   const { cluster, departures, awaited, updatesWorkers } = look;
   if (!updatesWorkers || awaited.length === 0 || departures.length > 0) return undefined;
   const planes = machines.filter(({ controlPlane, node }) => controlPlane && node);
-  if (planes.length === 0 || planes.some(({ ready }) => ready)) return undefined;
+  if (planes.length === 0 || planes.some(({ ready }) => ready)) {
+    const failed = machines.filter((each) => each.node && !each.ready && !each.deleting && !each.controlPlane);
+    if (failed.length > 0)
+      look.log(
+        `cluster ${cluster}: \`up\` can wait up to an hour for ${failed.map(({ name }) => name).join(", ")} to become ready; start the VMs, or set \`downstream.wait: false\``,
+      );
+    return undefined;
+  }
   const seen = await observe(() => view.budgets(cluster));
   if (seen.isKnown) return undefined;
   return `\`up\` would wait for the cluster ${cluster}, which has no ready control plane (${seen.reason}); start its VMs and their hosts, or set \`downstream.wait: false\``;
@@ -110,6 +130,6 @@ async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
   const others = blocking(false);
   if (others.length > 0)
     log(
-      `${describeBudgets(others)}; \`up\` does not wait for this drain, so it overrides no budget; add replicas, or delete the pods once their node is cordoned`,
+      `${describeBudgets(others)}; \`up\` does not wait for this drain; if it does not end, add replicas, or run \`up\` again with these budgets in ${rolloutSetting("overrideBudgets")}`,
     );
 }

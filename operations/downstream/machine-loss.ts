@@ -144,7 +144,7 @@ function silenceHints(canDelegate: boolean): string[] {
   return [
     "start its VMs, or make its port 6443 reachable from this computer",
     ...(canDelegate ? [delegate] : []),
-    "to deploy everything else first, revert this change for the cluster, for example with its own `release`",
+    "to deploy everything else first, revert this change for the cluster: for example, keep its `release` as it was, and give the other clusters a new one",
   ];
 }
 

@@ -7,11 +7,10 @@ import { withKubectl } from "../clients/kubectl.ts";
 import { summarize } from "../clients/progress.ts";
 import { withCauses } from "../health/wait-causes.ts";
 import { describeCause, isFault, type NodeCause } from "../picture/node-causes.ts";
-import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, machinesOf } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
-import { finishDrains } from "./worker-drains.ts";
+import { advanceDeletions } from "./worker-drains.ts";
 
 /**
  * Reports each change of the machines that are not ready, and releases those that wait for a check of their volumes.
@@ -48,9 +47,9 @@ export async function reportMachines(
   const poll = withCauses(diagnose, async () => {
     const machines = await withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)).catch(() => []);
     isReady = machines.length > 0 && machines.every(({ ready }) => ready);
-    if (machines.some(({ isKept }) => isKept)) {
+    if (machines.some(({ deleting }) => deleting)) {
       const refusals = await withKubectl(kubeconfig, cluster, (kubectl) =>
-        releaseKeptMachines(kubectl, machines),
+        advanceDeletions(kubectl, machines, drains && { ...drains, log: warn }),
       ).catch(() => []);
       for (const text of refusals.filter((each) => !sightings.has(each) && !signal.aborted)) {
         sightings.set(text, 1);
@@ -58,10 +57,7 @@ export async function reportMachines(
       }
     }
     const unready = machines.filter(({ ready }) => !ready);
-    const undrained = drains
-      ? await withKubectl(kubeconfig, cluster, (kubectl) => finishDrains(kubectl, unready, { ...drains, log: warn }))
-      : [];
-    return unready.length > 0 ? [describeMachines(unready), ...undrained] : [];
+    return unready.length > 0 ? [describeMachines(unready)] : [];
   });
   let last = "";
   while (await setTimeout(intervalMs, true, { signal, ref: false }).catch(() => false)) {

@@ -12,11 +12,10 @@ import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
 import { describeCause } from "../picture/node-causes.ts";
-import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine, successorHook } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
-import { finishDrains } from "./worker-drains.ts";
+import { advanceDeletions } from "./worker-drains.ts";
 
 const drainHint = "if its drain does not end, see docs/downstream-repairs.md#a-drain-does-not-end";
 
@@ -64,18 +63,17 @@ async function replace(
   if (!machine.controlPlane) await setSuccessorHook(kubectl, machine, null);
   const goal = Math.min(before.spec?.replicas ?? 1, others.filter(({ ready }) => ready).length + 1);
   const poll = async () => {
-    await releaseKeptMachines(kubectl, await machinesOf(kubectl, cluster));
+    const obstacles = await advanceDeletions(kubectl, await machinesOf(kubectl, cluster), drains && { ...drains, log });
     if (await watch(kubectl, [resourceTypes.machine, machine.name, ...place], "delete")) {
       await watch(kubectl, [...owner, ...place], `jsonpath={.status.readyReplicas}=${goal}`);
     }
     const now = (await machinesOf(kubectl, cluster)).filter(({ group }) => group === machine.group);
     const ready = now.filter((each) => each.ready);
     if (ready.length >= goal && !now.some(({ name }) => name === machine.name)) return [];
-    const undrained = drains ? await finishDrains(kubectl, now, { ...drains, log }) : [];
     const state = `${ready.length} of ${goal} machines are ready after ${timeoutSeconds} seconds: ${describeMachines(now)}`;
     return [
       !machine.controlPlane && now.some(({ deleting }) => deleting) ? `${state}; ${drainHint}` : state,
-      ...undrained,
+      ...obstacles,
     ];
   };
   const problem = await waitForMachines(kubectl, cluster, poll, timeoutSeconds, watchSeconds);

@@ -5,26 +5,41 @@
  */
 
 import { messageOf } from "../../facts/message.ts";
+import { pause } from "../../machines/wait.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { blockingBudgets, isOverridden } from "../gate/blocking-budgets.ts";
 import { type DrainOptions, deletePods, evictPods } from "../gate/evict-pods.ts";
-import type { Machine } from "./machines.ts";
+import { releaseKeptMachines } from "./kept-machines.ts";
+import { type Machine, machinesOf } from "./machines.ts";
 import { inDownstream } from "./running-cluster.ts";
 
-/** Finishes the drains that wait for an overridden budget. Returns why it could not, and can be repeated. */
-export async function finishDrains(
+/** Time for Cluster API to begin the drain of a machine that was released. */
+const beginSeconds = 5;
+
+/**
+ * Releases the kept machines that lose no data, and finishes the drains that wait for an overridden budget. Returns why
+ * it could not, and can be repeated.
+ * @param machines all machines of one cluster
+ * @param options @default no budget is overridden
+ */
+export async function advanceDeletions(
   management: Kubectl,
   machines: readonly Machine[],
-  options: DrainOptions,
+  options?: DrainOptions,
 ): Promise<string[]> {
-  if (!options.overrideBudgets?.length) return [];
-  const problems: string[] = [];
+  const problems = await releaseKeptMachines(management, machines);
+  if (!options?.overrideBudgets?.length) return problems;
+  const [kept, ...others] = machines.filter(({ isKept }) => isKept);
+  if (kept && problems.length <= others.length) {
+    await pause(beginSeconds);
+    machines = await machinesOf(management, kept.cluster);
+  }
   for (const { cluster, node, isDraining } of machines) {
     if (!node || !isDraining) continue;
     await inDownstream(management, cluster, (kubectl) =>
       finishDrain(node, new KubernetesNodes(kubectl), options),
-    ).catch((error: unknown) => problems.push(`${node}: ${messageOf(error)}`));
+    ).catch((error: unknown) => problems.push(`cannot finish the drain of ${node}: ${messageOf(error)}`));
   }
   return problems;
 }
@@ -36,5 +51,5 @@ async function finishDrain(node: string, api: KubernetesNodes, options: DrainOpt
   if ((await api.nodes()).some(({ name, ready }) => name === node && ready)) return evictPods(node, api, options);
   // No pod ends on a node that is down, so kubectl's drain would never get to these.
   const pods = [...new Set(listed.flatMap((budget) => budget.pods))];
-  if (listed.length === budgets.length) await deletePods(pods, node, api, { ...options, drainTimeoutSeconds: 1 });
+  if (listed.length === budgets.length) await deletePods(pods, node, api, { ...options, drainTimeoutSeconds: 0 });
 }

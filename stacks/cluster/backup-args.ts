@@ -16,10 +16,13 @@ import type { CheckedPlan } from "./checked-plan.ts";
  */
 export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: DownstreamPlan): DataStepsArgs | undefined {
   const { facts, deployed, deployedStack, isRefreshed = false } = plan;
-  const { backups } = child ?? plan;
   // The first `up` after an import creates the steps.
   if (plan.importing) return undefined;
   const steps = deployedSteps(deployed).filter(({ downstream }) => downstream === child?.name);
+  const scheduled = steps.find(({ present }) => present);
+  const { backups: wanted } = child ?? plan;
+  // The steps of a new item would wait for a cluster that is off.
+  const backups = wanted && child?.isParked ? { ...wanted, items: scheduled?.items ?? [] } : wanted;
   if (!backups?.items.length && steps.length === 0) return undefined;
   return {
     // Ending the backups of the last items needs neither a schedule nor the bucket.
@@ -31,7 +34,7 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     ...(child && { downstream: { name: child.name, management: facts.name } }),
     addons: child ? (plan.downstream?.addons[child.name] ?? []) : plan.addons,
     deployed: deployedStack,
-    scheduled: steps.find(({ present }) => present),
+    scheduled,
     lastUid: steps[0]?.clusterUid ?? "",
     isRefreshed,
     until: plan.recovery?.until,

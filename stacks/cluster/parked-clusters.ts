@@ -7,13 +7,14 @@ import type { WarningLog } from "../../facts/effects.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
+import type { ObjectCondition } from "../../operations/clients/objects.ts";
 import { storedObjects } from "../checks/foreign-objects.ts";
 import type { Guest } from "../checks/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 export function withParkedClusters(
   plan: ClusterPlan,
-  deployed: Deployed,
+  deployed: Pick<Deployed, "resources"> & { offlineHosts?: readonly string[] },
   guests: readonly Guest[],
   warn: WarningLog,
 ): ClusterPlan {
@@ -22,10 +23,14 @@ export function withParkedClusters(
   const own = guests.filter(({ vmId }) => managementIdOf(vmId) === config.id);
   const clusters = downstream.clusters.map((cluster) => {
     const planes = own.filter(({ name }) => name.startsWith(`${cluster.name}-control-plane-`));
-    if (planes.length === 0 || !planes.every(({ isOff }) => isOff)) return cluster;
+    const isParked = planes.length > 0 && planes.every(({ isOff }) => isOff);
+    const hasStoppedWorker = own.some(({ name, isOff }) => isOff && name.startsWith(`${cluster.name}-workers-`));
+    // The VMs of a host that is offline are not listed.
+    if (!isParked && !hasStoppedWorker && !deployed.offlineHosts?.length) return cluster;
     const stored = (storedObjects(deployed, types.downstreamClusters).outputs as KubernetesObject[]).filter(
       (object) => definesMachines(object) && object.metadata.namespace === cluster.name,
     );
+    if (!isParked) return withDeployedDrains(cluster, stored, warn);
     const isApplied = downstream.delivery === "direct" && !cluster.isByTenant;
     if (isApplied && !hasWorked(cluster, stored)) return cluster;
     const text = `the control planes of the downstream cluster ${cluster.name} are off, so \`up\` leaves its machines unchanged; start its VMs, then run \`up\` again`;
@@ -35,9 +40,34 @@ export function withParkedClusters(
   return { ...plan, downstream: { ...downstream, clusters } };
 }
 
+/** Version 1.2 limited drains. If nothing else changes, the removal of that limit would wait for a worker that is down. */
+function withDeployedDrains(cluster: DownstreamPlan, stored: KubernetesObject[], warn: WarningLog): DownstreamPlan {
+  const keep = (object: KubernetesObject): KubernetesObject => {
+    const old = stored.find(({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name);
+    const path = ["spec", "template", "spec", "deletion"];
+    const nodeDrainTimeoutSeconds = valueAt(old, [...path, "nodeDrainTimeoutSeconds"]);
+    if (!nodeDrainTimeoutSeconds) return object;
+    const kept = structuredClone(object);
+    Object.assign(valueAt(kept, path) as object, { nodeDrainTimeoutSeconds });
+    if (!isDeepStrictEqual(withoutDefaults(old?.spec, kept.spec), kept.spec)) return object;
+    const text = `a worker or a host is down, so the drains of ${object.metadata.name} keep their time limit; when it is back, run \`up\` again`;
+    warn(text, { reason: "postponed" });
+    return kept;
+  };
+  return { ...cluster, steps: cluster.steps.map((step) => step.map(keep)) };
+}
+
 /** If a cluster has never started, the change can be its repair. */
 function hasWorked({ tenant }: DownstreamPlan, stored: KubernetesObject[]): boolean {
   return stored.some((object) => valueAt(object, ["status", tenant ? "settled" : "initialized"]));
+}
+
+/** A program cannot read whether the wait for an object has failed, but the state has its last status. */
+function isUnsettled(object: KubernetesObject): boolean {
+  const conditions = (valueAt(object, ["status", "conditions"]) ?? []) as ObjectCondition[];
+  const isUnmet = ({ type, status }: ObjectCondition) =>
+    ["Available=False", "RollingOut=True"].includes(`${type}=${status}`);
+  return object.kind === "MachineDeployment" && conditions.some(isUnmet);
 }
 
 /** Keeps the deployed pools and templates. The engine would delete those whose names are no longer planned. */
@@ -47,11 +77,12 @@ function asDeployed({ tenant, steps }: DownstreamPlan, stored: KubernetesObject[
   const kept = stored.map(({ apiVersion, kind, metadata: { name, namespace, labels }, spec }): KubernetesObject => {
     const next = planned.find((each) => each.kind === kind && each.metadata.name === name);
     const isSame = next && isDeepStrictEqual(withoutDefaults(spec, next.spec), next.spec);
-    return isSame ? next : { apiVersion, kind, metadata: { name, namespace, labels }, spec };
+    return isSame ? next : { apiVersion, kind, metadata: next?.metadata ?? { name, namespace, labels }, spec };
   });
   const ofKind = (end: string) => kept.filter(({ kind }) => kind.endsWith(end));
   const [first = [], ...others] = steps.map((step) => step.filter((object) => !definesMachines(object)));
   return {
+    unsettled: stored.filter(isUnsettled).map(({ metadata }) => metadata.name),
     steps: [[...first, ...ofKind("Template")], ofKind("ControlPlane"), ofKind("Deployment"), others.flat()].filter(
       (step) => step.length > 0,
     ),

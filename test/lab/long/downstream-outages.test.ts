@@ -66,7 +66,13 @@ describe("a downstream cluster that loses a host or a machine", () => {
     });
   const renewed = { renewal: 1, rollout: { overrideBudgets: ["default/*"] } };
 
-  it("keeps its machines and their templates while it is off", async () => {
+  it("keeps its machines and their templates while it is off, even after a failed wait", async () => {
+    await withLab(site, ({ env }) => stopVms(env, namesOf("media-workers")));
+    await site.pass(120);
+    setWorkers(4);
+    const failed = await site.run("up sol --only", silent, { previewFirst: false });
+    assert.equal(failed.ok, false);
+    assert.match(String(failed.stacks[0]?.warnings), /can wait up to an hour for media-workers-.*downstream.wait/);
     await withLab(site, ({ env }) => stopVms(env, namesOf("media-")));
     setWorkers(3, { renewal: 1 });
     const { sol } = await site.succeed("up sol --only");
@@ -74,8 +80,8 @@ describe("a downstream cluster that loses a host or a machine", () => {
     await site.pass(300);
     assert.match(String(sol?.warnings), /media are off, .* start its VMs/);
     assert.deepEqual(
-      sol?.changes.filter(({ urn }) => urn.includes("media")),
-      [],
+      sol?.changes.filter(({ urn }) => urn.includes("media")).map(({ urn }) => urn.split("::").at(-1)),
+      ["sol-machinedeployment-media-workers"],
     );
   });
 

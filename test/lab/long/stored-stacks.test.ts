@@ -42,6 +42,7 @@ for (const { commit, deleted, edit, hasOutage } of releases) {
         assert.deepEqual(namesOf(stacks, "replace", "delete"), []);
         assert.doesNotMatch(String(namesOf(stacks, "update")), /podinfo/);
         assert.match(String(stacks.sol?.warnings), /cluster dev are off.*solwk03/s);
+        assert.doesNotMatch(String(stacks.sol?.warnings), /after \d+ seconds/);
       });
     }
 

@@ -157,6 +157,32 @@ describe("the volumes on downstream machines that a change deletes", () => {
     assert.equal((await lookAt(down, { ...look, awaited: [] })).kind, "allowed");
   });
 
+  it("stay while the templates for their successors are on a dead host", async () => {
+    inside.respond = () => JSON.stringify({ items: [] });
+    const hosts = [
+      { node: "dead", status: "offline" },
+      { node: "other", status: "online" },
+    ];
+    const verdict = async (changes: Changes, node: string, template = 1): Promise<string> => {
+      const guests = [{ type: "qemu", vmid: 100, node, template, tags: "orrery-template" }];
+      const proxmox = { call: async (_: string, path: string) => (path === "/nodes" ? hosts : guests) } as never;
+      const step = { cluster: "media", awaited: [], isRequested: false, updatesWorkers: true, isEarly: true };
+      const look = {
+        ...step,
+        departures: await departures(changes),
+        proxmox,
+        templateHosts: ["dead"],
+        log: assert.fail,
+      };
+      const vms = [{ metadata: { name: a, namespace: "media" }, status: { proxmoxNode: "other" } }];
+      return JSON.stringify(await lookAt({ ...managementView(management), list: async () => vms as never }, look));
+    };
+    assert.match(await verdict({ renewal: 1 }, "dead"), /refused.*offline: the templates on dead; start the host/);
+    assert.match(await verdict({ renewal: 1 }, "other", 0), /refused/);
+    assert.match(await verdict({ renewal: 1 }, "other"), /allowed/);
+    assert.match(await verdict({ workers: 2 }, "dead"), /allowed/);
+  });
+
   it("include the clusters that only a tenant knows", async () => {
     const base = media();
     const composition = (ntpServers: string[]) => ({
