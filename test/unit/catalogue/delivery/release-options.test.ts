@@ -79,13 +79,13 @@ describe("the options of a Helm release without values", () => {
       sveltosChart({ ...shop, namespace: "shop", values: given } as never, [], {
         addresses: { podSubnets: [] },
       } as never);
-    const after = (before: KubernetesObject[], given: Values) =>
+    const since = (before: KubernetesObject[], given: Values) =>
       withResetProfiles(objectsWith(given), new Map(before.map((each) => [each.kind, each])));
-    assert.deepEqual(after(objectsWith({}), {}), objectsWith({}));
-    assert.deepEqual(after(objectsWith({}), values), objectsWith(values));
-    const reset = after(objectsWith(values), {});
+    assert.deepEqual(since(objectsWith({}), {}), objectsWith({}));
+    assert.deepEqual(since(objectsWith({}), values), objectsWith(values));
+    const reset = since(objectsWith(values), {});
     assert.match(JSON.stringify(reset), /"upgradeOptions":\{[^}]*"resetValues":true/);
-    assert.deepEqual(after(reset, {}), reset);
+    assert.deepEqual(since(reset, {}), reset);
   });
 });
 
