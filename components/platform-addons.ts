@@ -319,11 +319,19 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const { name, namespace = addon.namespace.name } = metadata;
     const resource = objectResourceName(this.name, addon, object);
     const { addons, storedInputs: stored = new Map() } = this.args;
+    // Without an alias, Pulumi would delete a Secret that has lost its last reference to a secret key.
+    const secret = secretResourceName(this.name, { name, namespace });
+    const wasFirstSecret =
+      kind === "Secret" &&
+      stored.has(secret) &&
+      !stored.has(resource) &&
+      !addons.some(({ secrets }) => secrets.some((each) => secretResourceName(this.name, each) === secret));
     const made = new KubernetesResource(
       resource,
       inputsOfObject(object, addon, { cluster: this.name, addons, stored }),
       {
         ...this.opts,
+        ...(wasFirstSecret && { aliases: [{ name: secret }] }),
         hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource),
         dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
       },

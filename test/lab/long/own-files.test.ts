@@ -51,6 +51,9 @@ describe("charts and manifests from the site's folder in the lab", () => {
       join(site.folder, "manifests/app.yaml"),
       "---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }\n",
     );
-    assert.deepEqual(await changes(), ["create x-operator-configmap-a"]);
+    site.edit("x", ({ addons }) =>
+      Object.assign(addons as object, { "flux-keys": { namespace: "flux-system", manifests: [secret] } }),
+    );
+    assert.deepEqual(await changes(), ["create x-operator-configmap-a", "update x-flux-keys-secret-first"]);
   });
 });
