@@ -192,7 +192,7 @@ describe("objects of an add-on in Git", () => {
         assert.ok(oldInputs);
         for (const hook of [hooks, hooksOfDestroy].flatMap((one) => one[delivery].beforeDelete ?? [])) {
           await (hook as pulumi.ResourceHook).callback({
-            name: "sol-reloader",
+            name: `sol-${oldInputs.metadata.name}-${kind.toLowerCase()}`,
             oldInputs,
           } as unknown as pulumi.ResourceHookArgs);
         }
