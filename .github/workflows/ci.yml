@@ -42,6 +42,10 @@ jobs:
       - run: .ci/run ${{ matrix.part }}
 
   real-kubernetes:
+    strategy:
+      fail-fast: false
+      matrix:
+        option: ["", --catalogue]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -61,7 +65,7 @@ jobs:
             ~/.pulumi/versions
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
       - run: test/real/kind.sh "$RUNNER_TEMP/kubeconfig"
-      - run: npm run test:real -- --kubeconfig "$RUNNER_TEMP/kubeconfig"
+      - run: npm run test:real -- --kubeconfig "$RUNNER_TEMP/kubeconfig" ${{ matrix.option }}
         env:
           # For Pulumi's download of the Kubernetes provider.
           GITHUB_TOKEN: ${{ github.token }}

@@ -10,7 +10,7 @@ import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 import { measureRecovery } from "./recovery.ts";
-import { aimsTable, type Line, linesOf, upgradeLine } from "./report.ts";
+import { aimsTable, chartLines, type Line, linesOf, upgradeLine } from "./report.ts";
 import { writeScenario } from "./scenario.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 import { measureStatus, type StatusCosts } from "./status.ts";
@@ -27,6 +27,7 @@ Options
   --downstream          only previews with 1 and 10 downstream clusters; writes no page
   --upgrade             only the upgrades of up to 30 nodes; writes no page
   --status              only status, with few and with 5,000 pods; writes no page
+  --charts <kubeconfig> only previews of charts, in a cluster as for test:real; writes no page
   --baseline <tarball>  compares the duration of status with that of this package
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
@@ -43,6 +44,7 @@ const { values } = parseArgs({
     downstream: { type: "boolean" },
     upgrade: { type: "boolean" },
     status: { type: "boolean" },
+    charts: { type: "string" },
     baseline: { type: "string" },
     recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
@@ -62,6 +64,10 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => 
 
 if (values.help) {
   console.log(help);
+} else if (values.charts) {
+  const { measureCharts } = await import("./charts.ts");
+  const kubeconfig = resolve(process.env.INIT_CWD ?? "", values.charts);
+  console.log(aimsTable(chartLines(await measureCharts(kubeconfig, number(values.runs)))));
 } else {
   await run();
 }

@@ -1,3 +1,4 @@
+import type { ChartCosts } from "./charts.ts";
 import type { DownstreamPreview } from "./downstream.ts";
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
@@ -65,6 +66,24 @@ export function upgradeLine({ nodesPerCluster, upgrade }: Pick<Measurement, "nod
   const { totalMs, leastMs } = upgrade;
   const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
   return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
+}
+
+export function chartLines({ unchangedCalls, addedMs, byHandMs }: ChartCosts): Line[] {
+  return [
+    {
+      what: "calls of Helm in a `preview` with unchanged charts",
+      aim: "0",
+      measured: String(unchangedCalls),
+      isMet: unchangedCalls === 0,
+    },
+    ratioLine(
+      "time that a changed chart adds to a `preview`",
+      1.5,
+      "`helm template` and `kubectl diff`",
+      [addedMs, byHandMs],
+      duration,
+    ),
+  ];
 }
 
 function statusLines({ few, many, pods, baseline }: StatusCosts): Line[] {

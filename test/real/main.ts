@@ -7,26 +7,40 @@
  * nodes, and with client certificates in its kubeconfig. `test/real/kind.sh <file>` creates one with Docker and kind
  * 0.29 or newer, and `kind delete cluster --name orrery` deletes it.
  *
- * The test stops at the first failure and leaves everything in the cluster for inspection. Create a new cluster before
- * the next run.
+ * The test stops at the first failure, and leaves the cluster and the site for inspection. `commands.log` in the site has
+ * the output of all commands. Continue with `--site` and `--grep`, or create a new cluster before the next run.
+ * Without the Internet, put the charts' archives and the Gateway API's `standard-install.yaml` into the folder
+ * `ORRERY_TEST_SOURCES`.
  */
-import { join } from "node:path";
+import { mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
+import { findHelm } from "../../machines/tools/helm.ts";
 
-const usage = "usage: npm run test:real -- --kubeconfig <file> [--grep <part of a title>]";
+const usage = `usage: npm run test:real -- --kubeconfig <file> [options]
+  --previous <tarball>  starts with this release, and tests the update from it
+  --site <folder>       keeps the site there, or continues with it
+  --grep <pattern>      only runs the tests with such a title
+  --catalogue           deploys all add-ons and the examples instead`;
 
-const { kubeconfig, grep } = parseArgs({
-  options: { kubeconfig: { type: "string" }, grep: { type: "string" } },
+const text = { type: "string" } as const;
+const { kubeconfig, previous, site, grep, catalogue } = parseArgs({
+  options: { kubeconfig: text, previous: text, site: text, grep: text, catalogue: { type: "boolean" } },
 }).values;
-if (kubeconfig === undefined) {
-  console.error(usage);
+const { program, reason } = kubeconfig === undefined ? { program: undefined, reason: usage } : await findHelm();
+if (program === undefined) {
+  console.error(reason);
   process.exit(2);
 }
-process.env.ORRERY_TEST_KUBECONFIG = kubeconfig;
+process.env.ORRERY_HELM = program;
+for (const [name, path] of Object.entries({ KUBECONFIG: kubeconfig, PREVIOUS: previous, SITE: site })) {
+  if (path) process.env[`ORRERY_TEST_${name}`] = resolve(process.env.INIT_CWD ?? "", path);
+}
+if (process.env.ORRERY_TEST_SITE) mkdirSync(process.env.ORRERY_TEST_SITE, { recursive: true });
 
 // Each test continues with the cluster of the previous one.
 const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
-mocha.addFile(join(import.meta.dirname, "kubernetes.test.ts"));
+mocha.addFile(join(import.meta.dirname, catalogue ? "catalogue.test.ts" : "charts.test.ts"));
 await mocha.loadFilesAsync();
 mocha.run((failures) => process.exit(failures > 0 ? 1 : 0));

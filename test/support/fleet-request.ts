@@ -10,5 +10,5 @@ import { fleetRequest } from "../../fleet/run/stack-options.ts";
 export function requestOf([name, ...words]: string[]): FleetRequest {
   const verb = name as Verb;
   const call = parseCall(verb, { up, preview, destroy, status }[verb], words);
-  return fleetRequest(verb, call as Parameters<typeof fleetRequest>[1]);
+  return fleetRequest(verb, call as unknown as Parameters<typeof fleetRequest>[1]);
 }

@@ -41,13 +41,14 @@ export const neverStopped = { run: signal, engine: signal };
 
 /** A temporary project folder with the example's stack files and an empty lab. */
 export class TestSite {
-  readonly folder = mkdtempSync(join(tmpdir(), "orrery-lab-"));
+  readonly folder: string;
 
   /**
    * @param stacks whose files are included
    * @param example folder in `examples` with the files
    */
-  constructor(stacks = ["shared", "luna"], example = "fleet") {
+  constructor(stacks = ["shared", "luna"], example = "fleet", folder = mkdtempSync(join(tmpdir(), "orrery-lab-"))) {
+    this.folder = folder;
     const copy = (from: string, name: string) => copyFileSync(join(from, name), join(this.folder, name));
     copy(project, "Pulumi.yaml");
     for (const stack of stacks) copy(join(examples, example), `Pulumi.${stack}.yaml`);

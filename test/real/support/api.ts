@@ -58,6 +58,7 @@ export class Api {
     this.server = cluster.server;
     this.agent = new Agent({
       keepAlive: true,
+      servername: cluster["tls-server-name"],
       ca: decoded(cluster["certificate-authority-data"]),
       cert: decoded(user["client-certificate-data"]),
       key: decoded(user["client-key-data"]),

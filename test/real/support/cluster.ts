@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { killEngines } from "../../../lab/world/kill-engines.ts";
 import type { Api } from "./api.ts";
 import { Controllers } from "./controllers.ts";
+import { removeLeftovers } from "./reactions.ts";
 import { RealSite } from "./site.ts";
 
 /** A simulated cluster with the API of a real Kubernetes cluster. */
@@ -22,6 +23,7 @@ export class RealCluster {
   async start(): Promise<void> {
     const { site, stack } = this;
     this.namespaces = await this.listNamespaces();
+    await removeLeftovers(this.api);
     this.controllers = new Controllers(this.api, await site.definitionsOf(stack));
     await this.controllers.start(site.previewStack(stack).facts, () => site.apiServers());
   }

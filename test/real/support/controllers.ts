@@ -6,6 +6,7 @@
 import type { Bag } from "../../../catalogue/charts/chart-files.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import type { Api, ApiObject } from "./api.ts";
+import { definitionOf } from "./definitions.ts";
 import { keepNodes, runPod, showApiServers } from "./kubelet.ts";
 import {
   allowServices,
@@ -13,7 +14,6 @@ import {
   disableConversion,
   disableWebhooks,
   removeExtension,
-  removeLeftovers,
   reportProfile,
 } from "./reactions.ts";
 import { showStatus, statuses } from "./statuses.ts";
@@ -73,7 +73,8 @@ export class Controllers {
     { nodes, addresses }: Pick<ClusterFacts, "nodes" | "addresses">,
     apiServers: () => Readonly<Record<string, string>>,
   ): Promise<void> {
-    await removeLeftovers(this.api);
+    // Talos registers this kind for pods that use its API.
+    await this.api.create(definitions, definitionOf("talos.dev/v1alpha1", "ServiceAccount", "Namespaced"));
     await allowServices(this.api, addresses);
     await keepNodes(this.api, nodes, this.stopped.signal);
     this.watch(pods, async (_, pod) => this.runPod(pod));

@@ -33,7 +33,9 @@ export async function refuseUsedCluster(api: Api): Promise<void> {
 
 /** Replaces the nodes of an earlier test, and reports the new ones as ready until the signal is aborted. */
 export async function keepNodes(api: Api, all: readonly TestNode[], signal: AbortSignal): Promise<void> {
-  for (const node of await api.list(nodes)) await api.delete(pathOf(nodes, node));
+  for (const node of await api.list(nodes)) {
+    if (!all.some(({ name }) => name === node.metadata.name)) await api.delete(pathOf(nodes, node));
+  }
   for (const { name, role } of all) {
     const labels = {
       [ownLabel]: "true",

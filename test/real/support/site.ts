@@ -43,20 +43,28 @@ export class RealSite extends TestSite {
     return found.flat().filter(({ kind }) => kind === "CustomResourceDefinition");
   }
 
-  /** Returns the configurations of all static pods, by `<component>/<node>`. */
   apiServers(): Record<string, string> {
-    const machines = Object.values(this.world().parts.talos?.machines ?? {});
-    return Object.fromEntries(
-      machines.flatMap(({ active }) =>
-        active?.role === "controlplane"
-          ? staticPods.map((name) => [`${name}/${active.nodeName}`, active.components?.[name]?.version ?? ""])
-          : [],
-      ),
-    );
+    return apiServersOf(this);
   }
 
   /** Returns the current plan of a cluster. */
   previewStack(stack: string): ClusterPlan {
-    return planCluster(stack, readStackFiles(this.folder));
+    return planOf(this, stack);
   }
+}
+
+export function planOf(site: TestSite, stack: string): ClusterPlan {
+  return planCluster(stack, readStackFiles(site.folder));
+}
+
+/** Returns the configurations of all static pods, by `<component>/<node>`. */
+export function apiServersOf(site: TestSite): Record<string, string> {
+  const machines = Object.values(site.world().parts.talos?.machines ?? {});
+  return Object.fromEntries(
+    machines.flatMap(({ active }) =>
+      active?.role === "controlplane"
+        ? staticPods.map((name) => [`${name}/${active.nodeName}`, active.components?.[name]?.version ?? ""])
+        : [],
+    ),
+  );
 }

@@ -3,6 +3,8 @@
  * Not proved: charts outside their default namespace, the images of MinIO and talos-backup, Istio's current repository.
  */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { keepCheckpoints } from "../lab/support/kill-engine.ts";
 import { entries, prepareForAll, selectAll } from "../lab/support/whole-catalogue.ts";
 import { Api } from "./support/api.ts";
@@ -26,8 +28,13 @@ describe("with the real Kubernetes provider", () => {
     const cluster = new RealCluster(api, "luna");
     before(async () => {
       prepareForAll(cluster.site, "luna");
+      const withFewAddons = cluster.site.read("Pulumi.luna.yaml");
       selectAll(cluster.site, "luna", () => "direct");
       await cluster.start();
+      // After a failed first `up`, the program would take the server in the kubeconfig for an earlier endpoint.
+      writeFileSync(join(cluster.site.folder, "Pulumi.luna.yaml"), withFewAddons);
+      await cluster.up();
+      selectAll(cluster.site, "luna", () => "direct");
     });
     after(() => cluster.stop());
 

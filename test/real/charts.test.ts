@@ -1,0 +1,204 @@
+/**
+ * Changes real charts through the command line; main.ts describes how to run it. Each test continues with the cluster of
+ * the previous one.
+ * Not proved: deliveries other than Pulumi, downstream clusters, webhooks, and the schemas of Cilium's CRDs.
+ */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import type { ReleaseChanges } from "../../facts/chart-changes.ts";
+import type { Drift } from "../../fleet/drift/find-drift.ts";
+import { CommandSite } from "./support/command-site.ts";
+import { changesBetween, imagesOf, keyOf, liveObjects, type Objects, revisions } from "./support/releases.ts";
+import { setShop } from "./support/shop.ts";
+
+const { ORRERY_TEST_KUBECONFIG = "", ORRERY_TEST_SITE, ORRERY_TEST_PREVIOUS } = process.env;
+
+const at = (version: string, values?: object): object => ({ chart: { version }, values });
+const claim = "/api/v1/namespaces/shop/persistentvolumeclaims/data";
+const deployment = (name: string, namespace = name): string =>
+  `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;
+const secret = "AGE-SECRET-KEY-1EXAMPLE";
+const newSpec = { size: "small", note: "new" };
+
+describe("charts with the real Kubernetes provider", () => {
+  const site = new CommandSite(ORRERY_TEST_KUBECONFIG, ORRERY_TEST_SITE);
+  const { api } = site;
+
+  async function drift(code: number): Promise<string[]> {
+    const found: Drift = JSON.parse((await site.orrery("drift luna --json", code)).stdout);
+    assert.deepEqual(found.failures, []);
+    return found.drift;
+  }
+
+  before(() => {
+    console.log(`    site: ${site.folder}`);
+    return site.start();
+  });
+  after(() => site.stop());
+
+  it("start: deploys a cluster", async () => {
+    site.setAddons({ coredns: at("1.45.0"), "cert-manager": at("v1.20.3"), "ingress-nginx": at("4.14.5") });
+    setShop(site);
+    await (ORRERY_TEST_PREVIOUS ? site.upWith(ORRERY_TEST_PREVIOUS) : site.orrery("up luna"));
+    assert.equal((await api.get(claim))?.status.phase, "Bound");
+  });
+
+  it("update: upgrades no release that an earlier Orrery has deployed", async function () {
+    if (!ORRERY_TEST_PREVIOUS) this.skip();
+    const before = await revisions(site);
+    const { changes } = await site.outcome("up luna");
+    assert.deepEqual(await revisions(site), before);
+    assert.deepEqual(
+      changes.filter(({ urn }) => /[:$]kubernetes:/.test(urn)),
+      [],
+    );
+  });
+
+  it("additions: deploys more charts, and a Secret from a secret key", async () => {
+    await site.orrery(`exec --stack luna pulumi config set --secret ageKey ${secret}`);
+    const stringData = { key: `\${secret:ageKey}` };
+    site.setAddons({
+      keys: { manifests: [{ apiVersion: "v1", kind: "Secret", metadata: { name: "sops-age" }, stringData }] },
+      flux: at("2.18.3"),
+      "kubelet-csr-approver": at("1.2.14"),
+      // No pod would serve its API.
+      "metrics-server": at("3.13.1", { apiService: { create: false } }),
+      openebs: at("4.0.0"),
+      reloader: at("2.2.16"),
+      "snapshot-controller": at("5.2.0"),
+      spegel: at("0.7.4"),
+      "trust-manager": at("v0.24.0"),
+    });
+    setShop(site, { serviceType: "NodePort" });
+    await site.orrery("up luna");
+    assert.deepEqual((await api.get("/api/v1/namespaces/keys/secrets/sops-age"))?.data, { key: btoa(secret) });
+    assert.equal((await api.get("/api/v1/namespaces/shop/services/web"))?.spec.type, "NodePort");
+    assert.equal(Object.keys(await revisions(site)).length, 14);
+  });
+
+  it("upgrades: previews exactly the objects, restarts and images that change", async () => {
+    const namespaces = {
+      "cert-manager": "cert-manager",
+      cilium: "kube-system",
+      coredns: "kube-system",
+      "ingress-nginx": "ingress-nginx",
+    };
+    const read = (): Promise<Objects[]> =>
+      Promise.all(Object.entries(namespaces).map(([name, namespace]) => liveObjects(site, name, namespace)));
+    site.setRelease({ cilium: "1.19.6" });
+    site.setAddons({
+      "cert-manager": at("v1.21.1"),
+      coredns: at("1.46.2"),
+      "ingress-nginx": at("4.15.1", { defaultBackend: { enabled: true } }),
+    });
+    const before = await read();
+    const charts: ReleaseChanges[] = (await site.outcome("preview luna")).charts ?? [];
+    assert.deepEqual(charts.map(({ addon }) => addon).sort(), Object.keys(namespaces));
+    await site.orrery("up luna");
+    const after = await read();
+    const names = Object.keys(namespaces);
+    const previewed = names.map((name) => {
+      const { objects, regenerated = [], restarts, images, unchecked } = charts.find(({ addon }) => addon === name);
+      const changes = [
+        ...objects.map((object) => `${object.action} ${keyOf(object)}`),
+        ...regenerated.map((object) => `update ${keyOf(object)}`),
+        ...restarts.map((object) => `restart ${keyOf(object)}`),
+      ];
+      return { name, changes: changes.sort(), images: [...new Set(images.map(({ to }) => to))].sort(), unchecked };
+    });
+    const happened = names.map((name, index) => {
+      const images = imagesOf(after[index]).filter((image) => !imagesOf(before[index]).includes(image));
+      return { name, changes: changesBetween(before[index], after[index]), images, unchecked: [] };
+    });
+    assert.ok(happened.every(({ changes }) => changes.length > 0));
+    assert.deepEqual(previewed, happened);
+  });
+
+  it("no drift: finds no difference after up", async () => {
+    assert.deepEqual(await drift(0), []);
+  });
+
+  it("mistakes: fails the preview for a mistyped value, a broken template and an immutable field", async () => {
+    const file = site.read("Pulumi.luna.yaml");
+    site.setAddons({
+      "cert-manager": at("v1.21.1", { webhook: { replicas: 2 } }),
+      "ingress-nginx": at("4.15.1", { controller: { ingressClassResource: { controllerValue: "example.net/other" } } }),
+    });
+    setShop(site, { broken: true });
+    try {
+      for (const line of ["preview luna", "exec --stack luna pulumi preview --non-interactive"]) {
+        const text = (await site.orrery(line, 1)).text.replace(/\s+/g, " ");
+        assert.match(text, /addons\.cert-manager\.values.{0,300}replicas'? (is )?not allowed/);
+        assert.match(text, /addons\.shop.{0,400}nil pointer evaluating/);
+        assert.match(text, /addons\.ingress-nginx.{0,300}spec\.controller.{0,100}immutable/);
+      }
+    } finally {
+      site.write("Pulumi.luna.yaml", file);
+    }
+  });
+
+  it("claim: refuses a value that deletes a bound claim, before any change", async () => {
+    const before = await revisions(site);
+    setShop(site, { persistence: false });
+    for (const line of ["up luna", "exec --stack luna pulumi up --yes --skip-preview --non-interactive"]) {
+      assert.match((await site.orrery(line, 1)).text, /shop\/persistentvolumeclaim\/data/);
+    }
+    assert.equal((await api.get(claim)).metadata.deletionTimestamp, undefined);
+    assert.deepEqual(await revisions(site), before);
+  });
+
+  it("plain: lists the objects in a preview of plain Pulumi", async () => {
+    setShop(site, { settings: "open" });
+    // Behind `env`, Pulumi gets no temporary folder of its own, so the program must delete the provider's kubeconfig.
+    const { text } = await site.orrery("exec env pulumi preview -C .orrery/lab/work -s luna --non-interactive");
+    assert.match(text, /ConfigMap.*settings/);
+  });
+
+  it("values: removes the last values, and deploys a new field of a CRD with its object", async () => {
+    setShop(site, undefined, newSpec);
+    await site.orrery("up luna");
+    assert.equal((await api.get("/api/v1/namespaces/shop/services/web"))?.spec.type, "ClusterIP");
+    assert.deepEqual((await api.get("/apis/example.net/v1/namespaces/shop/widgets/first"))?.spec, newSpec);
+  });
+
+  it("repair: names and undoes changes by kubectl and helm", async () => {
+    const [dns, metrics] = [deployment("coredns", "kube-system"), deployment("metrics-server", "kube-system")];
+    const image = async (): Promise<string> => (await api.get(metrics))?.spec.template.spec.containers[0].image;
+    const before = await revisions(site);
+    await api.delete(dns);
+    await site.tool("kubectl set image deployment/metrics-server *=by-hand:1 --namespace kube-system");
+    await site.tool("helm uninstall reloader --namespace reloader --ignore-not-found");
+    await site.tool("helm rollback ingress-nginx 1 --namespace ingress-nginx");
+    const found = (await drift(3)).join("\n");
+    for (const each of [/Deployment.*coredns/, /Deployment.*metrics-server/, /reloader/, /ingress-nginx/]) {
+      assert.match(found, each);
+    }
+    await site.orrery("up luna --refresh");
+    assert.ok(await api.get(dns));
+    assert.match(await image(), /metrics-server/);
+    assert.ok(await api.get(deployment("ingress-nginx-defaultbackend", "ingress-nginx")));
+    const after = await revisions(site);
+    assert.ok(after.reloader);
+    assert.deepEqual([after.cilium, after.shop], [before.cilium, before.shop]);
+    assert.deepEqual(await drift(0), []);
+  });
+
+  it("without Helm: says what was not checked, and keeps the claim", async () => {
+    setShop(site, { persistence: false }, newSpec);
+    site.env.ORRERY_HELM = "none";
+    const { text } = await site.orrery("up luna");
+    site.env.ORRERY_HELM = process.env.ORRERY_HELM;
+    assert.match(text, /not\s+rendered/);
+    assert.equal((await api.get(claim)).metadata.deletionTimestamp, undefined);
+  });
+
+  it("leftovers: has left no kubeconfig, and has shown and stored no secret", () => {
+    const having = (folder: string, text: string): string[] =>
+      site.files(folder).filter((file) => readFileSync(file).includes(text));
+    assert.deepEqual(having(site.temporary, /client-key-data: ([\w+/=]+)/.exec(api.kubeconfig)[1]), []);
+    assert.deepEqual(
+      [secret, btoa(secret)].flatMap((text) => having(site.folder, text)),
+      [],
+    );
+  });
+});

@@ -1,0 +1,23 @@
+import type { Bag } from "../../../catalogue/charts/chart-files.ts";
+
+/** Returns a CRD that accepts all fields, unless it gets those of `spec`. */
+export function definitionOf(
+  apiVersion: string,
+  kind: string,
+  scope: "Cluster" | "Namespaced",
+  fields?: string[],
+): Bag {
+  const [group, name] = apiVersion.split("/");
+  const plural = `${kind.toLowerCase().replace(/y$/, "ie")}s`;
+  const properties = Object.fromEntries((fields ?? []).map((field) => [field, { type: "string" }]));
+  const content = fields
+    ? { properties: { spec: { type: "object", properties } } }
+    : { "x-kubernetes-preserve-unknown-fields": true };
+  const schema = { openAPIV3Schema: { type: "object", ...content } };
+  return {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope, names: { kind, plural }, versions: [{ name, served: true, storage: true, schema }] },
+  };
+}
