@@ -44,6 +44,7 @@ export class CommandSite extends TestSite {
     // Only the repository has this module.
     this.write("Pulumi.yaml", this.read("Pulumi.yaml").replace(" --import=./tools/compile-cache.js", ""));
     if (!isNew) return;
+    this.write("package.json", JSON.stringify({ type: "module" }));
     this.setRelease({ kubernetes: "1.34.3", cilium: "1.19.5", gatewayApi: "1.4.1" });
     this.edit("luna", (config) => {
       const machine = { scheduleOnControlPlanes: true };
