@@ -56,7 +56,10 @@ export function userDataOf(
 }
 
 /** A newer provider generates the form that it is asked for, and Talos 1.14.1 refuses older keys next to those documents. */
-export function requireOneForm(api: Context["api"], { talosVersion = "", strategicPatches = [] }: BootstrapConfig): void {
+export function requireOneForm(
+  api: Context["api"],
+  { talosVersion = "", strategicPatches = [] }: BootstrapConfig,
+): void {
   const version = api.all("bootstrapproviders.operator.cluster.x-k8s.io")[0]?.spec.version ?? "";
   if (compareVersions(version, "v0.6.13") < 0 || !hasDocuments(talosVersion)) return;
   if (strategicPatches.some((patch) => /^ {2}(kubelet|install):/m.test(patch)))

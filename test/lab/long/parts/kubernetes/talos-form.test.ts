@@ -10,13 +10,16 @@ import { exampleCluster } from "../../../../unit/components/downstream-clusters/
 describe("downstream machines with Talos 1.14, and a provider that obeys the requested form", () => {
   const talos = "v1.14.1";
   const folder = mkdtempSync(join(tmpdir(), "orrery-form-"));
-  const talosctl = (line: string, ...args: string[]) => runTalosctlNow(talos, [...line.split(" "), ...args], folder, folder);
+  const talosctl = (line: string, ...args: string[]) =>
+    runTalosctlNow(talos, [...line.split(" "), ...args], folder, folder);
   before(() => void talosctl("gen secrets --talos-version v1.6"));
   after(() => rmSync(folder, { recursive: true }));
 
   function checksOf(keptForms: string[]): (() => unknown)[] {
     const cluster = exampleCluster("media", {}, { talos, kubernetes: "1.35.12" });
-    const objects = planDownstreamCluster({ ...cluster, keptForms }).steps.flat().filter(({ kind }) => kind.startsWith("Talos"));
+    const objects = planDownstreamCluster({ ...cluster, keptForms })
+      .steps.flat()
+      .filter(({ kind }) => kind.startsWith("Talos"));
     assert.equal(objects.length, 2);
     return objects.flatMap(({ spec }) => {
       const config = spec.controlPlaneConfig?.controlplane ?? spec.template.spec;
