@@ -2,9 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { aboutStack } from "../../config/hint-context.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { reportMachines } from "../../operations/downstream/machine-progress.ts";
-import { waitForWorkers } from "../../operations/downstream/worker-rollout.ts";
+import { waitForWorkersWith } from "../../operations/downstream/worker-rollout.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { statusLog } from "../../operations/hooks/status-log.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
@@ -24,9 +23,7 @@ export function workerHooks(
   const plans = applied.filter(({ isByTenant, isParked }) => !isByTenant && !isParked);
   const [warn, progress, stack] = [hookLog("warn"), statusLog(component), pulumi.getStack()];
   const waitIn = async (cluster: string, deployment?: string): Promise<void> =>
-    withKubectl(await whenKnown(kubeconfig), "cannot finish the rollout", (kubectl) =>
-      waitForWorkers(kubectl, cluster, timeoutSeconds, deployment),
-    );
+    waitForWorkersWith(await whenKnown(kubeconfig), cluster, timeoutSeconds, deployment);
 
   const after = resourceHook(`${name}-await-workers`, async ({ newInputs }) => {
     const { kind, metadata }: Inputs = newInputs ?? {};

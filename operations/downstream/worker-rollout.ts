@@ -8,7 +8,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
 import { describeMachines, machinesOf } from "./machines.ts";
 
 /**
@@ -38,6 +38,18 @@ export async function waitForWorkers(
   if (problems.length === 0) return;
   throw new Error(
     `the workers of the cluster ${cluster} have not been replaced: ${problems.join("; ")}; fix the cause or revert the change, then run \`up\` again`,
+  );
+}
+
+/** See {@link waitForWorkers}. @param kubeconfig that of the management cluster */
+export function waitForWorkersWith(
+  kubeconfig: string,
+  cluster: string,
+  timeoutSeconds: number,
+  deployment?: string,
+): Promise<void> {
+  return withKubectl(kubeconfig, "cannot finish the rollout", (kubectl) =>
+    waitForWorkers(kubectl, cluster, timeoutSeconds, deployment),
   );
 }
 
