@@ -7,6 +7,7 @@ const plain = [
   "endpoint",
   "addons",
   "chartChanges",
+  "clusterApiProviders",
   "healthChecks",
   "upgradeTimes",
   "canaries",
