@@ -19,6 +19,9 @@ const drainHook = "pre-drain.delete.hook.machine.cluster.x-k8s.io";
 export const lastCopyHook: string = `${drainHook}/orrery-last-copy`;
 export const successorHook: string = `${drainHook}/orrery-successor`;
 
+/** First value of {@link lastCopyHook}. Every deletion has it for a moment, so it is no sign of data. */
+const unchecked = "its volumes have not been checked yet";
+
 /** The health check ignores a machine with this annotation. Orrery sets it to its own name. */
 export const skipAnnotation = "cluster.x-k8s.io/skip-remediation";
 
@@ -115,6 +118,7 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
 function holdOf({ name, annotations = {} }: MachineObject["metadata"], cluster: string): string | undefined {
   if (successorHook in annotations) return "it waits for its successor; list it in `replace`, and run `up`";
   const reason = annotations[lastCopyHook];
+  if (reason === unchecked) return `${unchecked} by the Deployment ${cluster}-machines or by \`up\``;
   const wayOut = `run \`up\`, which releases it if no data is lost; otherwise back up the data and delete the claims, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
   return reason && `it is kept, because ${reason}; ${wayOut}`;
 }

@@ -11,7 +11,7 @@ import {
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { printFields, reasonToKeep } from "../../../../lab/kubernetes/cluster-api/last-copy.ts";
 import type { LossSettings } from "../../../../operations/downstream/machine-loss.ts";
-import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
+import { lastCopyHook, machineOf, parseMachines } from "../../../../operations/downstream/machines.ts";
 import { volumeLoss } from "../../../../operations/guards/volume-loss.ts";
 import { readVolumeCopies, remoteDrivers } from "../../../../operations/picture/volume-copies.ts";
 import { type Situation, situations, typeOf } from "../../../support/volume-table.ts";
@@ -78,6 +78,17 @@ describe("the script that keeps machines with the only copy of a volume", () => 
   it("gives each node the hook once, but not one from which a user has removed it", () => {
     const machines = [",a,,,,a,True,,", ",b,,,,b,True,,unchecked", ",new,,,,,,,", "2026-01-01T00:00:00Z,c,,,,c,,,"];
     assert.deepEqual(round(machines, {}), ["a hook=its volumes have not been checked yet"]);
+  });
+
+  it("causes no hint to delete data before it has checked a machine", () => {
+    const messageFor = (reason) =>
+      machineOf({
+        metadata: { name: "a", deletionTimestamp: "2026-01-01T00:00:00Z", annotations: { [lastCopyHook]: reason } },
+        spec: { clusterName: "media" },
+      }).message;
+    const [, first] = round([",a,,,,a,True,,"], {})[0].split("=");
+    assert.match(messageFor(first), /not been checked yet by the Deployment media-machines or by `up`$/);
+    assert.match(messageFor("it has data"), /^it is kept, because it has data; run `up`.*allowDataLoss/);
   });
 
   it("marks a node for the autoscaler, only removes its own mark, and writes nothing in an idle round", () => {
