@@ -50,9 +50,12 @@ const expected = Object.values({
   .flat()
   .sort();
 
-/** The stored site has no receiver for its alerts, and an older Cluster API. */
+const keptForm = /Talos v1.14.1 only start with cluster-api-bootstrap-talos up to 0.6.12/;
+
+/** The stored site has no receiver for its alerts, an older Cluster API, and asks for the wrong form of Talos. */
 function unexpected(warnings: string[] = []): string[] {
-  return warnings.filter((text) => !/alerts have no receiver|^provider cluster-api: the upgrade/.test(text));
+  const known = [/alerts have no receiver/, /^provider cluster-api: the upgrade/, keptForm];
+  return warnings.filter((text) => !known.some((pattern) => pattern.test(text)));
 }
 
 function changesOf(stacks: Record<string, StackOutcome>): string[] {
@@ -118,6 +121,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
       assert.deepEqual([...unexpected(warnings), ...effects, ...verdicts], []);
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
     assert.match(String(stacks.sol?.warnings), /upgrade from v1.12.10 to .* cannot be undone; to postpone it/);
+    assert.match(String(stacks.sol?.warnings), keptForm);
   });
 
   it("gets these changes despite an outage, and keeps all nodes and machines", async () => {
