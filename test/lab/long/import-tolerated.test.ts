@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { readRecord, recordOf, recordType } from "../../../lab/kubernetes/helm-record.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { events, importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";
@@ -23,9 +24,20 @@ describe("import of a cluster with settings that `up` only tolerates", () => {
     await site.deploy("luna");
     // As an earlier release would have deployed it.
     configure(exampleKey, "https://registry.example.net/v2");
+    const edited = (value) => {
+      const text = JSON.stringify(value).replaceAll(ownBackupSettings.publicKey, exampleKey);
+      return JSON.parse(text.replaceAll("https://registry.example.net", "$&/v2"));
+    };
     site.changeWorld((world) => {
-      const text = JSON.stringify(world).replaceAll(ownBackupSettings.publicKey, exampleKey);
-      Object.assign(world, JSON.parse(text.replaceAll("https://registry.example.net", "$&/v2")));
+      Object.assign(world, edited(world));
+      // Helm's records have the values too, but compressed.
+      const clusters = Object.values(world.parts.kubernetes.clusters);
+      for (const secret of clusters.flatMap(({ objects }) => Object.values(objects))) {
+        if (secret.type !== recordType) continue;
+        const { values, manifest, chart, revision, status } = edited(readRecord(secret));
+        const { labels, namespace } = secret.metadata;
+        secret.data = recordOf({ name: labels.name, namespace, values, manifest }, chart, revision, status).data;
+      }
     });
     site.edit("shared", ({ proxmox }) => {
       const { hosts } = Object(proxmox);
