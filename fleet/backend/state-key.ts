@@ -1,4 +1,4 @@
-/** What the secrets in the states of a site are encrypted with. */
+/** Finds the key that encrypts the secrets in the states of a site. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Folders } from "../project/folders.ts";

@@ -19,7 +19,7 @@ const drainHook = "pre-drain.delete.hook.machine.cluster.x-k8s.io";
 export const lastCopyHook: string = `${drainHook}/orrery-last-copy`;
 export const successorHook: string = `${drainHook}/orrery-successor`;
 
-/** First value of {@link lastCopyHook}. Every deletion has it for a moment, so it is no sign of data. */
+/** First value of {@link lastCopyHook}. Every deletion has it for a moment, so it is not a sign of data. */
 const unchecked = "its volumes have not been checked yet";
 
 /** The health check ignores a machine with this annotation. Orrery sets it to its own name. */
