@@ -1,4 +1,4 @@
-/** What the installation or upgrade of a chart changes in a cluster. These values contain no secrets. */
+/** Describes what the installation or upgrade of a chart changes in a cluster. These values contain no secrets. */
 
 export interface ChartObject {
   apiVersion: string;
@@ -52,6 +52,6 @@ export interface ReleaseChanges {
   regenerated?: ChartObject[];
   /** Jobs and pods that Helm runs as hooks. They are not in `objects`. @default none */
   hooks?: ChartObject[];
-  /** What was not checked and why, each as a clause: `the chart was not rendered: <reason>`. */
+  /** Skipped checks with their reasons, each as a clause: `the chart was not rendered: <reason>`. */
   unchecked: string[];
 }

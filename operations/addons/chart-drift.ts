@@ -150,7 +150,7 @@ async function write(
 ): Promise<void> {
   const { labels, annotations } = object.metadata;
   const metadata = {
-    // With the live version, the API server refuses to overwrite a change that was made since the comparison.
+    // With the live version, the API server refuses to overwrite a change that is newer than the comparison.
     ...(live ?? object).metadata,
     managedFields: undefined,
     labels: { ...labels, "app.kubernetes.io/managed-by": "Helm" },

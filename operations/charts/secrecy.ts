@@ -8,7 +8,7 @@ export type Mask = (text: string) => string;
 /** Shorter texts in a Secret, such as `admin` or `5432`, also occur by chance. */
 const shortest = 8;
 
-/** Returns a function that hides these secrets, also if they are quoted, indented, in a URL or in base64. */
+/** Returns a function that hides these secrets, even when they are quoted, indented, in a URL or in base64. */
 export function maskOf(secrets: readonly string[]): Mask {
   const forms = secrets.flatMap((secret) => {
     const quoted = JSON.stringify(secret).slice(1, -1);

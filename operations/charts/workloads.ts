@@ -1,4 +1,4 @@
-/** What a change of objects means for their pods. */
+/** Finds the new images and the restarts that a change of objects causes. */
 import { valueAt } from "../../config/schema-tree.ts";
 import type { ImageChange } from "../../facts/chart-changes.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";

@@ -33,7 +33,7 @@ export async function releaseKeptMachines(kubectl: Kubectl, machines: readonly M
   return refusals;
 }
 
-/** The variables of the loop have the settings that are in force, also if Git delivers them. */
+/** The variables of the loop have the settings that are in force, even when Git delivers them. */
 async function readLoopSettings(kubectl: Kubectl, cluster: string): Promise<(variable: string) => string[]> {
   const all = await listObjects<WorkloadObject>(kubectl, "deployments", `--namespace=${cluster}`);
   const loop = all.find(({ metadata }) => metadata.name === `${cluster}-machines`);

@@ -103,7 +103,7 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
   return [...own, ...others];
 }
 
-/** What the resources of a state do not show about its releases, by their keys. */
+/** Facts about releases that the resources of a state lack, by the key of each release. */
 export interface ChartRecords {
   /** Digests of the version and the values of releases from Git. */
   gitCharts?: Record<string, string>;

@@ -20,7 +20,7 @@ import type { PlannedRelease } from "./changed-releases.ts";
 /** Folder for charts that only Argo CD, Flux or Sveltos installs, which `vendor` does not need. */
 const cacheFolder = ".orrery/charts";
 
-/** The lab's Kubernetes only answers the lab's kubectl, and its repositories only have stand-ins. */
+/** Only the lab's kubectl can reach the lab's Kubernetes, and the lab's repositories only have stand-ins. */
 function isSimulated(): boolean {
   return "ORRERY_LAB" in process.env && !process.env.ORRERY_LAB_REAL_API;
 }

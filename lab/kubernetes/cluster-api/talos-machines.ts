@@ -55,7 +55,7 @@ export function userDataOf(
   return text;
 }
 
-/** A newer provider generates the form that it is asked for, and Talos 1.14.1 refuses older keys next to those documents. */
+/** A newer provider generates the requested form, and Talos 1.14.1 refuses older keys next to those documents. */
 export function requireOneForm(
   api: Context["api"],
   { talosVersion = "", strategicPatches = [] }: BootstrapConfig,

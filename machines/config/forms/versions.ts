@@ -32,7 +32,7 @@ export function formOf(talos: string, stored = formOfNew(talos)): string {
 }
 
 /**
- * Returns the form that Cluster API is asked for. The patches of downstream machines have the older form.
+ * Returns the form to request from Cluster API. The patches of downstream machines have the older form.
  * @param kept Talos versions whose deployed machines have asked for their own form
  */
 export function downstreamForm(talos: string, kept: readonly string[] = []): string {

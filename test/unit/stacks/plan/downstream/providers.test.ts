@@ -43,7 +43,7 @@ describe("the providers of Cluster API", () => {
   const newer = { charts: { "cluster-api-bootstrap-talos": "0.6.13" } };
 
   for (const writeAs of ["cluster-api", "tenant-cluster"]) {
-    it(`are asked for the form of the patches in a new site (${writeAs})`, () => {
+    it(`get a request for the form of the patches in a new site (${writeAs})`, () => {
       const planned = plan(newer, { writeAs });
       assert.deepEqual(formsOf(planned), ["v1.13"]);
       assert.equal(deployedDownstream(objectsOf(planned)).get("media")?.talos, "v1.14");
