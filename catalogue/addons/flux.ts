@@ -1,5 +1,9 @@
+import { posix } from "node:path";
 import { z } from "zod";
+import { problemIf } from "../../config/problems.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { appsKustomization } from "../../facts/git-objects.ts";
+import type { Problem } from "../addon.ts";
 import {
   chartVersionFor,
   defineAddon,
@@ -22,6 +26,11 @@ const settings = z.strictObject({
       url: z.string().regex(/^(https|ssh):\/\/\S+$/, 'a Git URL such as "https://git.example.net/clusters.git"'),
       /** Folder of this cluster. @default clusters/<cluster>/flux/platform */
       path: z.string().min(1).optional(),
+      /**
+       * Folder of your applications, such as `clusters/sol/flux/apps`. It has its own Kustomization, so its objects can
+       * use the CRDs of add-ons. @default none
+       */
+      appsPath: z.string().regex(/^[^/]/, "a folder without a slash before it").optional(),
       /** Branch that Flux follows. @default main */
       branch: z.string().min(1).default("main"),
       /**
@@ -63,8 +72,13 @@ export default defineAddon({
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "flux" } },
   warnings: (_, { repository }) => missingPathWarnings("repository.url", repository?.url, "/clusters.git"),
-  check: (_, { repository }, __, existingSecrets = false) =>
-    repository ? sshProblems("flux", repository.url, "identity and known_hosts", existingSecrets) : [],
+  check: (facts, { repository }, _, existingSecrets = false) =>
+    repository
+      ? [
+          ...sshProblems("flux", repository.url, "identity and known_hosts", existingSecrets),
+          ...appsPathProblems(facts, repository),
+        ]
+      : [],
   values: (_, { imageAutomation }) => {
     // Flux delivers all other add-ons, so its pods must not be the first to be evicted from a full node.
     const first = { priorityClassName: "system-cluster-critical" };
@@ -126,10 +140,27 @@ function repositoryToken(url: string, username: string): ExpectedSecret {
   };
 }
 
-/** Source and Kustomization for everything in the cluster's folder. */
+/** Rejects a folder that overlaps the platform, because two Kustomizations would apply and prune the same objects. */
+function appsPathProblems({ name }: ClusterFacts, { path, appsPath }: { path?: string; appsPath?: string }): Problem[] {
+  if (appsPath === undefined) return [];
+  const contains = (outer: string, inner: string): boolean =>
+    posix.join("/", inner, "/").startsWith(posix.join("/", outer, "/"));
+  const rendered = ["flux/platform", "flux/objects", "apps/downstream"].map((folder) => `clusters/${name}/${folder}`);
+  const other = [...(path ? [path] : []), ...rendered].find(
+    (each) => contains(each, appsPath) || contains(appsPath, each),
+  );
+  return problemIf(other !== undefined, {
+    path: "repository.appsPath",
+    value: appsPath,
+    message: `overlaps ${other}, which belongs to the platform`,
+    allowed: "a folder that is neither above nor below it",
+  });
+}
+
+/** Source and Kustomizations for the platform and the user's applications. */
 function fromGit({ name }: ClusterFacts, { repository }: z.output<typeof settings>): KubernetesObject[] {
   if (!repository) return [];
-  const { url, branch, username } = repository;
+  const { url, branch, username, appsPath, path = `clusters/${name}/flux/platform` } = repository;
   const metadata = { name: namespace, namespace };
   return [
     {
@@ -143,17 +174,24 @@ function fromGit({ name }: ClusterFacts, { repository }: z.output<typeof setting
         ...(username || usesSsh(url) ? { secretRef: { name: "cluster-repository" } } : {}),
       },
     },
-    {
-      apiVersion: "kustomize.toolkit.fluxcd.io/v1",
-      kind: "Kustomization",
-      metadata,
-      spec: {
-        interval: "10m",
-        retryInterval: "1m",
-        path: `./${repository.path ?? `clusters/${name}/flux/platform`}`,
-        prune: true,
-        sourceRef: { kind: "GitRepository", name: namespace },
-      },
-    },
+    kustomization(namespace, path),
+    // Removing the setting must not delete the applications and their volumes.
+    ...(appsPath ? [kustomization(appsKustomization, appsPath, { deletionPolicy: "Orphan" })] : []),
   ];
+}
+
+function kustomization(name: string, path: string, options: object = {}): KubernetesObject {
+  return {
+    apiVersion: "kustomize.toolkit.fluxcd.io/v1",
+    kind: "Kustomization",
+    metadata: { name, namespace },
+    spec: {
+      interval: "10m",
+      retryInterval: "1m",
+      path: `./${path}`,
+      prune: true,
+      sourceRef: { kind: "GitRepository", name: namespace },
+      ...options,
+    },
+  };
 }

@@ -6,6 +6,8 @@
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
+import { appsApplication, platformApplication } from "../../facts/git-objects.ts";
+import { narrowApplication } from "../../operations/addons/argocd-handover.ts";
 import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
 import { restartUsers } from "../../operations/addons/changed-secrets.ts";
 import { definedGroups } from "../../operations/addons/definitions.ts";
@@ -197,6 +199,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     // If the installation fails before it is in the state, no hook runs when the move is reverted.
     report(`paused the Application ${addon}; if the move fails, see "Delivery" in docs/enable-add-ons.md`);
   });
+  // Up to Orrery 1.3, the user's Application also applied the platform.
+  const splitApps = hook("split-apps", ({ newInputs }, config) =>
+    narrowApplication(newInputs as KubernetesObject, platformApplication, config),
+  );
   const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
     const { metadata } = oldInputs as { metadata: ObjectPlace };
     const delivery = deliveryOf(metadata.name);
@@ -290,8 +296,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     keptNamespaces: { beforeCreate: [live.inside] },
     objects: (resource) => {
       const first = network.has(resource) ? [keepNetwork] : [];
+      const isApps = resource === `${name}-argocd-application-${appsApplication}`;
       return causes.object(resource, {
-        beforeCreate: [...first, live.inside, defined],
+        // A creation also adopts an existing object.
+        beforeCreate: [...first, live.inside, defined, ...(isApps ? [splitApps] : [])],
+        ...(isApps && { beforeUpdate: [splitApps] }),
         beforeDelete: [...first, keep, git.remove],
       });
     },

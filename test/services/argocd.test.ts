@@ -228,13 +228,13 @@ describe("Argo CD", () => {
       for (const [path, text] of Object.entries(replaced(files, addresses)))
         writeAtomically(join(checkout, path), text);
       const revision = commit(management, checkout);
-      refresh("apps");
+      refresh("orrery-platform");
       await eventually(() => {
         reportReady(management, "deployments,poddisruptionbudgets,httproutes");
-        assert.equal(application("apps").status.operationState.syncResult.revision, revision);
-        assert.equal(application("apps").status.operationState.phase, "Succeeded");
+        assert.equal(application("orrery-platform").status.operationState.syncResult.revision, revision);
+        assert.equal(application("orrery-platform").status.operationState.phase, "Succeeded");
       });
-      await reaches("apps", wanted, revision);
+      await reaches("orrery-platform", wanted, revision);
     }
 
     /** Returns the IDs of all objects that can be pruned. */
@@ -263,7 +263,7 @@ describe("Argo CD", () => {
       management.apply(...delivered.flatMap(argoObjects));
       installed = ids();
       const applications = [
-        objectOf(argocd.objects, "Application", "apps"),
+        objectOf(argocd.objects, "Application", "orrery-platform"),
         ...delivered.filter(hasChart).map(argoApplication),
       ];
       management.apply(...replaced(applications, addresses));

@@ -105,10 +105,10 @@ describe("the deletion of a cluster, with real controllers", () => {
     const { credentials, rendered } = plan("dev");
     commitOnly(servers, checkout, { ...other, ...rendered });
     await startArgo(servers, argocd);
-    servers.apply(replaced(objectOf(argocd.objects, "Application", "apps"), addresses));
+    servers.apply(replaced(objectOf(argocd.objects, "Application", "orrery-platform"), addresses));
     const isSynced = () => {
       const { sync, operationState, conditions, resources } = JSON.parse(
-        servers.kubectl("get application apps -n argocd -o json"),
+        servers.kubectl("get application orrery-platform -n argocd -o json"),
       ).status;
       assert.deepEqual(
         [sync.status, operationState?.phase],
@@ -122,7 +122,7 @@ describe("the deletion of a cluster, with real controllers", () => {
     await eventually(isSynced);
 
     commitOnly(servers, checkout, other);
-    servers.kubectl("annotate application apps -n argocd argocd.argoproj.io/refresh=normal");
+    servers.kubectl("annotate application orrery-platform -n argocd argocd.argoproj.io/refresh=normal");
     const deleting = (what: string) =>
       servers.kubectl(`get ${what} dev -n dev -o jsonpath={.metadata.deletionTimestamp}`) !== "";
     await eventually(() => assert.ok(deleting("cluster")));

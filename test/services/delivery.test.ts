@@ -71,10 +71,10 @@ describe("the delivery of an add-on", function () {
   async function push(addons: AddonPlan[], changes = {}): Promise<void> {
     const { files } = repositoryPart(facts, addons);
     const revision = commitOnly(servers, checkout, replaced(files, { ...addresses, ...changes }));
-    servers.kubectl("annotate application apps -n argocd --overwrite argocd.argoproj.io/refresh=normal");
+    servers.kubectl("annotate application orrery-platform -n argocd --overwrite argocd.argoproj.io/refresh=normal");
     servers.kubectl(`annotate gitrepository --all -A --overwrite reconcile.fluxcd.io/requestedAt=${revision}`);
     await eventually(() => {
-      const { sync, conditions } = read("application apps -n argocd").status;
+      const { sync, conditions } = read("application orrery-platform -n argocd").status;
       if (Object.keys(files).some((path) => path.includes("/apps/")))
         assert.equal(sync.revision, revision, JSON.stringify(conditions));
       else assert.match(JSON.stringify(conditions), /app path does not exist/);
@@ -210,7 +210,7 @@ describe("the delivery of an add-on", function () {
     await eventually(() => {
       const { sync, health } = read("application reloader -n argocd").status;
       assert.deepEqual([sync.status, health.status], ["Unknown", "Healthy"]);
-      assert.equal(read("application apps -n argocd").status.health.status, "Degraded");
+      assert.equal(read("application orrery-platform -n argocd").status.health.status, "Degraded");
     });
     await assert.rejects(
       waitForApplication({ name: "reloader", namespace: "argocd" }, kubeconfig(), 1),

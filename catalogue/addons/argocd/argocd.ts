@@ -2,6 +2,7 @@ import { z } from "zod";
 import { problemIf } from "../../../config/problems.ts";
 import { dnsName } from "../../../config/values.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
+import { appsApplication, platformApplication } from "../../../facts/git-objects.ts";
 import {
   chartVersionFor,
   defineAddon,
@@ -149,7 +150,7 @@ export default defineAddon({
       notifications: { enabled: false },
     };
   },
-  objects: (facts, chosen) => [layouts[chosen.repository.layout](facts, chosen), redisForAgents],
+  objects: (facts, chosen) => [layouts[chosen.repository.layout](facts, chosen), redisForAgents].flat(),
   after: ["dns", "crd:cert-manager.io", "crd:external-secrets.io"],
   provides: (_, { repository }) => [
     "delivery:argocd",
@@ -279,7 +280,7 @@ const addedFinalizers = {
 const pruneInBackground = "PrunePropagationPolicy=background";
 
 const layouts = {
-  manifests: appOfApps,
+  manifests: appsAndPlatform,
   folders: appOfFolders,
   downstream: ({ name }: ClusterFacts, { repository }: Settings) =>
     clusterApps([{ name, layout: "single" }], repository, true),
@@ -291,23 +292,47 @@ function folderOf({ name }: ClusterFacts, { repository }: Settings): string {
   return repository.path ?? `clusters/${name}/apps`;
 }
 
-function appOfApps(facts: ClusterFacts, chosen: Settings): KubernetesObject {
+/** The files of `render`. In Argo CD's patterns, `*` also matches slashes. */
+const renderedFiles = "{platform/*,downstream/*}";
+
+/**
+ * Argo CD rejects a whole sync if one kind is unknown, so the user's objects cannot share an Application with the add-ons
+ * that define their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`, `render`
+ * always leaves one in the platform.
+ */
+function appsAndPlatform(facts: ClusterFacts, chosen: Settings): KubernetesObject[] {
+  const { takesOver } = chosen.repository;
+  return [
+    appOfFiles(facts, chosen, { name: appsApplication, exclude: renderedFiles, allowEmpty: takesOver }),
+    appOfFiles(facts, chosen, { name: platformApplication, include: renderedFiles, allowEmpty: !takesOver }),
+  ];
+}
+
+function appOfFiles(
+  facts: ClusterFacts,
+  chosen: Settings,
+  { name, allowEmpty, ...files }: { name: string; allowEmpty: boolean; include?: string; exclude?: string },
+): KubernetesObject {
   const { repository } = chosen;
   return {
     apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",
-    metadata: { name: "apps", namespace },
+    metadata: { name, namespace },
     spec: {
       project: "default",
       source: {
         repoURL: repository.url,
         targetRevision: repository.revision,
         path: folderOf(facts, chosen),
-        directory: { recurse: true },
+        directory: { recurse: true, ...files },
       },
       destination: { server: "https://kubernetes.default.svc", namespace },
       ignoreDifferences: [addedFinalizers],
-      syncPolicy: { automated: { prune: true, selfHeal: true }, syncOptions: [pruneInBackground], retry: { ...retry } },
+      syncPolicy: {
+        automated: { prune: true, selfHeal: true, ...(allowEmpty && { allowEmpty }) },
+        syncOptions: [pruneInBackground],
+        retry: { ...retry },
+      },
     },
   };
 }

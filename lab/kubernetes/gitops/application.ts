@@ -58,13 +58,19 @@ export function treeOf(
   // An explicit type of source disables the detection of Kustomize.
   const built = source.directory ? undefined : kustomized(all, path, place);
   if (built) return built.map((object) => tracked(application, place(object, namespace)));
-  // The lab only knows the name of one file in `include`, and no patterns.
-  const { recurse, include } = source.directory ?? {};
-  const isRead = (file: string): boolean => (recurse || !file.includes("/")) && file === (include ?? file);
+  const { recurse, include = "*", exclude = "" } = source.directory ?? {};
+  const isRead = (file: string): boolean =>
+    (recurse || !file.includes("/")) && matches(include, file) && !matches(exclude, file);
   const files = all.has(`${path}/Chart.yaml`)
     ? templated(application, all, `${path}/templates/`)
     : [...all].filter(([file]) => isRead(file.slice(path.length + 1)));
   return manifestsIn(new Map(files)).map((object) => tracked(application, inNamespace(api, object, namespace)));
+}
+
+/** Of Argo CD's patterns, the lab knows a list in braces, and `*` at the end, which also matches slashes. */
+function matches(pattern: string, file: string): boolean {
+  const choices = /^\{(.*)\}$/.exec(pattern)?.[1]?.split(",") ?? [pattern];
+  return choices.some((each) => (each.endsWith("*") ? file.startsWith(each.slice(0, -1)) : file === each));
 }
 
 function templated(
@@ -81,9 +87,11 @@ function templated(
 }
 
 function tracked(application: KubernetesObject, object: KubernetesObject): KubernetesObject {
-  const { apiVersion, kind, metadata } = object;
-  const id = `${application.metadata.name}:${groupOf(apiVersion)}/${kind}:${metadata.namespace ?? ""}/${metadata.name}`;
-  return annotated(object, { [trackingId]: id });
+  return annotated(object, { [trackingId]: trackingIdOf(application, object) });
+}
+
+export function trackingIdOf(application: KubernetesObject, { apiVersion, kind, metadata }: KubernetesObject): string {
+  return `${application.metadata.name}:${groupOf(apiVersion)}/${kind}:${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
 /** Groups objects by sync wave. Namespaces and definitions come first in each wave. */

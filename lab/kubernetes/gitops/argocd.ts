@@ -21,6 +21,7 @@ import {
   neverMatches,
   onDeleteOf,
   trackingId,
+  trackingIdOf,
   treeOf,
   wavesOf,
 } from "./application.ts";
@@ -64,16 +65,28 @@ export function syncFromGit(api: ClusterApi, repositories: Repositories | undefi
   forgetGone(api, "Application.argoproj.io/", applications);
 }
 
+/** Removes the annotation that requests a poll, and returns whether the application had it. */
+function takeRefreshRequest(api: ClusterApi, application: KubernetesObject): boolean {
+  const { metadata } = api.live(application) ?? application;
+  const { "argocd.argoproj.io/refresh": request, ...others } = metadata.annotations ?? {};
+  if (request !== undefined) metadata.annotations = others;
+  return request !== undefined;
+}
+
 function showUnknown(
   api: ClusterApi,
   application: KubernetesObject,
   condition: { type: string; message: string },
   revision?: string,
+  tracked: readonly ObjectReference[] = [],
 ): void {
   api.setStatus(application, {
     health: { status: condition.type === "ComparisonError" ? "Healthy" : "Unknown" },
     sync: { status: "Unknown", ...(revision ? { revision } : {}) },
     conditions: [condition],
+    ...(tracked.length > 0 && {
+      resources: tracked.map((each) => ({ ...resourceOf(each), status: "Unknown", requiresPruning: true })),
+    }),
   });
 }
 
@@ -90,7 +103,7 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
   const maxRetries = limit < 0 ? Number.POSITIVE_INFINITY : limit;
   state.onDelete = onDeleteOf(object);
 
-  const mustPoll = isDue(world, state, refreshMs);
+  const mustPoll = takeRefreshRequest(home, object) || isDue(world, state, refreshMs);
   const mustRetry = state.retryAtMs !== undefined && world.clock.nowMs >= state.retryAtMs;
   if (!mustPoll && !mustRetry && !state.syncing && state.seen === api.state.revision) return;
   if (mustPoll) refresh();
@@ -128,7 +141,7 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
     } catch (error) {
       state.seen = api.state.revision;
       const message = `Failed to load target state: ${(error as Error).message}`;
-      showUnknown(home, object, { type: "ComparisonError", message }, state.commit);
+      showUnknown(home, object, { type: "ComparisonError", message }, state.commit, gone([]));
       return undefined;
     }
   }
@@ -144,6 +157,12 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
 
   /** Returns objects of this application that are no longer in the repository. */
   function gone(desired: readonly KubernetesObject[]): ObjectReference[] {
+    // The annotation alone makes an object part of an application, whoever has written it.
+    const wanted = new Set(desired.map((each) => annotationOf(each, trackingId)));
+    for (const live of Object.values(api.state.objects)) {
+      const id = annotationOf(live, trackingId);
+      if (id && !wanted.has(id) && id === trackingIdOf(object, live)) track(state, live);
+    }
     const left = stale(state, desired);
     const own = left.filter((each) =>
       annotationOf(find(api, each), trackingId)?.startsWith(`${object.metadata.name}:`),

@@ -75,7 +75,7 @@ function checkOut(api: ClusterApi, object: KubernetesObject, repositories: Repos
 function reconcile(api: ClusterApi, object: KubernetesObject, repositories: Repositories): void {
   const { spec } = object;
   const state = gitStateOf(api, object);
-  state.onDelete = spec.prune === true && spec.suspend !== true ? "remove" : "keep";
+  state.onDelete = spec.prune === true && spec.suspend !== true && spec.deletionPolicy !== "Orphan" ? "remove" : "keep";
   if (spec.suspend === true) return;
   const { nowMs } = api.world.clock;
   const { kind, name, namespace = object.metadata.namespace } = spec.sourceRef;

@@ -136,8 +136,8 @@ describe("Git as the source of delivery engines, in the lab", () => {
     assert.match(refused?.failure?.causes.map(({ message }) => message).join("\n") ?? "", new RegExp(literal(move)));
     assert.deepEqual(refused?.refusals?.toSorted(), [
       move,
-      "the Application argocd/reloader is still in Git, and Argo CD would recreate it, because the Application argocd/apps applies it: delete clusters/luna/apps/platform/reloader.yaml from the repository (`npm run fleet -- render luna --to <folder>`, then commit and push), and retry after Argo CD has synchronized",
-      "the Namespace reloader is still in Git, and Argo CD would recreate it, because the Application argocd/apps applies it: delete it from the repository (`npm run fleet -- render luna --to <folder>`, then commit and push), and retry after Argo CD has synchronized",
+      "the Application argocd/reloader is still in Git, and Argo CD would recreate it, because the Application argocd/orrery-platform applies it: delete clusters/luna/apps/platform/reloader.yaml from the repository (`npm run fleet -- render luna --to <folder>`, then commit and push), and retry after Argo CD has synchronized",
+      "the Namespace reloader is still in Git, and Argo CD would recreate it, because the Application argocd/orrery-platform applies it: delete it from the repository (`npm run fleet -- render luna --to <folder>`, then commit and push), and retry after Argo CD has synchronized",
     ]);
     assert.deepEqual(allUids(), before);
     assert.deepEqual(site.recordsSince(mark, "helm.install"), []);

@@ -76,7 +76,7 @@ describe("the whole catalogue from a Git repository", () => {
   it("is installed by Argo CD, in waves", async () => {
     const { rig, addons } = rigFromGit("argocd");
     await until(rig, "everything is synced and healthy", () => {
-      const { sync, health } = rig.application("apps") ?? {};
+      const { sync, health } = rig.application("orrery-platform") ?? {};
       return sync?.status === "Synced" && health?.status === "Healthy";
     });
     const synced = rig.world.state.records.filter(({ kind }) => kind === "argocd.sync").map(({ subject }) => subject);

@@ -1,0 +1,128 @@
+/**
+ * Moves objects from one Application to another. An Application prunes every object that has its tracking ID and is not
+ * in its source, even if another Application wants the object. A sync keeps the source and the option `prune` with which it
+ * has started, through all its retries.
+ * Source: github.com/argoproj/argo-cd, v3.4.4: controller/appcontroller.go (`autoSync`, `processRequestedAppOperation`,
+ * `persistAppStatus`), controller/state.go (`CompareAppState`); gitops-engine/pkg/sync/sync_context.go (`pruneObject`).
+ */
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { tryUntil } from "../../machines/wait.ts";
+import { type ApplicationObject, engineTypes } from "../clients/custom-objects.ts";
+import { fieldManager, type Kubectl, readObject, withKubectl } from "../clients/kubectl.ts";
+import { isPruneDisabled, placeOf } from "../picture/git-readers.ts";
+
+const trackingId = "argocd.argoproj.io/tracking-id";
+/** Requests a comparison with Git. Argo CD removes the annotation when it stores the result. */
+const refresh = "argocd.argoproj.io/refresh";
+const timeoutSeconds = 300;
+
+interface Source {
+  directory?: { exclude?: string };
+}
+
+type Application = ApplicationObject & {
+  metadata: { resourceVersion?: string };
+  spec?: { source?: Source; syncPolicy?: { automated?: { prune?: boolean } } };
+  operation?: { sync?: { prune?: boolean; source?: Source } };
+  status?: {
+    resources?: { group?: string; kind: string; name: string; namespace?: string; requiresPruning?: boolean }[];
+    operationState?: { syncResult?: { resources?: { hookType?: string; hookPhase?: string }[] } };
+  };
+};
+
+/**
+ * Prepares a running Application for a source that excludes files, and gives their objects to another Application.
+ * Pruning stays disabled until the caller applies `wanted`, so the function can be interrupted and called again.
+ * @param successor name of the Application that reads the excluded files; it does not need to exist yet
+ */
+export async function narrowApplication(
+  wanted: KubernetesObject,
+  successor: string,
+  kubeconfig: string,
+): Promise<void> {
+  const { name, namespace } = wanted.metadata;
+  const { source } = wanted.spec as { source: Source };
+  const isNarrow = (other?: Source): boolean => other?.directory?.exclude === source.directory?.exclude;
+  const purpose = `cannot move the platform from the Application ${name} to ${successor}`;
+  await withKubectl(kubeconfig, purpose, async (kubectl, write) => {
+    const place = [engineTypes.argocd, name, "--namespace", `${namespace}`];
+    const patch = async (content: object): Promise<void> => {
+      const file = await write("patch.json", JSON.stringify(content));
+      await kubectl("patch", ...place, "--type", "merge", "--patch-file", file, fieldManager);
+    };
+    const first = await readObject<Application>(kubectl, ...place);
+    if (!first || (isNarrow(first.spec?.source) && first.spec?.syncPolicy?.automated?.prune)) return;
+
+    /** Repeats a step, each time after a new comparison, until it has nothing left to wait for. */
+    const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
+      let isRequested = false;
+      let unmet = ["Argo CD has not compared it with Git"];
+      const [reason] = await tryUntil(async () => {
+        if (!isRequested) await patch({ metadata: { annotations: { [refresh]: "normal" } } });
+        const application = await readObject<Application>(kubectl, ...place);
+        isRequested = application?.metadata.annotations?.[refresh] !== undefined;
+        if (application && !isRequested) unmet = await step(application);
+        return unmet;
+      }, timeoutSeconds);
+      if (reason) throw new Error(`${reason}; fix that, and run up again. Until then, ${name} prunes nothing`);
+    };
+
+    await patch({ spec: { syncPolicy: { automated: { prune: false } } } });
+    await repeat(async (application) => (application.operation?.sync?.prune ? endSync(application, patch) : []));
+    await patch({ spec: { source } });
+    // A sync with the old source would take the objects back.
+    await repeat(async (application) =>
+      application.operation && !isNarrow(application.operation.sync?.source) ? endSync(application, patch) : [],
+    );
+    await repeat((application) => handOver(application, successor, kubectl));
+  });
+}
+
+/** Terminates a sync, because it may retry without a limit. A running hook, such as a database migration, can finish. */
+async function endSync(
+  { metadata, status }: Application,
+  patch: (content: object) => Promise<void>,
+): Promise<string[]> {
+  const { phase, syncResult } = status?.operationState ?? {};
+  if (syncResult?.resources?.some(({ hookType, hookPhase }) => hookType && hookPhase === "Running")) {
+    return ["a hook of its sync is still running"];
+  }
+  if (phase === "Running") {
+    const { resourceVersion } = metadata;
+    await patch({ metadata: { resourceVersion }, status: { operationState: { phase: "Terminating" } } });
+  }
+  return ["its sync has not ended"];
+}
+
+/**
+ * Changes the tracking IDs of the objects that an Application would prune. The successor's own sync does the same, but
+ * stops at the first wave that is not healthy.
+ */
+async function handOver({ metadata, status }: Application, successor: string, kubectl: Kubectl): Promise<string[]> {
+  const { sync, conditions = [], resources = [] } = status ?? {};
+  const errors = conditions.flatMap(({ type, message }) => (type.endsWith("Error") ? message : []));
+  const unknown = [`Argo CD cannot compare it with Git: ${errors.join("; ")}`];
+  const isCompared = sync?.status === "Synced" || sync?.status === "OutOfSync";
+  // If only Git cannot be read, Argo CD still lists all objects that it tracks, including those of the user.
+  const lacksOnlyGit =
+    errors.length > 0 && errors.every((text) => /^Failed (to load target state|last sync)/.test(text));
+  if (!isCompared && !lacksOnlyGit) return unknown;
+  const left: string[] = [];
+  for (const { group, kind, name, namespace } of resources.filter(({ requiresPruning }) => requiresPruning)) {
+    const place = [group ? `${kind}.${group}` : kind, name, ...(namespace ? ["--namespace", namespace] : [])];
+    const object = await readObject<KubernetesObject>(kubectl, ...place);
+    if (!object || isPruneDisabled("argocd", object)) continue;
+    if (!isCompared) return unknown;
+    left.push(`it still tracks the ${kind} ${placeOf(object)}`);
+    const [owner, ...identity] = object.metadata.annotations?.[trackingId]?.split(":") ?? [];
+    if (owner !== metadata.name) continue;
+    await kubectl(
+      "annotate",
+      ...place,
+      `${trackingId}=${[successor, ...identity].join(":")}`,
+      "--overwrite",
+      fieldManager,
+    );
+  }
+  return left;
+}
