@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
 import { lostEngine } from "./lost-engine.ts";
 import { isMocked } from "./mock-monitor.ts";
+import { forwardQueuedMessages } from "./queued-messages.ts";
 import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
 
 /** Time in which all open calls fail once the engine has ended them. */
@@ -42,7 +43,10 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     refusedRuns.has(store) && isOwnProcess
       ? "a refused run cannot continue"
       : `${lostEngine}; not all resources were registered; unless another error is the cause, run the command again`;
-  const lose = () => end(new pulumi.RunError(lostMessage()));
+  const lose = (): void => {
+    if (isOwnProcess) forwardQueuedMessages();
+    end(new pulumi.RunError(lostMessage()));
+  };
   const note = (reason: unknown) => {
     if (currentRun() !== store) return;
     end(withoutStackTrace(reason, isOfConnection(reason) ? lostMessage() : undefined));
@@ -69,7 +73,7 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     // In its own process, calls of the program can still fail after it has ended.
     if (!isOwnProcess) process.off("unhandledRejection", note);
     process.off("beforeExit", stall);
-    forget();
+    if (!isOwnProcess || !store.terminated) forget();
   }
 }
 
