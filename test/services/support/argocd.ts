@@ -12,6 +12,12 @@ import { accountKubeconfig, chartFolder, install, type Release, render } from ".
 /** Starts Argo CD with the chart's configuration and roles. Its metrics port is open on all addresses. */
 export async function startArgo(servers: Servers, release: Release): Promise<void> {
   install(servers, await render(servers, release), "argocd");
+  startCollector(servers);
+  await runArgo(servers);
+}
+
+/** Starts the programs of an Argo CD whose chart is installed. */
+export async function runArgo(servers: Servers): Promise<void> {
   // The API server of Argo CD does not run here. It would create this project and this key.
   const any = {
     destinations: [{ server: "*", namespace: "*" }],
@@ -25,8 +31,6 @@ export async function startArgo(servers: Servers, release: Release): Promise<voi
     spec: { sourceRepos: ["*"], ...any },
   });
   servers.kubectl('patch secret argocd-secret -n argocd -p {"stringData":{"server.secretkey":"test"}}');
-
-  startCollector(servers);
 
   const [redis, repository] = [await freePort(), await freePort()];
   servers.start(["redis-server", "--bind", "127.0.0.1", "--port", `${redis}`, "--save", ""]);

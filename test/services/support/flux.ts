@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
+import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import { freePort } from "../../support/ports.ts";
 import { objectOf } from "../example.ts";
@@ -11,6 +12,11 @@ export async function startFlux(servers: Servers, addon: AddonPlan): Promise<voi
   const namespace = addon.namespace.name;
   const objects = await render(servers, addon);
   install(servers, objects, namespace);
+  await runFlux(servers, objects, namespace);
+}
+
+/** Starts the programs of a Flux whose chart is installed. @param objects include its Deployments */
+export async function runFlux(servers: Servers, objects: KubernetesObject[], namespace: string): Promise<void> {
   const address = `127.0.0.1:${await freePort()}`;
   const storage = [
     `--storage-path=${join(servers.folder, "artifacts")}`,

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createGunzip } from "node:zlib";
@@ -12,7 +12,14 @@ import type { Servers } from "../servers.ts";
 /** Serves the folder as a Git repository. Returns its URL. */
 export async function serveGit(servers: Servers, folder: string): Promise<string> {
   servers.run(["git", "init", "--initial-branch=main", folder]);
-  const server = createServer((request, response) => {
+  const server = createServer(answerGit(servers, folder));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/clusters.git`;
+}
+
+/** Answers the requests of clients that read a repository. */
+export function answerGit(servers: Servers, folder: string): RequestListener {
+  return (request, response) => {
     const isListing = request.method === "GET";
     response.setHeader("Content-Type", `application/x-git-upload-pack-${isListing ? "advertisement" : "result"}`);
     if (isListing) response.write("001e# service=git-upload-pack\n0000");
@@ -20,9 +27,7 @@ export async function serveGit(servers: Servers, folder: string): Promise<string
     const git = spawn("git", args, { env: servers.env });
     (request.headers["content-encoding"] === "gzip" ? request.pipe(createGunzip()) : request).pipe(git.stdin);
     git.stdout.pipe(response);
-  });
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/clusters.git`;
+  };
 }
 
 /** Commits all changes, and returns the revision. */
