@@ -1,4 +1,4 @@
-import { delimiter, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { pauses } from "../machines/wait.ts";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
@@ -111,6 +111,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
       : { ORRERY_CHART_MIRROR: charts.url, PULUMI_HOME: createPulumiHome(folder) }),
     ORRERY_IMAGE_MIRROR: charts.url,
     ORRERY_LAB: await tools.listen(folder),
+    ORRERY_LAB_REPOSITORIES: join(folder, "repositories"),
     ORRERY_LAB_BUCKETS: buckets.url,
     // Controllers of a real cluster need real time.
     ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5" }),

@@ -116,7 +116,10 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
   };
 }
 
-function lossVerdict({ subject, isAllowed, remedy }: DeletionRisk, loss: Observation<string | undefined>): Verdict {
+export function lossVerdict(
+  { subject, isAllowed, remedy }: DeletionRisk,
+  loss: Observation<string | undefined>,
+): Verdict {
   const deleted = `the data of ${subject} is permanently deleted`;
   if (!loss.isKnown) {
     const text = `${isAllowed ? `${deleted} once Kubernetes answers` : `${subject} is not deleted while its volumes are unknown`}: ${loss.reason}`;
@@ -134,7 +137,7 @@ const gitWarning = (): string =>
  * Returns a function that describes which data a deletion would lose; undefined if none. Deletions that are checked at
  * the same time share one read of the volumes.
  */
-function lossReader(
+export function lossReader(
   readsOnce: boolean,
   isKept: (namespace: string) => boolean,
 ): (risk: DeletionRisk, kubeconfig: string) => Promise<string | undefined> {

@@ -24,6 +24,8 @@ export interface Deletion {
   kind?: string | undefined;
   /** API group of the kind; empty for the core group. */
   group?: string;
+  /** @default the add-on in the name of the resource */
+  addon?: string;
 }
 
 export interface Context {
@@ -52,7 +54,7 @@ export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRi
   const { cluster, catalogue, addons } = context;
   // Add-ons that the stack file defines are only in the plan.
   const own = addons.filter(({ name }) => !catalogue.some((entry) => entry.name === name));
-  const owner = addonOfResource(cluster, deletion.resource, deletion);
+  const owner = deletion.addon ?? addonOfResource(cluster, deletion.resource, deletion);
   const all = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)];
   const addon = all.find(({ name }) => name === owner);
   return addon ? addonThreat(deletion, addon, context) : namespaceThreat(deletion, context);

@@ -1,4 +1,5 @@
 /** Requests that command lines describe. */
+import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 
 /** Selects the project and the data center of a command. */
@@ -22,6 +23,8 @@ export interface FleetRequest extends EngineRequest {
   only?: boolean;
   /** Whether CI ensures that no other run with this option works on the stacks. @default false */
   exclusive?: true;
+  /** Whether `up` also pushes the rendered files, and waits until they are applied. @default false */
+  push?: true;
   yes?: boolean;
   /** Whether each refusal fails a preview. @default false */
   failOnRefusal?: true;
@@ -33,6 +36,8 @@ export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {
   lab?: boolean;
   stack: string;
   to: string;
+  /** @default those in the folder */
+  files?: StackFiles;
   /**
    * Confirms that `up` has taken over downstream clusters from Git, so that their files can be deleted. @default false
    */

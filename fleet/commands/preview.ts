@@ -23,6 +23,7 @@ for a pull request, and the exit code is 1 if up would refuse a change.`,
   options: {
     ...planOptions,
     yes: unusedYes,
+    push: { type: "boolean", description: "preview up --push: also check and list the files for Git" },
     format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },
     "fail-on-refusal": { type: "boolean", description: "exit with 1 if up would refuse a change, in every format" },
     ...engineOptions,

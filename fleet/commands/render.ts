@@ -3,7 +3,8 @@ import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<cluster>",
-  details: "Writes the manifests of the add-ons that Argo CD, Flux or Sveltos delivers. It neither commits nor pushes.",
+  details:
+    "Writes the manifests of the add-ons that Argo CD, Flux or Sveltos delivers. To commit and push them too, use up --push.",
   examples: [
     ["Write the add-ons of the cluster luna to a clone of your Git repository", "render luna --to ../gitops"],
     ["Also delete the files of downstream clusters that up has taken over", "render sol --to ../gitops --taken-back"],
@@ -14,14 +15,15 @@ export default defineCommand({
       type: "boolean",
       description: "after up has taken over downstream clusters from Git: delete their files",
     },
-    lab: { type: "boolean", description: "for a cluster with after: read the states of the lab" },
+    lab: { type: "boolean", description: "check the change against the cluster in the lab" },
     json: commonOptions.json,
     folder: commonOptions.folder,
   },
   tools: "lab",
   async run({ names: [stack = ""], options: { "taken-back": takenBack, ...options } }) {
-    const { renderedText, renderStaged } = await import("../render/render-stack.ts");
-    const rendered = await renderStaged({ ...options, verb: "render", stack, takenBack }, projectFolder(options));
+    const { renderedText } = await import("../render/render-stack.ts");
+    const { renderCommand } = await import("../render/render-command.ts");
+    const rendered = await renderCommand({ ...options, verb: "render", stack, takenBack }, projectFolder(options));
     process.stdout.write(`${options.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
     return exitCodes.ok;
   },

@@ -7,6 +7,7 @@ const titles: Record<keyof Drift, string> = {
   conditions: "Conditions",
   failures: "Not checked",
   unseen: "Not checked in downstream clusters",
+  unreadRepositories: "Not checked in Git",
   drift: "Drift",
   health: "Health",
   undeployed: "Not deployed yet",

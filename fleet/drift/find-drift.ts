@@ -8,6 +8,7 @@ import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { labeled } from "../progress/labels.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
+import { reportGit } from "../run/git-status.ts";
 import { runFleet } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { hasPendingOperations } from "../state/format.ts";
@@ -29,6 +30,8 @@ export interface Drift {
   undeployed?: string[];
   /** Why charts of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
   unseen?: string[];
+  /** Why Git was not compared. This does not change the exit code. Absent if it was. */
+  unreadRepositories?: string[];
   /** Certificates that expire within 60 days. */
   certificates: string[];
   newerVersions: string[];
@@ -45,6 +48,7 @@ const untilRenewalMs = 30 * 86_400_000;
 export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const differences = new Map<string, Difference[]>();
+  const unpushed: string[] = [];
   const afterStack = async (run: StackRun) => {
     const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
     if (isPlanned) differences.set(run.stack, differencesIn(run));
@@ -53,6 +57,9 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
     else await checkNodes(run, found);
+    const warning = await reportGit(run);
+    if (warning && run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
+    else if (warning) found.unreadRepositories = [...(found.unreadRepositories ?? []), `${run.stack}: ${warning}`];
   };
   const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, afterStack);
   for (const each of outcome?.stacks ?? []) {
@@ -77,7 +84,8 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${textOf(cause)}`)));
     found.drift.push(...named(differences.get(each.stack)?.map(({ text }) => text) ?? []));
   }
-  const undeployed = await findUndeployed(request, options, differences);
+  found.drift.push(...unpushed);
+  const undeployed = [...unpushed, ...(await findUndeployed(request, options, differences))];
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
   const health = await readHealth({ ...request, stacks }, options);

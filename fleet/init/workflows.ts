@@ -12,10 +12,10 @@ const read = (name: string) => readFileSync(join(import.meta.dirname, "github", 
 
 /**
  * Returns the workflows for GitHub Actions.
- * @param command that starts the fleet program. `--no-install` prevents npx from searching the registry for it
+ * @param command that starts the fleet program. A cancel only signals the process of the step, and npm would not pass that on
  */
 export function githubWorkflows(
-  command = isInstalled ? "npx --no-install orrery" : "npm run --silent fleet --",
+  command = isInstalled ? "node_modules/.bin/orrery" : "node tools/run.js fleet/main.ts",
 ): Files {
   const parts = new Map(
     [...read("parts.yml").matchAll(/^# <(\w+)>\n((?:[^#\n].*\n)+)/gm)].map(([, name, text]) => [name, text]),

@@ -213,6 +213,13 @@ export class Tracker {
     return [...this.reported.warnings.values()].filter((warning) => warning.reason === reason);
   }
 
+  /** @param text begins with the resource */
+  dropWarning(text: string): void {
+    const others = this.warnings.filter((each) => labeled(each.urn, each.text) !== text);
+    this.warnings.splice(0, this.warnings.length, ...others);
+    this.reported.warnings.delete(text);
+  }
+
   clearWarnings(): void {
     this.warnings.length = 0;
     this.reported.warnings.clear();

@@ -3,7 +3,7 @@ import { pluginCapability } from "../../catalogue/plan/restore-order.ts";
 import { providerWarning, waitingClusters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { withExistingImages } from "../../components/talos-image/late-digests.ts";
 import { orrery } from "../../config/command-name.ts";
-import type { SharedConfig } from "../../config/index.ts";
+import type { SharedConfig, StackFiles } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { shellWord } from "../../facts/shell-word.ts";
@@ -15,7 +15,7 @@ import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
-import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
+import { firstLine, type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
@@ -23,7 +23,8 @@ import { withoutPlan } from "../picture/program-clusters.ts";
 import { checkChartUpgrades } from "./chart-upgrades.ts";
 import { requireHarmless } from "./guards.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
-import { manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
+import type { Held, States } from "./staged-render.ts";
+import { changesIn, manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
 
 export interface Rendered extends Written {
   stack: string;
@@ -38,14 +39,27 @@ export interface Rendered extends Written {
   warnings?: string[];
 }
 
-interface RenderPlan extends ClusterPlan {
+export interface RenderPlan extends ClusterPlan {
   part: RepositoryPart;
   /** Manifests of the last rendering, by path. */
   earlier: Record<string, string>;
+  /** Earlier files of clusters that never existed, which the guards ignore. @default none */
+  unapplied?: readonly string[];
+}
+
+export interface StagedPlan {
+  plan: RenderPlan;
+  warnings: string[];
 }
 
 /** Like `renderStack`, but charts wait for the cluster in `after`, and changed ones are rendered. */
 export async function renderStaged(request: RenderRequest, project: string): Promise<Rendered> {
+  const { plan, warnings } = await planStaged(request, project);
+  return renderChecked(request, project, plan, warnings);
+}
+
+/** Plans the files with the versions that `up` would deploy now. @param given by a run that has opened the states */
+export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const first = planRender(request, project);
   const { delivery, keptForms } = first.downstream ?? {};
   // Without earlier files, Git can take over clusters that run, and only the state has their form.
@@ -54,44 +68,60 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
     keptForms &&
     !first.config.downstream?.talosForm &&
     !formsIn(Object.values(first.earlier).flatMap(objectsIn));
-  if (first.config.after === undefined && !needsForms) return renderChecked(request, project, first);
+  const canWait = first.config.after !== undefined || Boolean(first.config.rollout.canaries?.length);
+  if (!canWait && !needsForms) return { plan: first, warnings: [] };
   // Imported on demand, because it loads the engine.
-  const { readForms, stageRender, unstagedInFiles } = await import("./staged-render.ts");
-  const { forms, doubts = [] } = needsForms ? await readForms(request, project) : {};
-  const plan = forms?.length ? planRender(request, project, undefined, forms) : first;
-  if (plan.config.after === undefined) return renderChecked(request, project, plan, doubts);
-  const { heldCharts, warnings } = await stageRender(request, project, plan);
-  const staged = heldCharts ? planRender(request, project, heldCharts, forms) : plan;
-  return renderChecked(request, project, staged, [
-    ...doubts,
-    ...warnings.map(({ text }) => text),
-    ...unstagedInFiles(staged),
-  ]);
+  const { readForms, stageRender, statesOf, unstagedInFiles } = await import("./staged-render.ts");
+  const states = given ?? statesOf(request, project);
+  const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
+  const plan = forms?.length ? planRender(request, project, {}, forms) : first;
+  if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings: doubts };
+  const held = await stageRender(request.stack, states, plan);
+  const staged = held.heldCharts || held.releases ? planRender(request, project, held, forms) : plan;
+  return { plan: staged, warnings: [...doubts, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)] };
 }
 
-async function renderChecked(
+/** Returns the rendered files that a cluster can have applied, and all files of other tools. */
+function applied(files: Record<string, string>, { unapplied = [] }: RenderPlan): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(files).filter(([path, text]) => !unapplied.includes(path) || !text.startsWith(firstLine)),
+  );
+}
+
+export async function renderChecked(
   request: RenderRequest,
   project: string,
   plan: RenderPlan,
   waiting: readonly string[] = [],
 ): Promise<Rendered> {
-  const commit = { stack: request.stack, plan, earlier: plan.earlier, next: manifestsOf(plan.part.files, plan.part) };
+  const commit = {
+    stack: request.stack,
+    plan,
+    earlier: applied(plan.earlier, plan),
+    next: manifestsOf(plan.part.files, plan.part),
+  };
   const isLab = Boolean(request.lab || process.env.ORRERY_LAB || process.env.ORRERY_IN_TESTS);
   const { refusals, warnings } = await checkChartUpgrades(commit, project, isLab);
   return renderStack(request, project, plan, [...waiting, ...warnings], refusals);
 }
 
-function planRender(
-  { stack, to }: RenderRequest,
-  project: string,
-  heldCharts?: Record<string, string>,
-  storedForms: string[] = [],
-): RenderPlan {
+function validFiles(project: string, stack: string): StackFiles {
   const { shared, clusters, problems, missingClusters } = checkStackFiles(project);
   if (shared && problems.length === 0) problems.push(...namedChartProblems({ shared, clusters }));
   if (!shared || problems.length > 0) throw new ConfigError(problems);
   const missing = missingClusters.get(stack);
   if (missing) throw new ConfigError([withoutPlan(missing)]);
+  return { shared, clusters };
+}
+
+function planRender(
+  { stack, to, files }: RenderRequest,
+  project: string,
+  { heldCharts, releases: heldReleases }: Partial<Held> = {},
+  storedForms: string[] = [],
+): RenderPlan {
+  const { shared: written, clusters } = files ?? validFiles(project, stack);
+  const shared = { ...written, releases: { ...written.releases, ...heldReleases } };
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
@@ -126,13 +156,13 @@ export function renderStack(
   const { stack, to, takenBack = false } = request;
   const { addons, downstream, part } = plan;
   const folder = resolve(to);
-  const before = manifestsOf(noLongerRendered(folder, part), part);
-  const again = renderedAgain(folder, part);
+  const before = applied(manifestsOf(noLongerRendered(folder, part), part), plan);
+  const again = applied(renderedAgain(folder, part), plan);
   requireHarmless({
     stack,
     plan,
     folder,
-    earlier: plan.earlier,
+    earlier: applied(plan.earlier, plan),
     leaving: before,
     again,
     next: part.files,

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { firstLine, type RepositoryPart } from "../../stacks/plan/git-repository.ts";
+import type { FileChanges } from "./repository.ts";
 
 /** Changed files, as sorted paths in the repository. */
 export interface Written {
@@ -20,6 +21,13 @@ export function renderedAgain(repository: string, { files }: RepositoryPart): Re
 export function noLongerRendered(repository: string, { folders, files }: RepositoryPart): Record<string, string> {
   const paths = folders.flatMap((folder) => madeEarlier(repository, folder)).filter((path) => !(path in files));
   return Object.fromEntries(paths.map((path) => [path, readFileSync(join(repository, path), "utf8")]));
+}
+
+/** Returns how a repository differs from the rendered files. */
+export function changesIn(repository: string, part: RepositoryPart): FileChanges {
+  const before = { ...noLongerRendered(repository, part), ...renderedAgain(repository, part) };
+  const paths = Object.keys({ ...before, ...part.files }).filter((path) => before[path] !== part.files[path]);
+  return new Map(paths.sort().map((path) => [path, part.files[path]]));
 }
 
 export function manifestsOf(

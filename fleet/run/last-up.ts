@@ -96,13 +96,17 @@ function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): b
   if (usesEsc(fleet.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.
   if (name === sharedStack) return shared.retiredImages === "remove";
-  // Git can create a volume or a database at any time.
-  if (deployedSteps(stack.deployed).some((step) => step.present && missingItems(step).length > 0)) return true;
-  if ([...savedKeys(stack.deployed).values()].includes("")) return true;
+  if (awaitsGit(stack)) return true;
   // A delayed release becomes due without any change of the files.
   const isDelayed = clusters[name]?.after !== undefined;
   // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
   return isDelayed || stack.deployed.upgradingTo !== undefined || fleet.hasSharedChanges === true;
+}
+
+/** Returns whether the last `up` has missed a volume, a database or a cluster, which Git can create at any time. */
+export function awaitsGit({ deployed }: EngineStack): boolean {
+  const lacksData = deployedSteps(deployed).some((step) => step.present && missingItems(step).length > 0);
+  return lacksData || [...savedKeys(deployed).values()].includes("");
 }
 
 export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {

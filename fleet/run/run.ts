@@ -135,13 +135,14 @@ async function runStack(run: StackRun): Promise<boolean> {
   try {
     run.stopped.throwIfAborted();
     await verbs[fleet.request.verb](run);
+    if (fleet.request.verb === "preview" && fleet.request.push) await (await import("./push.ts")).previewPush(run);
     await fleet.afterStack?.(run);
   } catch (error) {
     const restore = orrery(`restore ${stack} --from <snapshot>`);
     const failure = failureOf(error, {
       during: run.phase,
       tracker: run.tracker,
-      touched: run.touched,
+      touched: run.touched || Boolean(outcome.git?.pushed.length),
       isDestroy: fleet.request.verb === "destroy",
       command: retryCommand(run),
       restore,
@@ -178,7 +179,11 @@ function retryCommand({ stack, command, fleet: { request } }: StackRun): string 
   // Without the refresh, the command would report no changes.
   const refresh = request.refresh ? ["--refresh"] : [];
   const only = request.only ? ["--only"] : [];
-  return orrery([request.verb, ...(all ? request.stacks : [stack]), ...refresh, ...only].join(" "));
+  return orrery(
+    [request.verb, ...(all ? request.stacks : [stack]), ...refresh, ...only, ...(request.push ? ["--push"] : [])].join(
+      " ",
+    ),
+  );
 }
 
 function lineOf(outcome: StackOutcome): LineResult {

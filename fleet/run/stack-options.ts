@@ -24,7 +24,7 @@ export const planOptions = {
 interface Given {
   names: string[];
   options: { lab: boolean; json: boolean; folder?: string; parallel?: string } & Partial<
-    Record<"only" | "refresh" | "yes" | "exclusive" | "fail-on-refusal", boolean>
+    Record<"only" | "refresh" | "yes" | "exclusive" | "push" | "fail-on-refusal", boolean>
   >;
 }
 
@@ -52,6 +52,7 @@ export function fleetRequest(verb: Verb, { names, options }: Given): FleetReques
     refresh,
     yes,
     ...(exclusive ? { exclusive } : {}),
+    ...(options.push && { push: true }),
     ...(failOnRefusal && { failOnRefusal }),
   };
 }

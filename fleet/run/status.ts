@@ -19,6 +19,7 @@ import { healthOf } from "../summary/health.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
+import { reportGit } from "./git-status.ts";
 import { addOverrides } from "./overrides.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
@@ -95,6 +96,7 @@ export async function status(run: StackRun): Promise<void> {
     const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
+  if (summary && conditions.length === 0) await reportGit(run);
   await reportPausedApplications(run);
   if (stack) await reportDownstreamAddons(run, stack);
   if (summary?.kind === "cluster") await addDownstreamNodes(run, summary, picture, store);

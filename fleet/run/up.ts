@@ -31,6 +31,7 @@ import { summaryOf } from "../summary/stack-summary.ts";
 import { excludedBeforeRestore } from "./before-restore.ts";
 import { confirmDeployment } from "./before-up.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
+import { reportGit } from "./git-status.ts";
 import { settleKeptMachines } from "./kept-machines.ts";
 import { clearLastUp, isUpToDate, recordUp, waitsOf } from "./last-up.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
@@ -72,20 +73,10 @@ export async function up(run: StackRun): Promise<void> {
     delete run.command;
   }
 
-  if (!(await skip(run, stack))) {
-    const outputs = request.refresh
-      ? await deployRefreshed(run, stack, () => deploy(run, stack))
-      : await deploy(run, stack);
-    const { postponed } = run;
-    writeClusterFiles(folders, run.stack, outputs);
-    if (plan && run.touched) await reportUnreadyNodes(run, plan, postponed);
-    await (postponed.length > 0 ? clearLastUp : recordUp)(run, stack);
-    run.begin("reading the result");
-    // A successful `up` has ended all conditions, except those that keep VMs as they are.
-    const held = postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
-    run.outcome.conditions = held.length > 0 ? held : undefined;
-    run.outcome.summary = await summaryOf(folders, run.stack, outputs);
-  }
+  if (request.push && plan) {
+    await (await import("./push.ts")).deployWithGit(run, stack, (current) => deployChanges(run, current));
+    if (run.outcome.git) run.outcome.summary = await summaryOf(folders, run.stack, await outputsOf(run, stack));
+  } else await deployChanges(run, stack);
   recordDeployedFile(folders, run.stack);
   if ((request.refresh || run.touched) && !options.recovery?.continues) writeRecord(folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);
@@ -96,6 +87,7 @@ export async function up(run: StackRun): Promise<void> {
   if (plan && !options.recovery) {
     const state = run.touched ? await engine.readState(run.stack) : undefined;
     await addPlatform(run, stack, state ? deployedOf(state) : stack.deployed);
+    if (!request.push) await reportGit(run);
   }
   await reportPausedApplications(run);
   if (!plan?.downstream || summary?.kind !== "cluster") return;
@@ -106,6 +98,27 @@ export async function up(run: StackRun): Promise<void> {
   await reportDownstreamAddons(run, stack);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
+}
+
+async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
+  const { plan } = run;
+  const {
+    request,
+    engine: { folders },
+  } = run.fleet;
+  if (await skip(run, stack)) return;
+  const outputs = request.refresh
+    ? await deployRefreshed(run, stack, () => deploy(run, stack))
+    : await deploy(run, stack);
+  const { postponed } = run;
+  writeClusterFiles(folders, run.stack, outputs);
+  if (plan && run.touched) await reportUnreadyNodes(run, plan, postponed);
+  await (postponed.length > 0 ? clearLastUp : recordUp)(run, stack);
+  run.begin("reading the result");
+  // A successful `up` has ended all conditions, except those that keep VMs as they are.
+  const held = postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
+  run.outcome.conditions = held.length > 0 ? held : undefined;
+  run.outcome.summary = await summaryOf(folders, run.stack, outputs);
 }
 
 /** Deploys only what needs no etcd. */

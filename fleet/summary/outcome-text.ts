@@ -42,6 +42,10 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${labelOf(urn)}`);
   for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${labelOf(urn)}`);
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
+  for (const { commit, files } of stack.git?.pushed ?? [])
+    lines.push(`  pushed ${commit.slice(0, 7)} to ${stack.git?.repository}:`, ...files.map((file) => `    ${file}`));
+  if (hasPlan(stack) && stack.git?.outdated.length)
+    lines.push(`  to push to ${stack.git.repository}:`, ...stack.git.outdated.map((file) => `    ${file}`));
   for (const text of stack.restores ?? [])
     lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
   lines.push(...renderMoves(stack.moves, hasPlan(stack)));

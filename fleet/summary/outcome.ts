@@ -56,6 +56,8 @@ export interface StackOutcome {
   /** @deprecated Use `leftToGit`. */
   readonly letGo: string[];
   moves: Move[];
+  /** Commits of `up --push`, and the files that differ from the stack file. Absent if no repository was read. */
+  git?: { repository: string; pushed: { commit: string; files: string[] }[]; outdated: string[] };
   /** What is going on with a cluster. Absent if nothing is, and in runs of the engine that did not have to ask. */
   conditions?: Condition[];
   /** Only in the status of a deployed cluster. */
@@ -105,9 +107,11 @@ export function emptyOutcome(stack: string): StackOutcome {
 }
 
 /** Summarizes the changes of a stack. Without any, only its outputs have changed. */
-export function describeChanges({ changes, leftToGit, result, restores = [] }: StackOutcome): string {
+export function describeChanges({ changes, leftToGit, result, restores = [], git }: StackOutcome): string {
   const counts = changes.length + leftToGit.length > 0 ? [countChanges(changes, result === "planned")] : [];
   if (restores.length > 0) counts.push(`${restores.length} ${result === "planned" ? "to restore" : "restored"}`);
+  if (git?.pushed.length) counts.push(`${new Set(git.pushed.flatMap(({ files }) => files)).size} pushed`);
+  if (result === "planned" && git?.outdated.length) counts.push(`${git.outdated.length} to push`);
   return counts.join(", ") || "new outputs";
 }
 

@@ -24,7 +24,7 @@ jobs:
     steps:
       # <check>
       # <snapshots>
-      # <newest>
+      # <commit>
       # <install>
       - name: List the clusters
         id: stages
@@ -46,12 +46,14 @@ jobs:
     environment: staging
     concurrency: orrery-stack-${{ matrix.stack }}
     timeout-minutes: 7200
+    permissions:
+      contents: write
     # <credentials>
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
       # <snapshots>
-      # <newest>
+      # <commit>
       # <install>
       # <deploy>
       # <snapshots>
@@ -73,12 +75,14 @@ jobs:
     environment: production
     concurrency: orrery-stack-${{ matrix.stack }}
     timeout-minutes: 7200
+    permissions:
+      contents: write
     # <credentials>
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
       # <snapshots>
-      # <newest>
+      # <commit>
       # <install>
       # <deploy>
       # <snapshots>

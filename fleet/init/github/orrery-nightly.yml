@@ -22,7 +22,7 @@ jobs:
       # <install>
       - name: Check for drift, unhealthy clusters, expiring certificates and newer versions
         shell: bash
-        run: npx orrery drift --strict --allow-undeployed --format markdown | tee "$GITHUB_STEP_SUMMARY"
+        run: exec npx orrery drift --strict --allow-undeployed --format markdown > >(tee "$GITHUB_STEP_SUMMARY")
       # <clean>
 
   drill:
@@ -39,5 +39,5 @@ jobs:
         shell: bash
         env:
           ORRERY_BACKUP_KEY: ${{ secrets.ORRERY_BACKUP_KEY }}
-        run: npx orrery drill | tee "$GITHUB_STEP_SUMMARY"
+        run: exec npx orrery drill > >(tee "$GITHUB_STEP_SUMMARY")
       # <clean>

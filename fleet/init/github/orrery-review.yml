@@ -26,7 +26,7 @@ jobs:
       # <install>
       - name: Preview
         shell: bash
-        run: npx orrery preview --format markdown | tee "$RUNNER_TEMP/preview.md" "$GITHUB_STEP_SUMMARY"
+        run: exec npx orrery preview --push --format markdown > >(tee "$RUNNER_TEMP/preview.md" "$GITHUB_STEP_SUMMARY")
       - name: Comment
         if: ${{ !cancelled() }}
         uses: actions/github-script@v8
@@ -54,4 +54,4 @@ jobs:
       # <install>
       - name: Preview in the lab
         shell: bash
-        run: npx orrery preview --lab --format markdown | tee "$GITHUB_STEP_SUMMARY"
+        run: exec npx orrery preview --lab --format markdown > >(tee "$GITHUB_STEP_SUMMARY")

@@ -10,8 +10,10 @@ env:
   AWS_SECRET_ACCESS_KEY: ${{ secrets.AWS_SECRET_ACCESS_KEY }}
   PROXMOX_VE_ENDPOINT: ${{ vars.PROXMOX_VE_ENDPOINT }}
   PROXMOX_VE_API_TOKEN: ${{ secrets.PROXMOX_VE_API_TOKEN }}
-  # Raises the rate limit of GitHub's API, in case Pulumi downloads a plugin itself.
+  # Raises the rate limit of GitHub's API, in case Pulumi downloads a plugin itself. `up --push` uses it for this repository.
   GITHUB_TOKEN: ${{ github.token }}
+  # For another repository, or a protected branch.
+  ORRERY_GIT_TOKEN: ${{ secrets.ORRERY_GIT_TOKEN }}
 # <snapshots>
 - name: Move the snapshots of etcd out of the workspace
   if: always()
@@ -27,19 +29,21 @@ env:
 - uses: actions/checkout@v5
   with:
     persist-credentials: false
-# <newest>
+# <commit>
 - uses: actions/checkout@v5
   with:
     # With a ref, the action gets the newest commit of the branch instead of the commit of this run.
     ref: ${{ github.ref }}
+    # Orrery needs the history to refuse a commit that is older than the deployed one.
+    fetch-depth: 0
     persist-credentials: false
-- name: Check that this run has the newest commit
+- name: Check out the commit of this run, unless its stack files are outdated
   run: |
-    newest=$(git rev-parse HEAD)
-    if [ "$newest" != "$GITHUB_SHA" ]; then
-      echo "::error::This run is for $GITHUB_SHA, but the branch is at $newest. An older commit would undo newer changes; start a new run."
+    if ! git diff --quiet "$GITHUB_SHA" HEAD -- Pulumi.shared.yaml "Pulumi.$STACK.yaml"; then
+      echo "::error::This run is for $GITHUB_SHA, but the branch is at $(git rev-parse HEAD). The settings of $STACK have changed since; start a new run."
       exit 1
     fi
+    git checkout --quiet --detach "$GITHUB_SHA"
 # <install>
 - uses: actions/setup-node@v5
   with:
@@ -52,15 +56,19 @@ env:
     : "${PULUMI_ACCESS_TOKEN:-${PULUMI_CONFIG_PASSPHRASE:?set this secret, or PULUMI_ACCESS_TOKEN for Pulumi Cloud}}"
 # <deploy>
 - name: Deploy
-  run: exec npx orrery up --only --exclusive -- "$STACK"
+  run: exec npx orrery up --only --exclusive --push -- "$STACK"
 - name: Keep the snapshots of etcd, and new checksums and charts
   if: always()
+  # A full quota for artifacts must not stop the next jobs.
+  continue-on-error: true
   uses: actions/upload-artifact@v4
   with:
     name: orrery-${{ env.STACK }}-${{ github.run_attempt }}
     path: |
       .orrery/snapshots
       vendor
+      !vendor/orrery-*.tgz
+    retention-days: 30
     include-hidden-files: true
     if-no-files-found: ignore
 # <clean>

@@ -94,6 +94,8 @@ function reconcile(api: ClusterApi, object: KubernetesObject, repositories: Repo
   api.setStatus(object, {
     observedGeneration: object.metadata.generation,
     conditions: [condition("Ready", !problem, problem ?? done)],
+    lastAttemptedRevision: branch,
+    lastAppliedRevision: problem ? object.status?.lastAppliedRevision : branch,
     inventory: {
       entries: state.objects.map(({ apiVersion, kind, name, namespace = "" }) => {
         const { group: own, version } = groupVersionOf(apiVersion);

@@ -91,7 +91,7 @@ describe("the workflows for GitHub", function () {
   });
 
   it("pass actionlint and shellcheck", () => {
-    const files = githubWorkflows("npx --no-install orrery");
+    const files = githubWorkflows("node_modules/.bin/orrery");
     for (const [name, text] of Object.entries(files)) writeAtomically(join(root, name), text);
     const paths = [...Object.keys(files), ...globSync(join(projectFolder, ".github/workflows/*.yml"))];
     const args = ["-shellcheck", testTool("shellcheck"), ...paths];
@@ -105,8 +105,8 @@ describe("the workflows for GitHub", function () {
     assert.match(fresh.log, /PULUMI_CONFIG_PASSPHRASE: set this secret/);
   });
 
-  it("refuse to deploy a commit that is no longer the newest", async () => {
-    const old = ["shared", "staging", "production"].map((name) => ({ name, run: runner() }));
+  it("refuse to deploy a commit whose stack file has changed since", async () => {
+    const old = ["staging", "production"].map((name) => ({ name, run: runner() }));
     commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 600 } }));
     for (const { name, run } of old) {
       assert.equal(await run.job("deploy", name, "luna"), 1);

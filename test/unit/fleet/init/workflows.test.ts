@@ -49,6 +49,49 @@ describe("the settings of the workflows", () => {
     }
   });
 
+  it("deploy the commit of the run after a merge, unless that has changed the settings of the stack", () => {
+    const cwd = mkdtempSync(join(tmpdir(), "orrery-runner-"));
+    const run = (script: string, env = {}) =>
+      execFileSync("bash", ["-ec", script], {
+        cwd,
+        stdio: ["ignore", "pipe", "pipe"],
+        env: { PATH: process.env.PATH, ...env },
+        encoding: "utf8",
+      }).trim();
+    const merge = (file: string) =>
+      run(
+        `echo a >> ${file}; git add .; git -c user.name=a -c user.email=a@example.net commit -qm a; git rev-parse HEAD`,
+      );
+    const step = deploy.jobs.production.steps.find(({ name }) => name?.startsWith("Check out"));
+    try {
+      run("git init --quiet --initial-branch main; mkdir clusters");
+      const env = { STACK: "sol", GITHUB_SHA: merge("Pulumi.sol.yaml") };
+      for (const file of ["clusters/rendered.yaml", "Pulumi.luna.yaml"]) {
+        merge(file);
+        assert.equal(run(`${step.run} git rev-parse HEAD`, env), env.GITHUB_SHA);
+      }
+      for (const file of ["Pulumi.shared.yaml", "Pulumi.sol.yaml"]) {
+        run(`git checkout --quiet ${env.GITHUB_SHA}`);
+        merge(file);
+        assert.throws(() => run(step.run, env), { stdout: /The settings of sol have changed since/ });
+      }
+    } finally {
+      rmSync(cwd, { recursive: true });
+    }
+  });
+
+  it("make Orrery the process of its step, and continue after a failed upload", () => {
+    const steps = [deploy, nightly, review].flatMap(({ jobs }) => Object.values(jobs).flatMap((job) => job.steps));
+    const commands = steps.filter(({ run }) => /main\.ts (?!stages)/.test(run));
+    assert.equal(commands.length, 7);
+    for (const { run } of commands) assert.match(run, /^exec node [^|]+$/);
+    const uploads = steps.filter(({ uses }) => uses?.includes("upload-artifact"));
+    assert.deepEqual(
+      uploads.map((step) => step["continue-on-error"]),
+      [true, true, true],
+    );
+  });
+
   it("give the nightly jobs an environment that no job with reviewers has", () => {
     const environmentsOf = ({ jobs }) => Object.values(jobs).map(({ environment }) => environment);
     const others = [deploy, review].flatMap(environmentsOf);

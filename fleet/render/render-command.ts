@@ -1,0 +1,63 @@
+/** The command `render`, which asks the cluster before it writes. */
+import { existsSync } from "node:fs";
+import { orrery } from "../../config/command-name.ts";
+import { reasonsIn } from "../../facts/guards.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { RenderRequest } from "../command-line/arguments.ts";
+import { foldersOf } from "../project/folders.ts";
+import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render-stack.ts";
+import { changesIn } from "./write.ts";
+
+/** Without access to the state, only the earlier files are compared, and a warning says so. */
+export async function renderCommand(request: RenderRequest, project: string): Promise<Rendered> {
+  const { plan, warnings } = await planStaged(request, project);
+  if (changesIn(request.to, plan.part).size === 0) return renderChecked(request, project, plan, warnings);
+  const { problem, unapplied, doubt } = await askCluster(request, project, plan);
+  if (problem) throw new Error(`${problem}. Nothing was written`);
+  if (doubt)
+    warnings.push(`the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack}`)}`);
+  return renderChecked(request, project, { ...plan, unapplied }, warnings);
+}
+
+async function askCluster(
+  request: RenderRequest,
+  project: string,
+  plan: RenderPlan,
+): Promise<{ problem?: string; unapplied?: string[]; doubt?: string }> {
+  const { stack, folder, lab = false } = request;
+  const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
+  // A job that only renders must not install Pulumi or create a backend.
+  const hasBackend = !lab && (process.env.PULUMI_BACKEND_URL || process.env.PULUMI_ACCESS_TOKEN);
+  if (!hasBackend && !existsSync(foldersOf(project, lab).work)) return withoutState;
+  // Imported on demand, because they load the engine.
+  const { statesOf } = await import("./staged-render.ts");
+  const { lastingRefusals, prunedDataProblem, unappliedFiles } = await import("./live-guards.ts");
+  const { runFleet } = await import("../run/run.ts");
+  const { openTerminal } = await import("../progress/terminal.ts");
+  const { prepare } = await import("../context/prepare.ts");
+  const seen = await statesOf(
+    request,
+    project,
+  )(async (read) => {
+    const deployed = await read(stack);
+    // An empty backend can be the wrong one.
+    if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
+    const problem = await prunedDataProblem(plan, changesIn(request.to, plan.part), deployed);
+    return { isDeployed: deployed.hasSecrets, problem, unapplied: await unappliedFiles(plan, deployed) };
+  });
+  if (!seen.isKnown) return { doubt: seen.reason };
+  if (!seen.value?.isDeployed || seen.value.problem) return seen.value ?? withoutState;
+  const preview = { verb: "preview" as const, stacks: [stack], folder, lab, json: request.json, parallel: 1 };
+  const { options } = openTerminal(preview);
+  const outcome = await observe(async () => {
+    if (!lab) await prepare({ folder, lab });
+    return runFleet(preview, options);
+  });
+  options.stop.run.throwIfAborted();
+  if (!outcome.isKnown) return { ...seen.value, doubt: outcome.reason };
+  const { verdicts = [], failure, skipped } = outcome.value?.stacks.find((each) => each.stack === stack) ?? {};
+  // A failure without a guard can be a host that does not answer.
+  const problem = reasonsIn(lastingRefusals(verdicts).filter(({ guard }) => guard));
+  return { ...seen.value, problem, doubt: failure?.causes[0]?.message ?? (skipped && `skipped, ${skipped}`) };
+}

@@ -1,0 +1,61 @@
+/** Compares the repository of a cluster with its stack file. */
+import { shortened } from "../../catalogue/plan/lost-volumes.ts";
+import { orrery } from "../../config/command-name.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { RenderRequest } from "../command-line/arguments.ts";
+import type { StagedPlan } from "../render/render-stack.ts";
+import { type Clone, remoteOf, withClone } from "../render/repository.ts";
+import { changesIn } from "../render/write.ts";
+import type { StackRun } from "./stack-run.ts";
+
+/** Returns whether some changes of a stack file only reach the cluster through Git. */
+export function dependsOnGit(plan: ClusterPlan): boolean {
+  return hasRenderedAddons(plan) || plan.addons.some(({ fromGit }) => fromGit);
+}
+
+/** Plans the files of a clone, with the stack files and the states of a run. */
+export async function planClone(
+  { stack, fleet }: StackRun,
+  clone: Clone,
+): Promise<StagedPlan & { request: RenderRequest }> {
+  // Imported on demand, because they load the Pulumi SDK.
+  const { planStaged } = await import("../render/render-stack.ts");
+  const { readerOf } = await import("../render/staged-render.ts");
+  const { engine, selection } = fleet;
+  const request = {
+    verb: "render",
+    stack,
+    to: clone.folder,
+    json: false,
+    lab: fleet.request.lab,
+    files: selection.files,
+  } as const;
+  return {
+    request,
+    ...(await planStaged(request, engine.folders.project, (work) => observe(() => work(readerOf(engine))))),
+  };
+}
+
+/** Adds to the outcome which files Git lacks, and returns the warning. */
+export async function reportGit(run: StackRun): Promise<string | undefined> {
+  const { plan, outcome, stack } = run;
+  if (!plan || !dependsOnGit(plan)) return undefined;
+  const seen = await observe(async () => {
+    const remote = remoteOf(plan.addons);
+    if (!remote) return undefined;
+    return withClone(remote, async (clone) => {
+      const { part } = (await planClone(run, clone)).plan;
+      return { repository: clone.name, pushed: [], outdated: [...changesIn(clone.folder, part).keys()] };
+    });
+  });
+  if (seen.isKnown) outcome.git = seen.value;
+  const files = outcome.git?.outdated ?? [];
+  if (seen.isKnown && files.length === 0) return undefined;
+  const warning = seen.isKnown
+    ? `Git is behind the stack file (${shortened(files)}); to render and push, run ${orrery(`up ${stack} --push`)}`
+    : `Git was not compared with the stack file: ${seen.reason}`;
+  outcome.warnings.push(warning);
+  return warning;
+}

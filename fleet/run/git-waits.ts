@@ -1,0 +1,136 @@
+/** The waits of `up --push`. */
+import { expectedAddon } from "../../catalogue/delivery/expected-addons.ts";
+import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
+import { controlPlaneOf } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import { orrery } from "../../config/command-name.ts";
+import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { tryUntil } from "../../machines/wait.ts";
+import { resourceTypes } from "../../operations/clients/custom-objects.ts";
+import { type Kubectl, listType, withKubectl } from "../../operations/clients/kubectl.ts";
+import { readWaits } from "../../operations/downstream/control-plane-waits.ts";
+import type { ControlPlaneObject } from "../../operations/downstream/control-planes.ts";
+import { parseMachines } from "../../operations/downstream/machines.ts";
+import { pauseOf, readClusters } from "../../operations/downstream/pause.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { foreignText } from "../../operations/picture/platform/foreign-text.ts";
+import { observePlatform } from "../../operations/picture/platform/read.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { addonOfFile } from "../render/push-order.ts";
+import type { RenderPlan } from "../render/render-stack.ts";
+import type { Clone } from "../render/repository.ts";
+import { readerOf } from "../render/staged-render.ts";
+import { requestSync, type SyncGoal, unsynced } from "../render/sync.ts";
+import { stateOf } from "../summary/downstream-states.ts";
+import { secretsOf } from "./platform.ts";
+import type { StackRun } from "./stack-run.ts";
+
+/** Number of timeouts after which a wait ends although its state still changes. */
+const mostRounds = 8;
+
+/** Returns the rendered files whose objects Pulumi does not apply. */
+export function filesOnlyInGit(plan: RenderPlan): string[] {
+  const { downstream, sveltos } = repositoryFolders(plan.facts.name, plan.addons);
+  return Object.keys(plan.part.files).filter((path) => {
+    if ([plan.part.charts, sveltos].some((folder) => path.startsWith(`${folder}/`))) return false;
+    return (
+      path.startsWith(`${downstream}/`) ||
+      plan.addons.some(({ name, fromGit }) => fromGit && name === addonOfFile(plan, path))
+    );
+  });
+}
+
+export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): Promise<void> {
+  const paths = [...goal.read, ...goal.applied];
+  if (paths.length === 0) return;
+  let isRequested = false;
+  await waitFor(run, "the sync", async (kubectl) => {
+    const missing = await unsynced(kubectl, clone, goal);
+    // After a failed request, the engines still poll.
+    if (missing.length > 0 && !isRequested) await observe(() => requestSync(kubectl, clone, paths));
+    isRequested = true;
+    return missing;
+  });
+}
+
+/** Waits until each downstream cluster from Git has its machines, or needs `up` to continue. */
+export async function waitForClusters(run: StackRun, { downstream }: RenderPlan): Promise<void> {
+  const clusters = downstream?.delivery === "git" ? downstream.clusters.filter(({ isByTenant }) => !isByTenant) : [];
+  if (clusters.length === 0) return;
+  await waitFor(run, "the downstream clusters", async (kubectl) => {
+    const waits = await readWaits(
+      kubectl,
+      clusters.map(({ name }) => name),
+    );
+    const objects = await readClusters(kubectl);
+    const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
+    const pools = await listType<Pool>(kubectl, "machinedeployments.cluster.x-k8s.io");
+    const machines = parseMachines(await kubectl("get", resourceTypes.machine, "--all-namespaces", "--output", "json"));
+    return clusters.flatMap((plan) => {
+      const { name } = plan;
+      if (waits.some(({ cluster }) => cluster === name) || pauseOf(objects.get(name))) return [];
+      const owner = owners.find(({ metadata }) => metadata.namespace === name);
+      // Crossplane needs a moment to pass a change on.
+      if (!owner || owner.spec.version !== controlPlaneOf(plan).spec?.version)
+        return `${name}: Cluster API does not have the change yet`;
+      const own = machines.filter(({ cluster }) => cluster === name);
+      const ownPools = pools.filter(({ metadata }) => metadata.namespace === name);
+      const wanted = [owner, ...ownPools].reduce((sum, { spec }) => sum + (spec.replicas ?? 0), 0);
+      const isDone = own.length === wanted && own.every(({ ready }) => ready) && !ownPools.some(isRollingOut);
+      return isDone ? [] : `${name} needs ${wanted} up-to-date machines: ${stateOf(own)}`;
+    });
+  });
+}
+
+interface Pool {
+  metadata: { namespace: string; generation?: number };
+  spec: { replicas?: number };
+  status?: { observedGeneration?: number; upToDateReplicas?: number };
+}
+
+function isRollingOut({ metadata, spec, status }: Pool): boolean {
+  return (
+    Number(status?.observedGeneration) < Number(metadata.generation) ||
+    Number(status?.upToDateReplicas) < Number(spec.replicas)
+  );
+}
+
+/** Waits for the add-ons that only Git manages, as `up` does for the others. */
+export async function waitForAddons(run: StackRun, stack: EngineStack, plan: RenderPlan): Promise<void> {
+  const addons = plan.addons.filter(({ fromGit }) => fromGit).map(expectedAddon);
+  if (addons.length === 0) return;
+  const stopped = run.outcome.conditions?.flatMap((each) => each.stopped ?? []) ?? [];
+  const absentNodes = [...stopped, ...plan.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []))];
+  const expected = { addons: plan.addons.map(expectedAddon), absentNodes };
+  await waitFor(run, "the add-ons from Git", async (kubectl) => {
+    const health = await observePlatform(kubectl, expected, () => secretsOf(stack));
+    return health.addons
+      .filter(({ name, state }) => state !== "ready" && addons.some((each) => each.name === name))
+      .map(({ name, state, reason = state }) => `${name}: ${reason}`);
+  });
+}
+
+/** Waves of add-ons and machines come one after another, so the time begins again with each new state. */
+async function waitFor(run: StackRun, what: string, poll: (kubectl: Kubectl) => Promise<string[]>): Promise<void> {
+  run.begin(`waiting for ${what}`);
+  const { engine } = run.fleet;
+  const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;
+  const kubeconfig = (await readerOf(engine)(run.stack)).kubeconfig?.() ?? "";
+  const { line } = foreignText(await secretsOf(await engine.openOrCreate(run.stack)));
+  await withKubectl(kubeconfig, `stopped waiting for ${what}`, async (kubectl) => {
+    const seen = new Set<string>();
+    const ask = async (): Promise<string[]> => {
+      const missing = (await poll(kubectl)).map((text) => line(text));
+      if (missing[0]) run.tracker.show(missing[0]);
+      // Times and numbers of attempts are no progress.
+      seen.add(missing.join().replace(/\d/g, ""));
+      return missing;
+    };
+    for (let round = 1; ; round += 1) {
+      const known = Math.max(seen.size, 1);
+      const missing = await stoppedBy(run.stopped, () => tryUntil(ask, seconds));
+      if (missing.length === 0) return;
+      if (seen.size <= known || round === mostRounds)
+        throw new Error(`${missing.join("; ")}; for the causes, run ${orrery(`status ${run.stack}`)}`);
+    }
+  });
+}

@@ -1,0 +1,164 @@
+/** `up --push`: deploys a cluster together with its files in Git. */
+import { messageOf } from "../../facts/message.ts";
+import { run as runTool } from "../../machines/tools/run-tool.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import type { Tracker } from "../progress/tracker.ts";
+import { prunedDataProblem, unappliedFiles, waitsForGit } from "../render/live-guards.ts";
+import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
+import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
+import { type Clone, type FileChanges, remoteOf, withClone } from "../render/repository.ts";
+import { readerOf } from "../render/staged-render.ts";
+import { changesIn, renderedAgain } from "../render/write.ts";
+import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
+import { confirmDeployment } from "./before-up.ts";
+import { dependsOnGit, planClone } from "./git-status.ts";
+import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
+import { awaitsGit, waitsOf } from "./last-up.ts";
+import { previewStack } from "./preview.ts";
+import type { StackRun } from "./stack-run.ts";
+import { stopIfRefused, verdictsIn } from "./verdicts.ts";
+
+type Deploy = (stack: EngineStack) => Promise<void>;
+
+export async function deployWithGit(run: StackRun, stack: EngineStack, deploy: Deploy): Promise<void> {
+  run.begin("rendering");
+  await withRepository(run, (clone) => pushAndDeploy(run, stack, clone, deploy));
+  if (!run.outcome.git) await deploy(stack);
+}
+
+/** Adds the files and the refusals of a push to the preview that has just ended. */
+export async function previewPush(run: StackRun): Promise<void> {
+  const { outcome, tracker } = run;
+  if (outcome.result === "skipped") return;
+  await withRepository(run, async (clone) => {
+    const { before, after } = await render(run, await run.fleet.engine.openOrCreate(run.stack), clone);
+    if (before.size + after.size === 0) return;
+    outcome.result = "planned";
+    delete outcome.upToDate;
+    if (before.size > 0) dropWaitingRefusals(tracker);
+  });
+}
+
+/** Runs `work` with a clone, if the cluster has a repository. */
+async function withRepository({ plan, outcome }: StackRun, work: (clone: Clone) => Promise<void>): Promise<void> {
+  if (!plan) return;
+  const remote = remoteOf(plan.addons);
+  if (!remote) {
+    if (dependsOnGit(plan))
+      outcome.warnings.push(
+        "nothing is pushed, because neither the add-on argocd nor flux has a repository; run `render`, and push",
+      );
+    return;
+  }
+  try {
+    await withClone(remote, (clone) => {
+      outcome.git = { repository: clone.name, pushed: [], outdated: [] };
+      return work(clone);
+    });
+  } catch (error) {
+    // A repository with only the user's applications needs no credentials.
+    if (outcome.git || dependsOnGit(plan) || plan.addons.some(({ delivery }) => delivery !== "direct")) throw error;
+    outcome.warnings.push(`nothing is pushed: ${messageOf(error)}`);
+  }
+}
+
+function dropWaitingRefusals(tracker: Tracker): void {
+  for (const { text } of verdictsIn(tracker.reported).filter(waitsForGit)) tracker.dropWarning(text);
+}
+
+async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, deploy: Deploy): Promise<void> {
+  const { outcome, fleet } = run;
+  const { plan, before, after, kept } = await render(run, stack, clone);
+  const { folders } = plan.part;
+  if (before.size + after.size > 0) await clone.requireWritable();
+  if (before.size > 0) {
+    await requireAllowedPlan(run, stack);
+    await push(run, clone, before, folders);
+    const leaving = leavingObjects(plan.earlier, before);
+    const read = [...before.keys()].filter((path) => path in plan.earlier && !path.startsWith(`${plan.part.charts}/`));
+    // `up` reads the objects of downstream clusters from the management cluster.
+    const applied = [...kept, ...read.filter((path) => path.includes("/downstream/") && before.get(path))];
+    if (hasEngine(stack)) await waitForSync(run, clone, { folders, read, applied, leaving });
+  }
+  await deploy(stack);
+  if (outcome.conditions?.some(({ kind }) => kind === "shutdown")) {
+    if (after.size > 0)
+      outcome.warnings.push("Git is behind the stack file; run this command again when the cluster is on");
+    return;
+  }
+  if (after.size > 0) await push(run, clone, after, folders);
+  // Also without a push, because an earlier run can have ended here.
+  await waitForSync(run, clone, { folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
+  await waitForClusters(run, plan);
+  const current = await fleet.engine.openOrCreate(run.stack);
+  if (await hasWorkFromGit(run, current)) {
+    run.earlierChanges = run.changes;
+    const { result } = outcome;
+    delete outcome.upToDate;
+    await deploy(current);
+    if (result === "changed") outcome.result = result;
+    await waitForClusters(run, plan);
+  }
+  await waitForAddons(run, current, plan);
+  if (!outcome.git?.pushed.length) return;
+  outcome.result = "changed";
+  delete outcome.upToDate;
+}
+
+/** Returns the changes to push before and after `up`. @throws Error if a guard of `render` refuses them */
+async function render(
+  run: StackRun,
+  stack: EngineStack,
+  clone: Clone,
+): Promise<{ plan: RenderPlan; before: FileChanges; after: FileChanges; kept: string[] }> {
+  const { request, plan, warnings } = await planClone(run, clone);
+  const wanted = changesIn(clone.folder, plan.part);
+  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [] };
+  const { engine } = run.fleet;
+  const deployed = await readerOf(engine)(run.stack);
+  const unapplied = await unappliedFiles(plan, deployed);
+  const rendered = await renderChecked(request, engine.folders.project, { ...plan, unapplied }, warnings);
+  const problem = await prunedDataProblem(plan, wanted, deployed);
+  if (problem) throw new Error(problem);
+  const { added, changed, removed, kept } = rendered;
+  const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
+  const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));
+  const hasWaits = hasEngine(stack) && Boolean((await waitsOf(run, stack))?.length);
+  // The engine of a new cluster must not find outdated files.
+  const before = deployed.hasSecrets ? changesBeforeUp(plan, written, hasWaits) : written;
+  // The files of clusters that return to Pulumi can be deleted once `up` has adopted them.
+  const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
+  if (run.outcome.git) run.outcome.git.outdated = [...wanted.keys()];
+  return { plan, before, after, kept };
+}
+
+function hasEngine({ deployed }: EngineStack): boolean {
+  return ["argocd", "flux"].some((engine) => deployed.namespaceOf?.(engine));
+}
+
+/** A push is a change, so all refusals and questions of `up` come before it. */
+async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<void> {
+  await completeFrozenInputs(stack, run.plan?.facts.nodes);
+  await previewStack(run, stack, false, false);
+  dropWaitingRefusals(run.tracker);
+  stopIfRefused(run);
+  await confirmDeployment(run, stack);
+}
+
+async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: string[]): Promise<void> {
+  run.begin("pushing");
+  const { code, stdout } = await runTool("git", ["rev-parse", "HEAD"], { cwd: run.fleet.engine.folders.project });
+  // The repository can be the site itself, whose workflow must not start again.
+  const message = `Render ${run.stack} [skip ci]${code === 0 ? `\n\nOrrery-Source: ${stdout.trim()}` : ""}`;
+  const commit = await clone.push(changes, message, folders);
+  const { git } = run.outcome;
+  if (!git) return;
+  git.pushed.push({ commit, files: [...changes.keys()] });
+  git.outdated = git.outdated.filter((path) => !changes.has(path));
+}
+
+/** Returns whether control planes wait for `up`, or whether it has missed data or clusters that Git can have created since. */
+async function hasWorkFromGit(run: StackRun, stack: EngineStack): Promise<boolean> {
+  if (!run.plan || !dependsOnGit(run.plan)) return false;
+  return awaitsGit(stack) || (await waitsOf(run, stack))?.length !== 0;
+}

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { findDrift } from "../../../fleet/drift/find-drift.ts";
+import { renderCommand } from "../../../fleet/render/render-command.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
+
+describe("a cluster whose add-ons only Git manages", function () {
+  this.timeout(1_800_000);
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/merged-version-never-reaches-git");
+  const repository = join(site.folder, ".orrery/lab/repositories/git.example.net/clusters.git");
+  const request = { lab: true, json: true, folder: site.folder };
+  const setAddons = (addons: object) => site.edit("x", (config) => Object.assign(config.addons, addons));
+  const find = (key: string) => Object.values(site.world().parts.kubernetes.clusters)[0].objects[key];
+  const versionOf = (addon: string) => find(`Application.argoproj.io/argocd/${addon}`)?.spec.source.targetRevision;
+  const fileOf = (addon: string) => `clusters/x/apps/platform/${addon}.yaml`;
+  const push = async () => (await site.succeed("up x --only --push")).x.git.pushed.map(({ files }) => files);
+
+  after(() => site.remove());
+
+  it("comes up from an empty repository", async () => {
+    const { x } = await site.succeed("up x --push");
+    assert.equal(versionOf("reloader"), "2.2.16");
+    assert.equal(x.summary.platform.state, "healthy");
+  });
+
+  it("reports a merged version that Git lacks, and deploys it with --push", async () => {
+    setAddons({ reloader: { delivery: "argocd", chart: { version: "2.2.17" } } });
+    const behind = /Git is behind the stack file \(\S+reloader.yaml\).*up x --push/;
+    for (const line of ["up x --only", "status x"]) assert.match((await site.succeed(line)).x.warnings.join(), behind);
+    const options = { display: () => silent, stop: neverStopped };
+    const drift = await findDrift({ ...request, stacks: ["x"], only: true, parallel: 1 }, options);
+    assert.match(drift.undeployed.join(), behind);
+    assert.deepEqual(await push(), [[fileOf("reloader")]]);
+    assert.equal(versionOf("reloader"), "2.2.17");
+  });
+
+  it("neither renders nor pushes a change that `up` refuses", async () => {
+    setAddons({ reloader: false, "cert-manager": { delivery: "argocd" } });
+    site.edit("x", (config) => Object.assign(config, { controlPlanes: { count: 1, diskGiB: 20 } }));
+    const to = join(site.folder, "git");
+    execFileSync("git", ["clone", "--quiet", repository, to]);
+    await assert.rejects(
+      renderCommand({ ...request, verb: "render", stack: "x", to }, site.folder),
+      /disk.*Nothing was written/s,
+    );
+    const [x] = (await site.run("up x --only --push")).stacks;
+    assert.deepEqual([x.result, x.git.pushed], ["failed", []]);
+    site.edit("x", (config) => Object.assign(config, { controlPlanes: { count: 1 } }));
+  });
+
+  it("passes the review of a removal, pushes that before `up`, and an addition after it", async () => {
+    const { x } = await site.succeed("preview x --only --push");
+    assert.deepEqual([x.refusals, x.git.outdated], [undefined, [fileOf("cert-manager"), fileOf("reloader")]]);
+    assert.deepEqual(await push(), [[fileOf("reloader")], [fileOf("cert-manager")]]);
+    assert.equal(versionOf("reloader"), undefined);
+    assert.ok(find("Deployment.apps/cert-manager/cert-manager"));
+  });
+});
