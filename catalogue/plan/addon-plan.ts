@@ -1,4 +1,4 @@
-import { type ClusterConfig, either, problemIf, suggestion } from "../../config/index.ts";
+import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../facts/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
@@ -11,6 +11,7 @@ import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
+import { gitDependencyProblems, isByGit, missingEngines, undeliverable } from "./delivery-problems.ts";
 import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
 import { nameCollisions } from "./name-collisions.ts";
@@ -53,8 +54,12 @@ export function planAddons(
   );
   const external = config.provided.filter((capability) => capability !== "cni" || !hasOwnPlugin);
   const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
-  if (target === "cluster") unmet.push(...missingEngines(selected, invalid, [...providers.keys(), ...external]));
-  problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
+  const deliveries = { selected, facts, providers };
+  // A delivery has the same name as its engine.
+  const hasEngine = (delivery: string): boolean =>
+    invalid.some(({ name }) => name === delivery) || external.includes(`delivery:${delivery}`);
+  if (target === "cluster") unmet.push(...missingEngines(deliveries, hasEngine));
+  problems.push(...undeliverable(deliveries), ...dnsDomainProblems(facts, selected, known));
   unmet.push(...unavailableServices(selected, entries, config.provided, invalid, facts));
   // An unknown name can be a typo of an add-on that provides the missing capabilities.
   if (!hasUnknown) problems.push(...unmet);
@@ -76,9 +81,7 @@ export function planAddons(
   const contentOf = contentFor(selected, facts, platform);
   const templates = selected.some(({ delivery }) => delivery === "sveltos") ? templateFacts(facts) : undefined;
   const anywhere = templates && contentFor(selected, templates, platform);
-  // The settings of an engine can leave its add-ons to Git alone.
-  const byGit = selected.filter(({ delivery }) => providers.has(`git:${delivery}`)).map(({ addon }) => addon.name);
-  if (problems.length === 0) problems.push(...gitDependencyProblems(selected, byGit, facts, providers));
+  if (problems.length === 0) problems.push(...gitDependencyProblems(deliveries));
   const direct = withoutTransitive(dependencies, order.names);
   const byName = new Map(selected.map((entry) => [entry.addon.name, entry]));
   const scope = config.downstream ? { skipsDownstream: true as const } : {};
@@ -93,7 +96,7 @@ export function planAddons(
     const selection = isPrivate ? { selector: {}, isPrivate } : { selector: selectorOf(one.addon, facts.labels) };
     return {
       ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
-      ...(byGit.includes(name) ? { fromGit: true as const } : {}),
+      ...(isByGit(one, deliveries) ? { fromGit: true as const } : {}),
       ...(template ? { template: { ...selection, ...scope, ...template } } : {}),
     };
   });
@@ -117,53 +120,6 @@ export function planAddons(
     problems.push(...nameCollisions(addons, known), ...secretNamespaceProblems(addons, existing));
   }
   return { addons, problems };
-}
-
-type Providers = ReadonlyMap<string, string[]>;
-
-function missingEngines(selected: readonly Selected[], invalid: readonly Addon[], provided: string[]): Problem[] {
-  // A delivery has the same name as its engine.
-  const engines = ["direct", ...invalid.map(({ name }) => name)];
-  const missing = selected.filter(
-    ({ delivery }) => !engines.includes(delivery) && !provided.includes(`delivery:${delivery}`),
-  );
-  return missing.map(({ addon, delivery }) => ({
-    path: `addons.${addon.name}`,
-    message: `uses the delivery ${delivery}, which no enabled add-on provides`,
-    hint: `enable addons.${delivery}, or set delivery to direct`,
-  }));
-}
-
-function undeliverable(selected: readonly Selected[], facts: ClusterFacts): Problem[] {
-  return selected.flatMap(({ addon, delivery }): Problem[] => {
-    const reason = delivery === "direct" ? undefined : addon.undeliverable?.(facts);
-    if (reason === undefined) return [];
-    // Pulumi installs nothing in downstream clusters.
-    const hint = facts.clusterApi ? "use another release" : `set addons.${addon.name}.delivery to direct`;
-    return [{ path: `addons.${addon.name}`, message: `cannot be installed by ${delivery}: ${reason}`, hint }];
-  });
-}
-
-/** Reports add-ons that Pulumi applies and that depend on one that only Git manages. */
-function gitDependencyProblems(
-  selected: readonly Selected[],
-  byGit: readonly string[],
-  facts: ClusterFacts,
-  providers: Providers,
-): Problem[] {
-  return selected
-    .filter(({ addon }) => !byGit.includes(addon.name))
-    .flatMap(({ addon, settings }) =>
-      (addon.needs?.(facts, settings) ?? []).flatMap(({ capability, anytime }): Problem[] => {
-        const names = providers.get(capability) ?? [];
-        const found = selected.find((one) => one.addon.name === names[0]);
-        return problemIf(!anytime && found && names.every((name) => byGit.includes(name)), {
-          path: `addons.${addon.name}`,
-          message: `is applied by Pulumi and needs ${names[0]}, which only Git manages: Pulumi cannot detect when it is ready`,
-          hint: `set delivery to ${found?.delivery} for both, or to direct`,
-        });
-      }),
-    );
 }
 
 function secretConflicts(addons: readonly AddonPlan[]): Problem[] {

@@ -20,7 +20,6 @@ import {
   stackFileName,
   unknownName,
 } from "../../config/index.ts";
-import { secretReferences } from "../../config/plain-secrets.ts";
 import { ConfigError, describe, type Problem, problemIf } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
@@ -294,7 +293,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   if (addonProblems.length === 0) problems.push(...backupProblems);
   const planned = withHostSpread(withCephSizes(ordered, config, facts, deployed), config, facts, deployed);
-  problems.push(...addonProblems, ...referenceProblems(config, planned));
+  problems.push(...addonProblems);
   problems.push(
     ...oneGroupProblems(
       config,
@@ -427,21 +426,5 @@ function rangeProblems(nodes: NodePlan[], { nodeSubnets, loadBalancerRanges }: C
         allowed: "addresses that no node uses",
       });
     });
-  });
-}
-
-/**
- * Returns references in chart values that Pulumi does not apply itself. An engine would read their values from plain
- * objects.
- */
-function referenceProblems({ addons: configured }: ClusterConfig, addons: readonly AddonPlan[]): Problem[] {
-  return addons.flatMap(({ name, delivery }) => {
-    const settings = configured[name];
-    if (delivery === "direct" || typeof settings !== "object") return [];
-    return [...secretReferences(settings.values, ["addons", name, "values"])].map(([, path]) => ({
-      path,
-      message: `cannot refer to a secret, because ${delivery} delivers ${name}`,
-      hint: `set addons.${name}.delivery to direct, or use a Secret in the cluster`,
-    }));
   });
 }

@@ -247,7 +247,7 @@ describe("plan of add-ons", () => {
         capsule: true,
       };
       assert.deepEqual(problems({ addons: configured }), [
-        "addons.capsule: is applied by Pulumi and needs cert-manager, which only Git manages: Pulumi cannot detect when it is ready (set delivery to argocd for both, or to direct)",
+        "addons.capsule: is applied by Pulumi and needs cert-manager, which only Git manages: Pulumi cannot detect when it is ready (set addons.capsule.delivery to argocd, or set addons.cert-manager.delivery to direct)",
       ]);
       assert.deepEqual(problems({ addons: { ...configured, capsule: { delivery: "argocd" } } }), []);
       const { addons } = plan({ addons: { ...configured, capsule: { delivery: "argocd" } } });
