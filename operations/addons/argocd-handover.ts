@@ -56,7 +56,7 @@ export async function narrowApplication(
     /** Repeats a step, each time after a new comparison, until it has nothing left to wait for. */
     const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
       let isRequested = false;
-      let unmet = ["Argo CD has not compared it with Git"];
+      let unmet = ["the pod argocd-application-controller-0 does not respond"];
       const [reason] = await tryUntil(async () => {
         if (!isRequested) await patch({ metadata: { annotations: { [refresh]: "normal" } } });
         const application = await readObject<Application>(kubectl, ...place);

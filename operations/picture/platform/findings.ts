@@ -1,5 +1,7 @@
 /** Lists all that is wrong in a cluster, including consequences. Pure functions. */
+
 import { valueAt } from "../../../config/schema-tree.ts";
+import { appsApplication, appsKustomization } from "../../../facts/git-objects.ts";
 import { builtInKinds, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
 import { applyChartAgain, deployAgain, lookAt, remedyOf } from "./next-steps.ts";
@@ -63,9 +65,10 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   const layer = layerOf(object);
   const [main] = addon?.workloads ?? [];
   const isOwnFolder = state === "failed" && addon?.optional?.some((each) => isSame(each, object));
+  const isOfUser = readsOnlyApplications(object) && isAboutContent(object, reason) && !unpushed.test(reason);
   const finding: Finding = {
     layer,
-    addon,
+    addon: isOfUser ? undefined : addon,
     object: labelOf(object),
     state,
     reason: evidence.failure ? `${reason}; further details cannot be read: ${evidence.failure}` : reason,
@@ -109,6 +112,13 @@ function layerOf(object: SeenObject): Finding["layer"] {
   if (!isOfEngine(object)) return isCustom(object) ? "object" : "workload";
   const readsGit = /^(GitRepository|Kustomization|Application(Set)?)$/.test(object.kind);
   return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
+}
+
+/** Returns whether an engine's object reads the user's files without the platform, so that it cannot block an add-on. */
+function readsOnlyApplications(object: SeenObject): boolean {
+  const { kind, metadata } = object;
+  if (kind === "Kustomization") return metadata.name === appsKustomization;
+  return metadata.name === appsApplication && valueAt(object, ["spec", "source", "directory", "exclude"]) !== undefined;
 }
 
 /** Returns whether an engine can reach its repository, so that the problem is in the user's files. */

@@ -228,7 +228,7 @@ describe("Git as the source of delivery engines, in the lab", () => {
     const early = stacksOf(await site.run("up luna --only")).luna;
     assert.match(
       early?.failure?.causes.map(({ message }) => message).join("\n") ?? "",
-      /the Namespace (cert-manager is still in Git, and Flux would recreate it, because the Kustomization flux-system\/flux-system|reloader is still in Git, and Argo CD would recreate it, because the Application argocd\/apps) applies it: delete it from the repository/,
+      /the Namespace (cert-manager is still in Git, and Flux would recreate it, because the Kustomization flux-system\/flux-system|reloader is still in Git, and Argo CD would recreate it, because the Application argocd\/orrery-platform) applies it: delete it from the repository/,
     );
     for (const name of ["cert-manager", "reloader"]) assert.ok(uids()[`Namespace.//${name}`], name);
     await push();

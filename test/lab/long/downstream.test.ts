@@ -367,13 +367,13 @@ describe("downstream clusters in the lab", () => {
       Object.assign(downstream.clusters, { media });
     });
     const refused =
-      /^the TenantCluster [a-z/]+ and \d+ more: the Application argocd\/apps would delete it when its file is removed from Git/;
+      /^the TenantCluster [a-z/]+ and \d+ more: the Application argocd\/orrery-platform would delete it when its file is removed from Git/;
     const planned = await site.succeed("preview sol --only");
     assert.equal(planned.sol?.warnings.filter((text) => refused.test(text)).length, 1);
     const early = await site.run("up sol --only", undefined, { previewFirst: false });
     assert.match(
       JSON.stringify(early.stacks.find(({ stack }) => stack === "sol")?.failure),
-      /the TenantCluster [a-z/]+ and \d+ more: the Application argocd\/apps would delete it when its file is removed from Git/,
+      /the TenantCluster [a-z/]+ and \d+ more: the Application argocd\/orrery-platform would delete it when its file is removed from Git/,
     );
     const { kept } = push();
     assert.ok(kept.includes("clusters/sol/apps/downstream/media.yaml"));

@@ -33,6 +33,10 @@ const expected = Object.values({
     "create sol-backups-restore-secret-cert-manager.cluster-ca",
     "update sol-backups-hold: environment",
   ],
+  "the platform has its own Application": [
+    "create sol-argocd-application-orrery-platform",
+    "update sol-argocd-application-apps: spec",
+  ],
   "stale locks of Restic are deleted": ["update sol-talos-backup-cronjob-talos-backup: spec"],
   "alerts for the plugin, Ceph and downstream backups": ["update sol-kube-prometheus-stack: values"],
   "etcd and the keys of downstream clusters have backups": ofDownstream((name) => [

@@ -111,6 +111,7 @@ sol:
           path: clusters/sol/apps
           directory:
             recurse: true
+            exclude: "{platform/*,downstream/*}"
         destination:
           server: https://kubernetes.default.svc
           namespace: argocd
@@ -123,6 +124,42 @@ sol:
           automated:
             prune: true
             selfHeal: true
+          syncOptions:
+            - PrunePropagationPolicy=background
+          retry:
+            limit: -1
+            refresh: true
+            backoff:
+              duration: 15s
+              factor: 2
+              maxDuration: 5m
+    - apiVersion: argoproj.io/v1alpha1
+      kind: Application
+      metadata:
+        name: orrery-platform
+        namespace: argocd
+      spec:
+        project: default
+        source:
+          repoURL: https://git.example.net/platform/clusters.git
+          targetRevision: HEAD
+          path: clusters/sol/apps
+          directory:
+            recurse: true
+            include: "{platform/*,downstream/*}"
+        destination:
+          server: https://kubernetes.default.svc
+          namespace: argocd
+        ignoreDifferences:
+          - group: argoproj.io
+            kind: Application
+            jqPathExpressions:
+              - .metadata.finalizers[]? | select(test("^(pre|post)-delete-finalizer[.]argocd[.]argoproj[.]io"))
+        syncPolicy:
+          automated:
+            prune: true
+            selfHeal: true
+            allowEmpty: true
           syncOptions:
             - PrunePropagationPolicy=background
           retry:
@@ -154,6 +191,8 @@ sol:
 luna:
   objects/0/spec/source/repoURL: https://git.example.net/clusters.git
   objects/0/spec/source/path: clusters/luna/apps
+  objects/1/spec/source/repoURL: https://git.example.net/clusters.git
+  objects/1/spec/source/path: clusters/luna/apps
   secrets:
     - configKey: argocdRepositoryToken
       description: token of argocd for https://git.example.net/clusters.git
@@ -169,6 +208,8 @@ luna:
 terra:
   objects/0/spec/source/repoURL: https://git.example.net/clusters.git
   objects/0/spec/source/path: clusters/terra/apps
+  objects/1/spec/source/repoURL: https://git.example.net/clusters.git
+  objects/1/spec/source/path: clusters/terra/apps
   secrets:
     - configKey: argocdRepositoryToken
       description: token of argocd for https://git.example.net/clusters.git
@@ -187,3 +228,5 @@ home:
     jsonPointers: [/metadata/annotations/argocd.argoproj.io~1tracking-id]
   objects/0/spec/source/repoURL: https://git.example.net/home/clusters.git
   objects/0/spec/source/path: clusters/home/apps
+  objects/1/spec/source/repoURL: https://git.example.net/home/clusters.git
+  objects/1/spec/source/path: clusters/home/apps

@@ -287,6 +287,11 @@ describe("the first cause", () => {
     ];
     assert.equal((await observe([engine], [root("no such kind")])).state, "healthy");
     assert.deepEqual((await observe(all, [root("no such kind")])).objects, ["Application n/apps"]);
+    const withoutPlatform = { ...root("no such kind"), spec: { source: { directory: { exclude: "platform/*" } } } };
+    assert.match(
+      (await observe(all, [withoutPlatform])).lines.join(),
+      /^Application argocd\/a .* not arrived from Git$/,
+    );
     assert.deepEqual((await observe(all, [root("app path does not exist")])).lines, [
       "Application argocd/a and Application argocd/b: it has not arrived from Git",
     ]);
