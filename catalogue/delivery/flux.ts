@@ -22,7 +22,17 @@ const keptByGit = { [prune]: "disabled" };
 /** Overrides the earlier value that Pulumi set, so that objects deleted from Git are also deleted from the cluster. */
 const ownedByGit = { [prune]: "enabled" };
 
-export function fluxRelease(addon: DeliveredChart): KubernetesObject[] {
+type ReleaseFields =
+  | "name"
+  | "chart"
+  | "namespace"
+  | "values"
+  | "timeoutSeconds"
+  | "awaited"
+  | "fromGit"
+  | "afterReleases";
+
+export function fluxRelease(addon: Pick<DeliveredChart, ReleaseFields>): KubernetesObject[] {
   const { name, chart, namespace, timeoutSeconds } = addon;
   const waiting = addon.awaited ? {} : { disableWait: true };
   const oci = isOci(chart);
@@ -102,16 +112,24 @@ export function fluxObjects(
   path: string,
   which: "objects" | "before" = "objects",
 ): KubernetesObject {
+  // Pulumi deletes the objects as long as it also applies them.
+  return fluxKustomization(`${name}-${which}`, path, { prune: fromGit });
+}
+
+export function fluxKustomization(
+  name: string,
+  path: string,
+  deletion: { prune: boolean; deletionPolicy?: "Orphan" },
+): KubernetesObject {
   return {
     apiVersion: "kustomize.toolkit.fluxcd.io/v1",
     kind: "Kustomization",
-    metadata: metadataOf(`${name}-${which}`),
+    metadata: metadataOf(name),
     spec: {
       interval,
       retryInterval: "1m",
       path: `./${path}`,
-      // Pulumi deletes the objects as long as it also applies them.
-      prune: fromGit,
+      ...deletion,
       sourceRef: { kind: "GitRepository", name: fluxNamespaceName },
     },
   };

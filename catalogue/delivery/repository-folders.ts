@@ -18,6 +18,11 @@ export function repositoryFolders(cluster: string, addons: readonly AddonPlan[])
   };
 }
 
+/** Returns the engine that applies the folder `downstream`; undefined if the cluster has none. */
+export function downstreamEngine(capabilities: readonly string[]): "argocd" | "flux" | undefined {
+  return (["argocd", "flux"] as const).find((engine) => capabilities.includes(`delivery:${engine}`));
+}
+
 /** Returns the folder that Argo CD's application of applications reads, or its default. */
 function appsFolder(cluster: string, addons: readonly AddonPlan[]): string {
   for (const { kind, spec } of addons.find(({ name }) => name === "argocd")?.objects ?? []) {

@@ -10,6 +10,7 @@
 
 import type { Chart } from "../../catalogue/addon.ts";
 import { cascade } from "../../catalogue/delivery/argocd.ts";
+import { fluxRelease } from "../../catalogue/delivery/flux.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
@@ -99,8 +100,15 @@ export function chartOfAutoscaler({ version = autoscalerChart.version }: Autosca
   return { ...autoscalerChart, version };
 }
 
-/** Returns the autoscaler for Argo CD. */
-export function autoscalerApplication(plan: AutoscalerPlan): KubernetesObject {
+/** Returns the objects with which an engine installs the autoscaler from Git. */
+export function autoscalerObjects(plan: AutoscalerPlan, engine: "argocd" | "flux"): KubernetesObject[] {
+  if (engine === "argocd") return [autoscalerApplication(plan)];
+  // Its pod cannot start before the cluster has a kubeconfig.
+  const waiting = { awaited: false, timeoutSeconds: 600, afterReleases: [] };
+  return fluxRelease({ ...plan, ...waiting, chart: chartOfAutoscaler(plan), fromGit: true });
+}
+
+function autoscalerApplication(plan: AutoscalerPlan): KubernetesObject {
   const { name, namespace, values } = plan;
   const { repository: repoURL, name: chart, version: targetRevision } = chartOfAutoscaler(plan);
   const metadata = { name, namespace: "argocd", finalizers: [cascade] };

@@ -4,7 +4,7 @@ import { groupsOf } from "../../facts/machine-groups.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import type { DataBackups } from "../../operations/backup/data/record.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
-import { type AutoscalerPlan, autoscaler, autoscalerApplication } from "./autoscaler.ts";
+import { type AutoscalerPlan, autoscaler, autoscalerObjects } from "./autoscaler.ts";
 import { clusterObject, healthCheck, machineDeployment } from "./cluster-api.ts";
 import { agentLabel, registration } from "./registration.ts";
 import { controlPlane, workerConfig } from "./talos.ts";
@@ -95,10 +95,13 @@ export function repositoryObjects(downstream: DownstreamObjects): KubernetesObje
 }
 
 /** Returns the objects that Git needs to create a cluster without Pulumi. */
-export function objectsFromGit({ name, autoscaler: scaler }: DownstreamPlan): KubernetesObject[] {
+export function objectsFromGit(
+  { name, autoscaler: scaler }: DownstreamPlan,
+  engine: "argocd" | "flux" = "argocd",
+): KubernetesObject[] {
   return [
     { apiVersion: "v1", kind: "Namespace", metadata: { name } },
-    ...(scaler ? [autoscalerApplication(scaler)] : []),
+    ...(scaler ? autoscalerObjects(scaler, engine) : []),
   ];
 }
 

@@ -3,7 +3,11 @@ import { argoApplication, argoObjects, inWave } from "../../catalogue/delivery/a
 import { type DeliveredAddon, deliveredBy, hasChart } from "../../catalogue/delivery/delivered.ts";
 import { fluxNamespace, fluxNamespaceName, fluxObjects, fluxRelease } from "../../catalogue/delivery/flux.ts";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
-import { type RepositoryFolders, repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
+import {
+  downstreamEngine,
+  type RepositoryFolders,
+  repositoryFolders,
+} from "../../catalogue/delivery/repository-folders.ts";
 import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
 import {
   clusterObjects,
@@ -15,6 +19,7 @@ import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { waitsForUp } from "../../operations/downstream/control-planes.ts";
 import type { Downstream } from "./downstream/downstream.ts";
+import { fluxClusterObjects, fluxReaderFiles } from "./downstream/flux-files.ts";
 
 export interface RepositoryPart {
   /** Folders that only contain rendered files. */
@@ -43,13 +48,23 @@ export function repositoryPart(
   const charts = downstream?.files ?? {};
   const chartsFolder = `clusters/${cluster}/downstream`;
   const profiles = [...sveltosProfiles(sveltosAddons(addons), facts)];
+  const isByFlux = downstreamEngine([...provided, ...addons.flatMap(({ provides }) => provides)]) === "flux";
+  // Flux must still read the folder when the last cluster is deleted, or returns to Pulumi.
+  const isManagement = downstream !== undefined || addons.some(({ name }) => name === "cluster-api-operator");
+  const placeholder = lastObject(
+    `${folders.downstream}/_folder.yaml`,
+    cluster,
+    fluxNamespaceName,
+    "rendered-downstream",
+  );
   const objects: [string, readonly KubernetesObject[]][] = [
     ...deliveredBy("argocd", addons).map((addon): [string, KubernetesObject[]] => [
       `${folders.argocd}/${addon.name}.yaml`,
       [...(hasChart(addon) ? [argoApplication(addon)] : []), ...argoObjects(addon)],
     ]),
     ...deliveredBy("flux", addons).flatMap((addon) => fluxFiles(addon, folders)),
-    ...downstreamFiles(folders.downstream, downstream),
+    ...downstreamFiles(folders.downstream, downstream, isByFlux),
+    ...(isByFlux && isManagement ? [...fluxReaderFiles(folders, downstream), placeholder] : []),
     ...(isProvided("git:argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
     // Without its folder, Flux would keep reporting that Git contains the last add-on, and `up` could not move it.
     ...(isProvided("delivery:flux", addons) || provided.includes("delivery:flux")
@@ -76,15 +91,24 @@ function isProvided(capability: string, addons: readonly AddonPlan[]): boolean {
  * Returns an object that keeps a folder from becoming empty: engines treat an empty folder as an error, and would not
  * delete the last object from the cluster.
  */
-function lastObject(path: string, cluster: string, namespace: string): [string, KubernetesObject[]] {
-  const metadata = { name: "rendered-cluster", namespace };
+function lastObject(
+  path: string,
+  cluster: string,
+  namespace: string,
+  name = "rendered-cluster",
+): [string, KubernetesObject[]] {
+  const metadata = { name, namespace };
   return [path, [{ apiVersion: "v1", kind: "ConfigMap", metadata, data: { cluster } }]];
 }
 
 /**
  * Returns a file for each downstream cluster, and one for shared objects. None contains a secret.
  */
-function downstreamFiles(folder: string, downstream: Downstream | undefined): [string, KubernetesObject[]][] {
+function downstreamFiles(
+  folder: string,
+  downstream: Downstream | undefined,
+  isByFlux: boolean,
+): [string, KubernetesObject[]][] {
   if (downstream?.delivery !== "git") return [];
   const hasTenants = downstream.clusters.some(({ tenant }) => tenant);
   // Workers that wait for `up` are not healthy. Before the last wave, they would hold back later commits, such as a revert.
@@ -92,7 +116,9 @@ function downstreamFiles(folder: string, downstream: Downstream | undefined): [s
     plan.tenant || (hasTenants && waitsForUp(controlPlaneOf(plan).spec)) ? 1001 : 1000;
   const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [
     `${folder}/${plan.name}.yaml`,
-    clusterObjects(plan).map((object) => inOrder(object, waveOf(plan), plan.tenant !== undefined)),
+    (isByFlux ? fluxClusterObjects : clusterObjects)(plan).map((object) =>
+      inOrder(object, waveOf(plan), isByFlux || plan.tenant !== undefined),
+    ),
   ]);
   return [...clusters, [`${folder}/platform.yaml`, sharedObjects(downstream).map((object) => inWave(object, 1000))]];
 }
@@ -101,9 +127,9 @@ function downstreamFiles(folder: string, downstream: Downstream | undefined): [s
  * Clusters come after the platform, and a TenantCluster after its definition. Objects that wait for a cluster must not
  * be in an earlier wave. Argo CD prunes in reverse, so the credentials in a namespace outlive the machines.
  */
-function inOrder(object: KubernetesObject, wave: number, isTenant: boolean): KubernetesObject {
+function inOrder(object: KubernetesObject, wave: number, keepsNamespace: boolean): KubernetesObject {
   if (object.kind !== "Namespace") return inWave(object, wave);
-  if (!isTenant) return inWave(object, 999);
+  if (!keepsNamespace) return inWave(object, 999);
   // A TenantCluster that is pruned in the background does not wait for its machines.
   return annotated(inWave(object, 999, "Prune=false"), { "argocd.argoproj.io/compare-options": "IgnoreExtraneous" });
 }

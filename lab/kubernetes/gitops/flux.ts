@@ -154,6 +154,7 @@ function applyTree(
       if (refused) return { reason: "ReconciliationFailed", message: `${pathOf(each)} dry-run failed: ${refused}` };
     }
     for (const each of stage) {
+      if (annotationOf(each, `${group}/ssa`) === "IfNotPresent" && api.live(each)) continue;
       const fields = api.takeFromKubectl(each);
       const earlier = before.get(pathOf(each));
       const owned = fields ? (mergeValues(earlier ?? {}, fields) as KubernetesObject) : earlier;

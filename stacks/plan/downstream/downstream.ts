@@ -5,6 +5,7 @@
 
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { downstreamEngine } from "../../../catalogue/delivery/repository-folders.ts";
 import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
 import {
   type DownstreamObjects,
@@ -131,8 +132,15 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   }
   const { plans, claims, problems } = planDownstreamAddresses(downstream);
   const infrastructures = infrastructuresOf(downstream, config.release);
+  const engine = downstreamEngine([...management.provided, ...config.provided]);
   problems.push(
     ...engineProblems(downstream, management.provided),
+    ...problemIf(downstream.takesOver && !engine, {
+      path: "downstream.takesOver",
+      value: true,
+      message: "requires Argo CD or Flux in the management cluster",
+      hint: "enable addons.argocd or addons.flux",
+    }),
     ...problemIf(downstream.login && !config.machine.oidc, {
       path: "downstream.login",
       message: "has no issuer",
@@ -225,7 +233,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
           ...(overrideBudgets?.length ? { drains: { overrideBudgets, drainTimeoutSeconds } } : {}),
           services: [...(services.byCluster[args.name] ?? []), ...snapshots],
           ...(backups ? { backups } : {}),
-          ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),
+          ...(downstream.takesOver ? { fromGit: objectsFromGit(plan, engine) } : {}),
           ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
           ...(args.config.createdBy === "tenant" ? { isByTenant: true as const } : {}),
           ...providerFallback(args, downstream),

@@ -32,7 +32,6 @@ export function serviceProblems(site: Site, addons: Readonly<Record<string, read
     ...needsAddon(dns, "dns", true, "external-dns-powerdns"),
     ...(dns && offers["external-dns-powerdns"] ? zoneProblems(site) : []),
     ...needs(takesOver && delivery !== "git", "takesOver", true, "the delivery git", "set downstream.delivery to git"),
-    ...needsAddon(takesOver, "takesOver", true, "argocd"),
     ...apps,
     ...Object.entries(downstream.clusters).flatMap(([name, { bucket }]) => {
       const key = `${pathOf(["clusters", name])}.bucket`;
