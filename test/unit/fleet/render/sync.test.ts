@@ -31,6 +31,7 @@ describe("the wait for a sync", () => {
   const missing = async (lists: Record<string, object[]>) =>
     (await unsynced(async (_, type) => JSON.stringify({ items: lists[type.split(".")[0]] ?? [] }), clone, goal)).join();
   const application = (name: string, key: string, revision: string, status: string) => ({
+    apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",
     metadata: { name },
     spec: { source: { repoURL: url, path: "apps", directory: { [key]: "{platform/*,downstream/*}" } } },
