@@ -34,7 +34,7 @@ export function takenBackHook(
   }: { objects: readonly KubernetesObject[]; addons: readonly AddonPlan[]; kubeconfig: pulumi.Output<string> },
 ): pulumi.ResourceHook {
   const engines = enginesWithGit(addons);
-  const problem = readOnce(kubeconfig, (config) => problemIn(name, config, engines, objects));
+  const problem = readOnce(kubeconfig, (config) => readTakeBackProblem(name, config, engines, objects));
   return refusalHook(
     "taken-back",
     `${name}-still-in-git`,
@@ -43,7 +43,7 @@ export function takenBackHook(
   );
 }
 
-async function problemIn(
+export async function readTakeBackProblem(
   name: string,
   kubeconfig: string,
   engines: readonly GitReader["engine"][],

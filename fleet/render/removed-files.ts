@@ -77,8 +77,22 @@ export function formProblem(before: Files, after: Files): string | undefined {
   const namespaces = leaving.filter((object) => object.kind === "Namespace" && !isHandedBack(object));
   const [setting, objects] = namespaces.length > 0 ? ["takesOver", namespaces] : ["writeAs", leaving.filter(isCluster)];
   const moved = objects.map(({ metadata }) => metadata.name);
-  if (moved.length === 0) return undefined;
-  return `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi`;
+  if (moved.length === 0) return lostAutoscalerProblem(leaving, after);
+  return `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Flux or Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi`;
+}
+
+/** Flux keeps the namespace of a cluster, but would uninstall an autoscaler that Pulumi or Argo CD has taken over. */
+function lostAutoscalerProblem(leaving: readonly KubernetesObject[], after: Files): string | undefined {
+  const isAutoscaled = (name: string): boolean =>
+    Object.entries(after).some(
+      ([path, text]) => path.endsWith(`/downstream/${name}.yaml`) && text.includes("autoscaler-node-group-max-size"),
+    );
+  const lost = leaving
+    .filter((object) => object.kind === "HelmRelease" && !isHandedBack(object))
+    .map(({ metadata }) => metadata.name.replace(/-autoscaler$/, ""))
+    .filter(isAutoscaled);
+  if (lost.length === 0) return undefined;
+  return `Flux would uninstall the autoscaler of ${lost.join(", ")}; before you remove takesOver or enable Argo CD, return to \`delivery: direct\`: docs/downstream-clusters.md, Return to Pulumi`;
 }
 
 /** Rejects another namespace for an add-on, because its engine would install it again, with empty volumes. */
@@ -104,7 +118,7 @@ export function removedClustersProblem(
     .map(({ metadata }) => metadata.name)
     .filter((name) => !(name in (downstream?.clusters ?? {})) && !allowDataLoss.includes(downstreamData(name)));
   if (lost.length === 0) return undefined;
-  return `${lost.join(", ")}: Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with \`allowDataLoss: [${lost.map(downstreamData).join(", ")}]\` in the stack file`;
+  return `${lost.join(", ")}: Flux or Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with \`allowDataLoss: [${lost.map(downstreamData).join(", ")}]\` in the stack file`;
 }
 
 /** Rejects versions and networks that downstream clusters cannot change to, compared with the last rendering. */

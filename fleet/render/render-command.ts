@@ -6,8 +6,9 @@ import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
+import { filesToKeep } from "./removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render-stack.ts";
-import { changesIn } from "./write.ts";
+import { changesIn, noLongerRendered } from "./write.ts";
 
 /** Without access to the state, only the earlier files are compared, and a warning says so. */
 export async function renderCommand(request: RenderRequest, project: string): Promise<Rendered> {
@@ -17,7 +18,30 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
   if (problem) throw new Error(`${problem}. Nothing was written`);
   if (doubt)
     warnings.push(`the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack}`)}`);
-  return renderChecked(request, project, { ...plan, unapplied }, warnings);
+  const risk = request.takenBack && (await takenBackProblem(request, project, plan));
+  if (risk) warnings.push(`--taken-back has no effect: ${risk}`);
+  return renderChecked(risk ? { ...request, takenBack: false } : request, project, { ...plan, unapplied }, warnings);
+}
+
+async function takenBackProblem(
+  request: RenderRequest,
+  project: string,
+  plan: RenderPlan,
+): Promise<string | undefined> {
+  const { stack, to } = request;
+  const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.downstream, false));
+  if (files.length === 0) return undefined;
+  const { keptFilesProblem, uncheckedProblem } = await import("./taken-back.ts");
+  if (!hasState(request, project)) return uncheckedProblem(stack, "this checkout has no state");
+  const { statesOf } = await import("./staged-render.ts");
+  const seen = await statesOf(request, project)(async (read) => keptFilesProblem(stack, files, await read(stack)));
+  return seen.isKnown ? seen.value : uncheckedProblem(stack, seen.reason);
+}
+
+/** A job that only renders must not install Pulumi or create a backend. */
+function hasState({ lab = false }: RenderRequest, project: string): boolean {
+  const hasBackend = !lab && (process.env.PULUMI_BACKEND_URL || process.env.PULUMI_ACCESS_TOKEN);
+  return Boolean(hasBackend) || existsSync(foldersOf(project, lab).work);
 }
 
 async function askCluster(
@@ -27,9 +51,7 @@ async function askCluster(
 ): Promise<{ problem?: string; unapplied?: string[]; doubt?: string }> {
   const { stack, folder, lab = false } = request;
   const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
-  // A job that only renders must not install Pulumi or create a backend.
-  const hasBackend = !lab && (process.env.PULUMI_BACKEND_URL || process.env.PULUMI_ACCESS_TOKEN);
-  if (!hasBackend && !existsSync(foldersOf(project, lab).work)) return withoutState;
+  if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("./staged-render.ts");
   const { lastingRefusals, prunedDataProblem, unappliedFiles } = await import("./live-guards.ts");

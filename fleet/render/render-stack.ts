@@ -21,6 +21,7 @@ import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../picture/program-clusters.ts";
 import { checkChartUpgrades } from "./chart-upgrades.ts";
+import { engineWarnings } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import type { Held, States } from "./staged-render.ts";
@@ -175,6 +176,7 @@ export function renderStack(
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
   warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
+  warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));
   return {
     stack,
     to: folder,
@@ -225,8 +227,8 @@ export function renderedText({ stack, to, direct, secrets, kept, warnings = [], 
     ...(files > 0 ? [`  applied by Pulumi: ${direct.join(", ")}`] : []),
     ...(kept.length > 0
       ? [
-          `  kept, because Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
-          `    commit and push, wait until Argo CD has synced the revision, and run ${orrery(`up ${stack}`)}; after that has succeeded: ${orrery(`render ${stack} --to ${shellWord(to)} --taken-back`)}, commit and push`,
+          `  kept, because Flux or Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
+          `    commit and push, wait until the commit is applied, and run ${orrery(`up ${stack}`)}; after that has succeeded: ${orrery(`render ${stack} --to ${shellWord(to)} --taken-back`)}, commit and push`,
         ]
       : []),
     ...(secrets.length > 0 ? [`  Secrets, applied by Pulumi: ${secrets.join(", ")}`] : []),

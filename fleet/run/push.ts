@@ -8,6 +8,7 @@ import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
 import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
 import { type Clone, type FileChanges, remoteOf, withClone } from "../render/repository.ts";
 import { readerOf } from "../render/staged-render.ts";
+import { keptFilesProblem } from "../render/taken-back.ts";
 import { changesIn, renderedAgain } from "../render/write.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { confirmDeployment } from "./before-up.ts";
@@ -85,6 +86,11 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     if (after.size > 0)
       outcome.warnings.push("Git is behind the stack file; run this command again when the cluster is on");
     return;
+  }
+  if (kept.length > 0) {
+    const files = kept.map((path) => plan.earlier[path] ?? "");
+    const problem = await keptFilesProblem(run.stack, files, await readerOf(fleet.engine)(run.stack));
+    if (problem) throw new Error(problem);
   }
   if (after.size > 0) await push(run, clone, after, folders);
   // Also without a push, because an earlier run can have ended here.

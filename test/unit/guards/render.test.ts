@@ -61,7 +61,7 @@ describe("the guards of render", () => {
       assert.deepEqual(requestedIn(objects, release, plan), { version: release.chart.version, values: release.values });
   });
 
-  testGuard("render-clusters", /media: Argo CD would delete all machines/, (isHarmful) =>
+  testGuard("render-clusters", /media: Flux or Argo CD would delete all machines/, (isHarmful) =>
     render(
       { leaving: filesOf(planOf()) },
       planOf({ clusters: {} }, {}, { allowDataLoss: isHarmful ? [] : [downstreamData("media")] }),

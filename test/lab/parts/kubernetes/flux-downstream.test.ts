@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { formProblem } from "../../../../fleet/render/removed-files.ts";
 import { isPruneDisabled } from "../../../../operations/picture/git-readers.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { platformConfig, repository } from "../../../support/platform.ts";
 import { SiteRig } from "./site-rig.ts";
 
@@ -59,6 +61,17 @@ describe("downstream clusters that Flux applies", function () {
     rig.api.delete("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "flux-system", "flux-system");
     await rig.pass(200);
     assert.deepEqual([machines(), rig.api.all("kustomizations")], [[2, 0], []]);
+  });
+
+  it("keep takesOver while Flux manages their autoscaler", () => {
+    const filesOf = (takesOver: boolean, workers: unknown = { min: 1, max: 2 }): Record<string, string> => {
+      const { facts, addons, downstream } = SiteRig.plan(
+        configOf({ takesOver, clusters: { first: { ...first, workers } } }),
+      );
+      return repositoryPart(facts, addons, downstream).files;
+    };
+    assert.match(`${formProblem(filesOf(true), filesOf(false))}`, /^Flux would uninstall the autoscaler of first/);
+    assert.equal(formProblem(filesOf(true), filesOf(true, 1)), undefined);
   });
 
   it("get the definition of TenantCluster before its objects", async () => {

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
 import { clusterObjects, planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { takeBackProblem, takenBackHook } from "../../../../components/downstream-clusters/taken-back.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { keptFilesProblem } from "../../../../fleet/render/taken-back.ts";
 import { readersIn } from "../../../../operations/picture/git-readers.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { FakeTools } from "../../operations/fake-tools.ts";
@@ -129,6 +131,18 @@ describe("downstream clusters that Pulumi takes over from Git", () => {
       await assert.rejects(run(engines), { message: byArgo });
       answerObjects(marked(kept));
       await run(engines);
+    });
+
+    it("keep their files until the running objects have the annotation too", async () => {
+      const ask = async (): Promise<string> =>
+        (await keptFilesProblem("sol", [manifestText(marked(kept))], { kubeconfig: () => "apiVersion: v1" })) ?? "";
+      answer("applications.argoproj.io", [application()]);
+      assert.match(await ask(), /^cannot ask sol/);
+      answer("kustomizations.kustomize.toolkit.fluxcd.io", []);
+      answerObjects(objects);
+      assert.equal(await ask(), byArgo);
+      answerObjects(marked(kept));
+      assert.equal(await ask(), "");
     });
   });
 });

@@ -5,6 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
+import { renderCommand } from "../../../../fleet/render/render-command.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
 import { isPruneDisabled } from "../../../../operations/picture/git-readers.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
@@ -306,7 +307,33 @@ describe("fleet render", () => {
     assert.deepEqual(content(), files);
   });
 
-  it("writes one file per downstream cluster if Git applies them", () => {
+  it("warns about a user's file that would block the add-on with its CRD", () => {
+    const flux = { settings: { repository: { url: "https://git.example.net/clusters.git", takesOver: true } } };
+    say("flux", { flux, "cert-manager": true });
+    assert.doesNotMatch(String(render().warnings), /can block/);
+    const issuer = { apiVersion: "cert-manager.io/v1", kind: "Issuer", metadata: { name: "mine" } };
+    writeFileSync(join(repository, "clusters/luna/flux/platform/mine.yaml"), stringify(issuer));
+    assert.match(
+      String(render().warnings),
+      /the Issuer in clusters.luna.flux.platform.mine.yaml can block all add-ons/,
+    );
+  });
+
+  it("warns if no engine applies the downstream clusters, and once when Flux begins to", () => {
+    const stack = parse(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8"));
+    const config = stack.config["orrery:cluster"];
+    config.downstream.delivery = "git";
+    const warningsWith = (flux: boolean): string => {
+      Object.assign(config.addons, { argocd: false, flux });
+      writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));
+      return String(renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder).warnings);
+    };
+    assert.match(warningsWith(false), /no add-on applies clusters.sol.apps.downstream/);
+    assert.match(warningsWith(true), /orrery-downstream now applies/);
+    assert.doesNotMatch(warningsWith(true), /applies/);
+  });
+
+  it("writes one file per downstream cluster if Git applies them", async () => {
     cpSync(join(fleet, "Pulumi.sol.yaml"), join(folder, "Pulumi.sol.yaml"));
     const file = join(folder, "Pulumi.sol.yaml");
     const stack = parse(readFileSync(file, "utf8"));
@@ -342,7 +369,7 @@ describe("fleet render", () => {
     writeFileSync(file, stringify(stack));
     assert.throws(sol, {
       message:
-        "dev: Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with `allowDataLoss: [downstream/dev]` in the stack file. Nothing was written",
+        "dev: Flux or Argo CD would delete all machines and their data; add the cluster again, or delete it permanently with `allowDataLoss: [downstream/dev]` in the stack file. Nothing was written",
     });
     stack.config["orrery:cluster"].allowDataLoss = ["downstream/dev"];
     writeFileSync(file, stringify(stack));
@@ -353,8 +380,8 @@ describe("fleet render", () => {
     assert.ok(
       renderedText(back).includes(
         [
-          `  kept, because Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
-          `    commit and push, wait until Argo CD has synced the revision, and run npm run fleet -- up sol; after that has succeeded: npm run fleet -- render sol --to ${repository} --taken-back, commit and push`,
+          `  kept, because Flux or Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
+          `    commit and push, wait until the commit is applied, and run npm run fleet -- up sol; after that has succeeded: npm run fleet -- render sol --to ${repository} --taken-back, commit and push`,
         ].join("\n"),
       ),
       renderedText(back),
@@ -376,6 +403,12 @@ describe("fleet render", () => {
       [kept, kept, []],
       "an accidental run removes nothing",
     );
+    const blind = await renderCommand(
+      { verb: "render", stack: "sol", to: repository, json: false, lab: true, takenBack: true },
+      folder,
+    );
+    assert.deepEqual(blind.kept, kept);
+    assert.match(String(blind.warnings), /--taken-back has no effect: cannot ask sol/);
     assert.deepEqual([sol({ takenBack: true }).removed, content()], [kept, {}]);
   });
 
@@ -442,7 +475,8 @@ describe("fleet render", () => {
     writeFileSync(file, stringify(stack));
     const before = content();
     assert.throws(() => renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder), {
-      message: /^cannot change writeAs of media while Git applies it, because Argo CD would delete all machines/,
+      message:
+        /^cannot change writeAs of media while Git applies it, because Flux or Argo CD would delete all machines/,
     });
     downstream.clusters.media.writeAs = "tenant-cluster";
     writeFileSync(file, stringify(stack));

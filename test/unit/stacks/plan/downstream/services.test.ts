@@ -167,7 +167,7 @@ describe("services of downstream clusters", () => {
     assert.equal(formProblem(rendered(false), rendered(true)), undefined);
     assert.match(
       formProblem(rendered(true), rendered(false)),
-      /^cannot change takesOver of media while Git applies it, because Argo CD would delete all machines/,
+      /^cannot change takesOver of media while Git applies it, because Flux or Argo CD would delete all machines/,
     );
   });
 });
