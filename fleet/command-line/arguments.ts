@@ -38,6 +38,8 @@ export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {
   to: string;
   /** @default those in the folder */
   files?: StackFiles;
+  /** Installers with digests that `shared` has published. They come before those in `vendor`. @default none */
+  installers?: readonly string[];
   /**
    * Confirms that `up` has taken over downstream clusters from Git, so that their files can be deleted. @default false
    */

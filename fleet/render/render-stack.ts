@@ -116,7 +116,7 @@ function validFiles(project: string, stack: string): StackFiles {
 }
 
 function planRender(
-  { stack, to, files }: RenderRequest,
+  { stack, to, files, installers = [] }: RenderRequest,
   project: string,
   { heldCharts, releases: heldReleases }: Partial<Held> = {},
   storedForms: string[] = [],
@@ -126,7 +126,12 @@ function planRender(
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
-    const existing = { installers: pinnedImages(images), downstreamAccess, heldCharts, target: "repository" } as const;
+    const existing = {
+      installers: [...installers, ...pinnedImages(images)],
+      downstreamAccess,
+      heldCharts,
+      target: "repository",
+    } as const;
     const forms = (): string[] => formsIn(delivered?.() ?? []) ?? storedForms;
     const plan = planCluster(stack, { shared: releases, clusters }, { ...existing, delivered, forms });
     return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };

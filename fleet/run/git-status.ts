@@ -1,6 +1,7 @@
 /** Compares the repository of a cluster with its stack file. */
 import { shortened } from "../../catalogue/plan/lost-volumes.ts";
 import { orrery } from "../../config/command-name.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -24,6 +25,8 @@ export async function planClone(
   const { planStaged } = await import("../render/render-stack.ts");
   const { readerOf } = await import("../render/staged-render.ts");
   const { engine, selection } = fleet;
+  // In CI, another job has built them, and nobody has committed their digests yet.
+  const images = ((await engine.sharedOutputs())?.images ?? {}) as SharedFacts["images"];
   const request = {
     verb: "render",
     stack,
@@ -31,6 +34,7 @@ export async function planClone(
     json: false,
     lab: fleet.request.lab,
     files: selection.files,
+    installers: Object.values(images).flatMap((image) => image.downstreamInstaller ?? []),
   } as const;
   return {
     request,

@@ -106,7 +106,7 @@ async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
     request,
     engine: { folders },
   } = run.fleet;
-  if (await skip(run, stack)) return;
+  if (!mustStoreCommit(run) && (await skip(run, stack))) return;
   const outputs = request.refresh
     ? await deployRefreshed(run, stack, () => deploy(run, stack))
     : await deploy(run, stack);
@@ -227,7 +227,12 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
   const isRefreshed = run.plan !== undefined && run.fleet.request.refresh;
   if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
-  return !unchanged || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
+  return !unchanged || mustStoreCommit(run) || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
+}
+
+/** A push can change no resource. Without its commit in the state, an older checkout could push the old files again. */
+function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
+  return !touched && git !== undefined && git.pushed.length + git.outdated.length > 0;
 }
 
 function report({ outcome, tracker }: StackRun): void {
