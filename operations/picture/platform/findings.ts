@@ -1,7 +1,7 @@
 /** Lists all that is wrong in a cluster, including consequences. Pure functions. */
 
 import { valueAt } from "../../../config/schema-tree.ts";
-import { appsApplication, appsKustomization } from "../../../facts/git-objects.ts";
+import { appsApplication, appsKustomization, platformApplication } from "../../../facts/git-objects.ts";
 import { builtInKinds, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
 import { applyChartAgain, deployAgain, lookAt, remedyOf } from "./next-steps.ts";
@@ -59,7 +59,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   const { object, addon, isPlatform } = member;
   const evidence = seen.evidence[labelOf(object)] ?? {};
   const problem = problemOf(object, evidence, expected, seen);
-  if (!problem) return [];
+  if (!problem || repeatsApps(object, problem.reason, seen)) return [];
   const { state, reason } = problem;
   const remedy = remedyOf(reason, object);
   const layer = layerOf(object);
@@ -112,6 +112,12 @@ function layerOf(object: SeenObject): Finding["layer"] {
   if (!isOfEngine(object)) return isCustom(object) ? "object" : "workload";
   const readsGit = /^(GitRepository|Kustomization|Application(Set)?)$/.test(object.kind);
   return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
+}
+
+/** Both Applications read the same folder, so they report the same error if they cannot get it. */
+function repeatsApps({ metadata }: SeenObject, reason: string, { objects }: SeenPlatform): boolean {
+  if (metadata.name !== platformApplication || !reason.startsWith("ComparisonError")) return false;
+  return objects.some((other) => readsOnlyApplications(other) && unreadyOf(other)?.reason === reason);
 }
 
 /** Returns whether an engine's object reads the user's files without the platform, so that it cannot block an add-on. */

@@ -314,7 +314,7 @@ describe("catalogue: argocd", () => {
       repoURL: "https://git.example.net/clusters.git",
       targetRevision: "HEAD",
       path: "clusters/luna/apps",
-      directory: { recurse: true },
+      directory: { recurse: true, exclude: "{platform/*,downstream/*}" },
     });
     assert.equal((addon.values.global as { domain: string }).domain, "argocd.luna.example.net");
     assert.deepEqual(addon.secrets, []);

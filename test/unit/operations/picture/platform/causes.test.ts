@@ -275,6 +275,15 @@ describe("the first cause", () => {
     });
   }
 
+  it("is one Application if both cannot reach their repository", async () => {
+    const status = { conditions: [{ type: "ComparisonError", message: "unexpected status 502" }] };
+    const objects = Object.entries({ apps: "exclude", "orrery-platform": "include" }).map(([name, key]) =>
+      object("argoproj.io/v1alpha1", "Application", name, { spec: { source: { directory: { [key]: "a" } } }, status }),
+    );
+    const found = await observe([addon("argocd", { workloads: [], objects })], objects);
+    assert.deepEqual([found.state, found.objects], ["degraded", ["Application n/apps"]]);
+  });
+
   it("is an error in the user's files only if add-ons wait for them", async () => {
     const root = (message: string): Open =>
       object("argoproj.io/v1alpha1", "Application", "apps", {
