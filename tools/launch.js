@@ -2,10 +2,13 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import path from "node:path";
+import { isatty } from "node:tty";
 import { nodeFlags } from "./node-flags.js";
 import { setUpNode, setUpTools } from "./setup/index.js";
 import { projectFolder } from "./setup/places.js";
 import { SetupError } from "./setup/run-quietly.js";
+
+const firstParent = process.ppid;
 
 /**
  * Runs a file of Orrery with the supported Node.js, which is installed first if it is missing.
@@ -44,8 +47,11 @@ function run(node, file, rest, env) {
     ? nodeFlags.filter((flag) => !flag.startsWith("--max-semi-space"))
     : nodeFlags;
   const child = spawn(node, [...flags, file, ...rest], { stdio: "inherit", env });
-  // A terminal also sends Ctrl-C to the child process; this process waits until it has cleaned up.
-  process.on("SIGINT", () => {});
+  // A terminal also sends Ctrl-C to the child process, but the runner of a CI job only signals this one. The child gets
+  // SIGTERM, because it can have got the interrupt too, and a second one would end it before it has cleaned up.
+  const hasTerminal = isatty(0) || isatty(2);
+  process.on("SIGINT", () => hasTerminal || child.kill("SIGTERM"));
+  if (!hasTerminal) whenNpmHasEnded(() => child.kill("SIGTERM"));
   for (const signal of /** @type {const} */ (["SIGTERM", "SIGHUP"])) process.on(signal, () => child.kill(signal));
   child.on("error", (error) => {
     console.error(`${node}: ${error.message}`);
@@ -54,4 +60,18 @@ function run(node, file, rest, env) {
   child.on("close", (code, signal) => {
     process.exitCode = code ?? 128 + (signal ? constants.signals[signal] : 0);
   });
+}
+
+/**
+ * npm runs a command in a shell, and only signals that shell. Debian's `sh` then ends without passing the signal on.
+ * A user's own script is not watched, because it can start Orrery in the background on purpose.
+ * @param {() => void} stop
+ */
+function whenNpmHasEnded(stop) {
+  if (!["npx", "fleet"].includes(process.env.npm_lifecycle_event ?? "")) return;
+  const timer = setInterval(() => {
+    if (process.ppid === firstParent) return;
+    clearInterval(timer);
+    stop();
+  }, 200).unref();
 }
