@@ -13,6 +13,7 @@ import { nextSteps } from "../init/next-steps.ts";
 import { missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
+import { localPackageProblem } from "../project/local-package.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
 
 const answerOptions = Object.fromEntries(
@@ -131,6 +132,8 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const tokens = Object.entries(site?.tokens ?? {});
     for (const [variable, token] of tokens) saveToken(folder, variable, token);
     if (tokens.length > 0) lines.push(`created  ${tokensFile}`);
+    const local = localPackageProblem(folder);
+    if (local) lines.push("", `warning: ${local.message}; ${local.fix}`);
     if (site || url) lines.push(...nextSteps(folder, site));
     if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
     if (ci && localBackendOf(folder)) {

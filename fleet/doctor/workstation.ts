@@ -10,6 +10,7 @@ import { fittingHelm, planHelm, recentHelmFailure } from "../../tools/setup/helm
 import { kubectlOnPath } from "../../tools/setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
 import { localBackendProblem } from "../backend/local-backend.ts";
+import { localPackageProblem } from "../project/local-package.ts";
 import { error, type Finding, type Planned, warning } from "./findings.ts";
 
 export function checkTools({ files, plans }: Planned, path = process.env.PATH ?? ""): Finding[] {
@@ -42,6 +43,8 @@ export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = pr
     );
   });
   findings.push(...(await checkHelm(env)));
+  const local = localPackageProblem(folder);
+  if (local) findings.push(warning(local.message, local.fix));
   const kubectl = await kubectlOnPath(env, folder);
   if (!kubectl || kubectl.works) return findings;
   const fix = "select a version for this folder in your version manager, or install it: kubernetes.io/docs/tasks/tools";

@@ -36,7 +36,7 @@ const {
   const [, block] = /## Run it on your hosts[\s\S]*?```sh\n([^`]*)```/.exec(
     readFileSync(join(projectFolder, "README.md"), "utf8"),
   );
-  const [, enter, install, init, up, ...more] = block
+  const [create, pack, install, init, up, ...more] = block
     .trim()
     .split("\n")
     .map((line) => line.replace(/ *#.*/, ""));
@@ -58,9 +58,10 @@ const {
     site = join(home, "clusters");
     const ofTest = /^(PROXMOX_VE_|PULUMI_|ORRERY_|INIT_CWD|npm_(?!config_(registry|cache|offline)))/;
     env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !ofTest.test(name)));
-    const tarball = execFileSync("npm", ["pack", "--silent", "--pack-destination", home], { cwd: projectFolder, env });
+    // `npm ci` would delete the packages with which this test runs.
+    await type(`${create} && ${pack.replace("npm ci && ", "")}`.replaceAll("~", home), undefined, projectFolder);
     rmSync(join(projectFolder, "dist"), { recursive: true });
-    await type(`ORRERY=../${String(tarball).trim()} && ${enter.replaceAll("~", ".")} && ${install}`, undefined, home);
+    await type(install.replaceAll("~", "."), undefined, home);
     // Keeps the installed tools and plugins, but not the login.
     const tools = {
       ORRERY_TOOLS: toolsFolder(process.env),

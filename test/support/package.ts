@@ -32,10 +32,10 @@ export function npmLine(scratch: string, args: string[]): string[] {
   ];
 }
 
-/** Returns the arguments of npm with which the README installs Orrery. */
+/** Returns the arguments of npm with which the manual installs Orrery from any source. */
 export function installArguments(spec: string): string[] {
   const [, words = ""] =
-    /^npm (install .*) "\$ORRERY"/m.exec(readFileSync(join(projectFolder, "README.md"), "utf8")) ?? [];
+    /^npm (install .*) <URL>/m.exec(readFileSync(join(projectFolder, "docs/site.md"), "utf8")) ?? [];
   return [...words.split(" "), spec];
 }
 

@@ -52,9 +52,23 @@ describe("the installed package", function () {
     let folder: string;
     let tarball: string;
     before(() => {
-      tarball = run(projectFolder, ["npm", "pack", "--silent", "--pack-destination", root]).trim();
+      const readme = readFileSync(join(projectFolder, "README.md"), "utf8");
+      const [lines] = /^mkdir -p ~\/clusters[^`]*npm install .*/m.exec(readme);
+      // `npm ci` would delete the packages with which this test runs.
+      const script = lines.replace("npm ci && ", "").replaceAll("~", root).replace("npm install", '"$@"');
+      run(projectFolder, [
+        "sh",
+        "-ec",
+        script,
+        "sh",
+        ...npmLine(root, ["install", `@pulumi/pulumi@${pinnedPulumi()}`]),
+      ]);
       rmSync(join(projectFolder, "dist"), { recursive: true });
-      folder = install("home lab", join(root, tarball));
+      // A colleague has the site at another path.
+      folder = site("home lab");
+      renameSync(site("clusters"), folder);
+      run(folder, npmLine(root, ["ci"]));
+      [tarball] = globSync("home lab/vendor/*.tgz", { cwd: root });
     });
 
     it("has a valid tree of dependencies, and help without tools", () => {
@@ -127,6 +141,7 @@ describe("the installed package", function () {
       assert.deepEqual(run(folder, "git ls-files --others --exclude-standard").trim().split("\n"), [
         ...[".gitignore", "Pulumi.home.yaml", "Pulumi.shared.yaml", "Pulumi.yaml"],
         ...["addons/podinfo.ts", "index.ts", "package-lock.json", "package.json", "renovate.json"],
+        tarball.replace("home lab/", ""),
       ]);
     });
 

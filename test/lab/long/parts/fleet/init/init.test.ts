@@ -20,6 +20,7 @@ import { projectName, stackFilesFor } from "../../../../../../fleet/init/new-sit
 import { missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
 import { renovateFiles } from "../../../../../../fleet/init/renovate.ts";
 import { firstRelease } from "../../../../../../fleet/init/templates.ts";
+import { localPackageProblem } from "../../../../../../fleet/project/local-package.ts";
 import { exampleFolder, projectFolder } from "../../../../../../tools/setup/places.js";
 
 /** With an endpoint, `init` would contact the developer's own hosts. */
@@ -130,6 +131,14 @@ describe("fleet/init", function () {
       assert.equal(missingNpmSettings(folder), "");
     });
   }
+
+  it("warns about a source of Orrery that only this machine has", () => {
+    const local = ["git+file:///home/a/orrery", "file:../orrery.tgz", "file:/tmp/orrery.tgz", "~/orrery", "../orrery"];
+    for (const orrery of [...local, "file:vendor/orrery-1.4.0.tgz", "https://example.net/orrery.tgz", "~1.4.0"]) {
+      write("package.json", JSON.stringify({ dependencies: { orrery } }));
+      assert.equal(localPackageProblem(folder) !== undefined, local.includes(orrery), orrery);
+    }
+  });
 
   it("adds the setting for npm, and pins the installed SDK unless the project names one", () => {
     const orrery = "https://example.net/orrery.tgz";

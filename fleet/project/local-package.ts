@@ -1,0 +1,25 @@
+import { readFileSync } from "node:fs";
+import { isAbsolute, join, relative, resolve, sep } from "node:path";
+
+/** Returns why `npm ci` would not find Orrery on another machine; undefined if its source is remote, or in the site. */
+export function localPackageProblem(folder: string): { message: string; fix: string } | undefined {
+  const spec = sourceOfOrrery(folder);
+  const path = /^(file:|[./~])/.test(spec) ? spec.replace(/^file:/, "") : "";
+  const isOutside =
+    isAbsolute(path) || ["..", "~"].includes(relative(folder, resolve(folder, path)).split(sep)[0] ?? "");
+  if (!isOutside && !spec.startsWith("git+file:")) return undefined;
+  return {
+    message: `package.json installs Orrery from ${spec}, so \`npm ci\` fails for colleagues and in CI unless they have that path`,
+    fix: "put the package into vendor/: node_modules/orrery/docs/site.md#installation",
+  };
+}
+
+/** Is empty for a folder without a valid `package.json`. */
+function sourceOfOrrery(folder: string): string {
+  try {
+    const { dependencies, devDependencies } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+    return String(dependencies?.orrery ?? devDependencies?.orrery ?? "");
+  } catch {
+    return "";
+  }
+}
