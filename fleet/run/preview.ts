@@ -7,10 +7,12 @@ import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { expiryProblem } from "../picture/expired.ts";
+import { labelOf } from "../progress/labels.ts";
 import { plannedEffects } from "../review/planned-effects.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import { managedByGitIn } from "../state-repair/git-managed.ts";
+import { interruptedUpdates } from "../state-repair/repair.ts";
 import { viewOf } from "../summary/comparison.ts";
 import { reported } from "../summary/outcome.ts";
 import { isUpToDate } from "./last-up.ts";
@@ -44,6 +46,10 @@ export async function preview(run: StackRun): Promise<void> {
     return;
   }
   const { plan, outcome } = run;
+  for (const label of interruptedUpdates(stack.opened).map(labelOf))
+    outcome.warnings.push(
+      `an update of ${label} has not finished, so \`up\` can change or restart it even if this plan does not`,
+    );
   if (request.lab && plan) await setLabSecrets(run.stack, engine.folders, plan);
   await previewStack(run, stack, afterShared).catch(async (error: unknown) => {
     if (hasRefusedPlan(run, error)) addPlan(run, stack);

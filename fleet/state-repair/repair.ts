@@ -1,14 +1,7 @@
 import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { labelOf } from "../progress/labels.ts";
-import {
-  type Bag,
-  type DeploymentResource,
-  type ExportedState,
-  type PendingOperation,
-  resourcesOf,
-  withResources,
-} from "../state/format.ts";
+import { type Bag, type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { asCreated } from "../state/private-fields.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
@@ -19,8 +12,8 @@ export interface Repair {
   /** Operations that will be repeated, by URN. */
   cleared: { urn: string; operation: string }[];
   /**
-   * URNs of objects that must be refreshed: VMs that have lost a disk, and objects whose update failed, because
-   * the state contains the planned values.
+   * URNs of objects that must be refreshed: VMs that have lost a disk, and objects whose update was interrupted
+   * or has failed. After a failure, the state contains the planned values.
    * Source: github.com/hashicorp/terraform-plugin-sdk, helper/schema/resource.go (`Apply`), which these types use.
    */
   outdated: string[];
@@ -33,13 +26,34 @@ const temporaryGroupId = /^rule-\d+$/;
 const interruptedUpdate = "its last update was interrupted";
 
 /**
- * Returns whether an update of a Kubernetes object or a Helm release was interrupted. The engine updates resources with
- * initialization errors even if their inputs are unchanged, for example because the user has reverted the change.
+ * Marks the resources whose update was interrupted. The engine updates resources with initialization errors even if their
+ * inputs are unchanged, for example because the user has reverted the change. The provider of Proxmox VE only sends what
+ * differs from the state, so its resources are refreshed instead, which removes the mark.
  * Source: github.com/pulumi/pulumi v3.259.0, pkg/resource/deploy/step_generator.go (`hasInitErrors`).
+ * @param skipped URNs of resources that can neither be read nor changed, because their machines are offline
  */
-function wasUpdateInterrupted({ urn, type }: DeploymentResource, pending: readonly PendingOperation[]): boolean {
-  if (!isOfFamily(type, "kubernetes")) return false;
-  return pending.some((operation) => operation.type === "updating" && operation.resource.urn === urn);
+export function withInterruptedUpdates(state: ExportedState, skipped: readonly string[] = []): ExportedState {
+  const urns = interruptedUpdates(state);
+  if (urns.length === 0) return state;
+  const marked = resourcesOf(state).map((each) => {
+    if (!urns.includes(each.urn) || each.delete) return each;
+    const { initErrors: _, ...unmarked } = each;
+    return skipped.includes(each.urn) ? unmarked : { ...each, initErrors: [interruptedUpdate] };
+  });
+  return withResources(state, marked);
+}
+
+/** Returns the URNs of the resources that can differ from the state, because their update was interrupted. */
+export function interruptedUpdates(state: ExportedState): string[] {
+  const pending = state.deployment?.pending_operations?.filter(({ type }) => type === "updating") ?? [];
+  return resourcesOf(state)
+    .filter(({ type }) => isOfFamily(type, "kubernetes", "proxmox") || type === types.configurationApply)
+    .filter((each) => isMarked(each) || pending.some(({ resource }) => resource.urn === each.urn))
+    .map(({ urn }) => urn);
+}
+
+function isMarked({ initErrors }: DeploymentResource): boolean {
+  return Array.isArray(initErrors) && initErrors.includes(interruptedUpdate);
 }
 
 /**
@@ -50,16 +64,13 @@ export function repair(exported: ExportedState): Repair {
   const { resources: recorded = [], pending_operations: pending = [], ...rest } = exported.deployment ?? {};
   const hasFailed = ({ initErrors }: DeploymentResource) => Array.isArray(initErrors) && initErrors.length > 0;
   const outdated = recorded.flatMap((each) =>
-    (isOfFamily(each.type, "proxmox") && each.type.endsWith("Legacy") && hasFailed(each)) ||
+    (isOfFamily(each.type, "proxmox") && (each.type.endsWith("Legacy") ? hasFailed(each) : isMarked(each))) ||
     withoutLostDisks(each) !== each
       ? each.urn
       : [],
   );
   const result: Repair = { state: exported, adopted: [], cleared: [], outdated };
-  const resources = recorded
-    .map((each) => settleGroup(each, result))
-    .map((each) => withoutLostDisks(each))
-    .map((each) => (wasUpdateInterrupted(each, pending) ? { ...each, initErrors: [interruptedUpdate] } : each));
+  const resources = recorded.map((each) => settleGroup(each, result)).map((each) => withoutLostDisks(each));
   for (const { resource, type } of pending) {
     const id = type === "creating" ? identityOf(resource, resources) : undefined;
     if (id === undefined || resources.some((other) => other.urn === resource.urn && other.id === id)) {

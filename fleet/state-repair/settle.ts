@@ -1,15 +1,19 @@
 import { rmSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
+import type { NodePlan } from "../../facts/facts.ts";
 import { marksOf } from "../../facts/lost-objects.ts";
+import { urnsOfNodes } from "../../facts/offline.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
+import { deployedOf } from "../state/deployed.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
-import { requireRightEndpoints, withEndpoints, withoutMisreadVms } from "./endpoints.ts";
+import { requireRightEndpoints, urnsInOfflineGroups, withEndpoints, withoutMisreadVms } from "./endpoints.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
-import { type Repair, removeForeignObjects, repair, withUnfinishedInstall } from "./repair.ts";
+import { type Repair, removeForeignObjects, repair, withInterruptedUpdates, withUnfinishedInstall } from "./repair.ts";
 import { withTemplateIds } from "./templates.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
@@ -27,17 +31,20 @@ const nothing: Settled = { adopted: [], cleared: [], refused: [] };
  * Prepares a stack after a killed run: removes the lock of the ended process, and searches for objects that may have
  * been created but not recorded.
  * @param server endpoints of Proxmox VE in the stack file. @default that of the environment
+ * @param planned nodes in the stack file. @default those in the state
  */
 export async function settle(
   stack: EngineStack,
   options: OperationOptions,
   server: ProxmoxServer = { insecure: false },
+  planned?: readonly NodePlan[],
 ): Promise<Settled> {
   await breakStaleLocks(stack);
   await requireRightEndpoints(stack, server);
   const corrected = (state: ExportedState) => {
-    const own = withoutMisreadVms(state, server);
-    return withEndpoints(own ?? state, server) ?? own;
+    const own = withoutMisreadVms(state, server) ?? state;
+    const marked = withInterruptedUpdates(withEndpoints(own, server) ?? own, offlineUrns(stack, server, planned));
+    return isDeepStrictEqual(marked, state) ? undefined : marked;
   };
   const notes = readNotes(stack.notesFile);
   if (notes.length === 0 && isSettled(repair(stack.opened)) && !corrected(stack.opened)) return nothing;
@@ -51,6 +58,24 @@ export async function settle(
   // An import removes interrupted operations. Those are resolved with the new endpoint.
   if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);
   return settleState(stack, exported, before, options);
+}
+
+function offlineUrns(stack: EngineStack, server: ProxmoxServer, planned?: readonly NodePlan[]): string[] {
+  const { opened } = stack;
+  const deployed = deployedOf(opened);
+  // A node that has left the stack file can be on a lost host, and is deleted anyway.
+  const nodes = [...deployed.nodes].filter(([name, { isOffline }]) =>
+    planned ? !planned.some((node) => node.name === name && !node.isOffline) : isOffline,
+  );
+  const onHosts = resourcesOf(opened).filter(({ inputs }) => server.hosts?.[String(inputs?.nodeName)]?.offline);
+  return [
+    ...urnsOfNodes(
+      deployed,
+      nodes.map(([name]) => name),
+    ),
+    ...onHosts.map(({ urn }) => urn),
+    ...urnsInOfflineGroups(stack, server),
+  ];
 }
 
 /** Text that replaces secrets in the engine's events. */
@@ -101,7 +126,10 @@ async function settleState(
   }
   const { state, adopted, cleared, outdated } = repaired;
   const adopting = [...adopted.map(({ urn }) => urn), ...outdated];
-  const open = before.deployment?.pending_operations?.filter(({ resource }) => adopting.includes(resource.urn)) ?? [];
+  const open =
+    before.deployment?.pending_operations?.filter(
+      ({ resource, type }) => type === "creating" && adopting.includes(resource.urn),
+    ) ?? [];
   if (open.length > 0) writeNotes(stack.notesFile, open);
   const refreshed = await stack.state.search(stored, {
     state,

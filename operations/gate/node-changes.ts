@@ -31,9 +31,14 @@ import { repairEtcd } from "./etcd-repair.ts";
 import { Gate } from "./gate.ts";
 import { UplinkTrial } from "./uplink-trial.ts";
 
+/** Time for a new VM to start from its boot image. */
+const bootSeconds = 180;
+
 export interface NodeChangesOptions extends OperationOptions, GateOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
   rejoin?: (change: "machines" | "configurations") => Promise<void>;
+  /** Nodes whose configurations are not in the state. @default none */
+  unconfigured?: ReadonlySet<string>;
   /** Ends an alarm of etcd, or rejects the change. @default the gate rejects it */
   endAlarm?: () => Promise<void>;
   /** Upgrades the cluster to the versions of its new configurations, once in a run. @default no upgrade */
@@ -119,7 +124,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const done = await this.machines.acquire();
     try {
       await this.tools.use(async (tools) => {
-        if (!(await this.hasCluster(tools))) return done();
+        if ((await this.awaitsConfiguration(node, tools)) || !(await this.hasCluster(tools))) return done();
         await this.options.lock?.hold();
         await this.options.rejoin?.("machines");
         await this.gate.enterWithVm(node, tools, isDrained);
@@ -147,6 +152,19 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     await this.options.lock?.hold();
     await this.options.rejoin?.("configurations");
     await this.options.upgrade?.();
+  }
+
+  /** An interrupted run can leave a new VM outside the cluster. It cannot become healthy before its configuration follows. */
+  private async awaitsConfiguration(node: GateNode, tools: Tools): Promise<boolean> {
+    const { unconfigured, cluster, progress, healthTimeoutSeconds } = this.options;
+    if (cluster.isNew || !unconfigured?.has(node.name)) return false;
+    let stage: string | undefined;
+    const poll = async (): Promise<string[]> => {
+      stage = (await findMachine(node, tools))?.status.stage;
+      return stage ? [] : [`${node.name} does not answer`];
+    };
+    await waitUntil(reporting("waiting for a new VM", progress, poll), Math.min(bootSeconds, healthTimeoutSeconds));
+    return stage === "maintenance";
   }
 
   /** The installation of the machine has failed, and the change can be the remedy. */

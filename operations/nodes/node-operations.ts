@@ -111,7 +111,7 @@ export class NodeOperations {
       rejoin,
       talosOf: (node: GateNode) => talosOf(node, args),
     };
-    this.changes = new NodeChanges({ ...changeOptions, upgrade, isUpgrade });
+    this.changes = new NodeChanges({ ...changeOptions, upgrade, isUpgrade, unconfigured: created.configurations });
     this.repairFirst = new RepairFirst(changeOptions);
     this.gate = this.changes.gate;
     this.upgrade = new Upgrade(this.upgradeOptions());

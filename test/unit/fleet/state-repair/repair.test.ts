@@ -5,7 +5,7 @@ import { identityOf } from "../../../../facts/lost-objects.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
 import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import { withEndpoints } from "../../../../fleet/state-repair/endpoints.ts";
-import { repair } from "../../../../fleet/state-repair/repair.ts";
+import { repair, withInterruptedUpdates } from "../../../../fleet/state-repair/repair.ts";
 import { settle } from "../../../../fleet/state-repair/settle.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
@@ -120,11 +120,19 @@ describe("fleet/state-repair: repair", () => {
 
   it("repeats interrupted updates of Kubernetes objects and releases", () => {
     const release = resource("kubernetes:helm.sh/v3:Release", "luna-web", { name: "web" }, "apps/web");
-    const { state } = repair(stateOf([vnet, release], [[release, "updating"]]));
+    const { state } = repair(withInterruptedUpdates(stateOf([vnet, release], [[release, "updating"]])));
     assert.deepEqual(state.deployment?.resources, [
       vnet,
       { ...release, initErrors: ["its last update was interrupted"] },
     ]);
+  });
+
+  it("refreshes an object in Proxmox VE whose update was interrupted, until that succeeds or it is offline", () => {
+    for (const each of [vm, vnet]) {
+      const { state, outdated } = repair(withInterruptedUpdates(stateOf([each], [[each, "updating"]])));
+      assert.deepEqual([outdated, repair(state).outdated], [[each.urn], [each.urn]]);
+      assert.deepEqual(withInterruptedUpdates(state, [each.urn]).deployment?.resources, [each]);
+    }
   });
 
   it("keeps a replaced object, so that it is deleted after its replacement was adopted", () => {
