@@ -205,6 +205,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
       nodes: nodeRecords(args.facts, args.deployed, (node) => publicRecords.forState(node)),
       ...(args.facts.tokenIssuer ? { tokenIssuer: args.facts.tokenIssuer } : {}),
+      ...(args.deployedStack?.checkout ? { checkout: args.deployedStack.checkout } : {}),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });
   }

@@ -38,6 +38,8 @@ export const guardGroups = {
   },
   /** They compare the plan with the running systems. Most run in stacks/cluster/plan-checks.ts and stacks/shared/plan-checks.ts. */
   plan: {
+    "older-commit": warns("a [checkout that is behind](team.md) the deployed commit"),
+    "older-orrery": warns("an older Orrery than the one that has deployed the stack"),
     endpoints: ends("an endpoint of Proxmox VE that leads to other hosts, or rejects its token"),
     "former-endpoints": ends("the removal of an endpoint whose resources cannot be deleted"),
     "misread-vms": ends("a state in which a refresh has taken another endpoint's VM for a node"),

@@ -16,6 +16,7 @@ import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { ConditionReader, requireAllowed } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import type { ClusterCommand } from "../picture/cluster-command.ts";
@@ -78,6 +79,11 @@ export async function withStoredCluster<T>(
   return downstream ? withDownstream(downstream, request, terminal, work) : withStack(name, request, terminal, work);
 }
 
+/** An older checkout can still make a backup, and issue credentials. */
+async function requireCurrentFor(action: ClusterRequest["action"], stack: EngineStack): Promise<void> {
+  if (action && action !== "backup" && action !== "credentials") await requireCurrent(stack, action === "restore");
+}
+
 function withDownstream<T>(
   name: DownstreamName,
   { action, ...request }: ClusterRequest,
@@ -86,6 +92,7 @@ function withDownstream<T>(
 ): Promise<T | undefined> {
   // Like a backup, each action needs Kubernetes in the management cluster, but no particular node.
   return withStack(name.stack, { ...request, action: action && "backup" }, terminal, async (parent) => {
+    await requireCurrentFor(action, parent.picture.stack);
     const found = await downstreamCommand(
       parent,
       name,
@@ -117,6 +124,7 @@ async function withStack<T>(
     // A stack has no cluster at the start of its import.
     const opened = action && (picture?.stack ?? (await engine.open(name)));
     if (action && opened) {
+      await requireCurrentFor(action, opened);
       const reader = new ConditionReader(engine, shared?.proxmox);
       const conditions = await reader.read(opened, (text) => log(`warning: ${text}`));
       const controlPlanes = controlPlanesOf(cluster?.nodes ?? []).map((node) => node.name);

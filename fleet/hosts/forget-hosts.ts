@@ -18,6 +18,7 @@ import {
 } from "../../machines/proxmox/stored-groups.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { listStacks, timeLimit } from "../picture/many-stacks.ts";
@@ -67,6 +68,7 @@ export async function forgetHosts(
       if (tests.length > 0) losses.push({ stack, state, isLost: (resource) => tests.some((test) => test(resource)) });
     }
     for (const host of hosts) requireKnown("host", host, [...known]);
+    for (const { stack } of losses) await requireCurrent(stack, true);
     const lost = losses.flatMap(({ state, isLost }) => resourcesOf(state).filter(isLost));
     for (const loss of losses) await requireLostNodes(loss.stack, vmsOf(loss), hosts, request.unchecked === true);
     const vms = losses.flatMap(vmsOf).sort();

@@ -1,6 +1,8 @@
 /** Applies the table of conditions to the commands that act on several clusters. */
+
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { placedNodes } from "../../operations/hosts/hosted-cluster.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { FoundCluster } from "./hosted-clusters.ts";
 
@@ -22,5 +24,6 @@ export async function requireMaintainable(
     const others = (await cluster.conditions()).filter((condition) => condition.host !== host);
     const nodes = placed.map(({ node }) => node.name);
     requireAllowed(action, others, nodes);
+    await requireCurrent(cluster.picture?.stack);
   }
 }

@@ -1,4 +1,5 @@
 /** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
+
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -9,6 +10,7 @@ import { Reboot } from "../../operations/gate/reboot.ts";
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import type { StoredNode } from "../../operations/picture/stored.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import { select } from "../picture/stack-selection.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -81,6 +83,7 @@ export async function rebootNodes(
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
       const affected = targets.filter(({ names }) => names.length > 0);
       for (const { each } of cluster ? [] : affected) requireAllowed("reboot", await each.conditions());
+      for (const { each } of affected) await requireCurrent(each.picture?.stack);
       if (host !== undefined) {
         const lists = affected.map(({ each, names }) => `  ${each.cluster.name}: ${names.join(", ")}`);
         await confirmCommand(request, options, [

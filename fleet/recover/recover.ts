@@ -15,6 +15,7 @@ import { dataTimeMs } from "../backup/data-status.ts";
 import { timeOf } from "../backup/restore-point.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
 import { UsageError } from "../command-line/arguments.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { requireCluster } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
@@ -64,6 +65,8 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
     const opened = await openRecoveryFile(engine, source);
     const file = isRehearsal() ? forRehearsal(opened, request.clusters) : opened;
+    for (const [name, { state }] of Object.entries(file.stacks))
+      await requireCurrent({ name, engine, opened: state }, true);
     const saveCredentials = useCredentials(engine, file);
     return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
   });

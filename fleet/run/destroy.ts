@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
+import { requireCurrent } from "../conditions/checkout.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { removeClusterFiles } from "../picture/cluster-files.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -14,6 +15,7 @@ export async function destroy(run: StackRun): Promise<void> {
   const stack = await engine.open(run.stack);
   run.outcome.result = "absent";
   if (!stack) return;
+  await requireCurrent(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
   const resources = resourcesOf(await stack.state.read());
   if (resources.length === 0) return;

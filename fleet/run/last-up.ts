@@ -9,6 +9,7 @@ import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { hasOtherWriters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { namedTimeServers } from "../../config/default-time-servers.ts";
+import { rollBackVariable } from "../../facts/checkout.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { deployedSteps, missingItems } from "../../operations/backup/data/step-record.ts";
@@ -92,6 +93,8 @@ export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: Eng
 /** Returns whether the plan depends on more than the fingerprint. */
 function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): boolean {
   const { shared, clusters } = fleet.selection.files;
+  // The state must get the older checkout, even if no resource changes.
+  if (process.env[rollBackVariable]) return true;
   // Environments of Pulumi ESC change without any change of the files.
   if (usesEsc(fleet.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.

@@ -1,5 +1,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
+import { storedCheckout } from "../../facts/checkout.ts";
+import { stopsRun } from "../../facts/verdict.ts";
 import { coverageAt } from "../../operations/backup/data/coverage.ts";
 import { describeCondition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { adviceText } from "../../operations/etcd/advice.ts";
@@ -11,9 +13,11 @@ import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus } from "../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../backup/data-status.ts";
+import { checkoutVerdicts } from "../conditions/checkout.ts";
 import { clusterFiles, storeOf } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryProblem } from "../picture/expired.ts";
+import { resourcesOf } from "../state/format.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { healthOf } from "../summary/health.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
@@ -56,8 +60,13 @@ export async function status(run: StackRun): Promise<void> {
   warnings.push(...conditions.map(describeCondition));
   const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
   if (marks) warnings.push(marks);
+  run.outcome.deployedFrom = stack && storedCheckout(resourcesOf(stack.opened));
+  // An older checkout differs from the cluster by the work of colleagues, which no hint must tell the user to undo.
+  const behind = stack ? (await checkoutVerdicts(stack)).filter(stopsRun) : [];
+  warnings.push(...behind.map(({ text }) => text));
   // A condition names its own way out, and can forbid an `up`.
-  if (picture && conditions.length === 0) warnings.push(...(await undeployedWarnings(run, picture)));
+  if (picture && conditions.length === 0 && behind.length === 0)
+    warnings.push(...(await undeployedWarnings(run, picture)));
   if (picture && summary?.kind === "cluster" && !conditions.some(({ kind }) => kind === "shutdown")) {
     const cluster = await picture.running();
     const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
@@ -85,7 +94,7 @@ export async function status(run: StackRun): Promise<void> {
     summary.data = await dataStatus(isAvailable ? coverageAt(summary.kubeconfig) : undefined, listed, dataTimeMs());
     warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
   }
-  if (run.plan && run.outcome.summary) {
+  if (run.plan && run.outcome.summary && behind.length === 0) {
     run.outcome.warnings.push(
       ...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack), picture?.stored?.nodes ?? [])),
     );

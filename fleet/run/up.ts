@@ -3,9 +3,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
+import { reasonsIn } from "../../facts/guards.ts";
 import { offlineHint, onlineNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
+import { stopsRun } from "../../facts/verdict.ts";
 import { describeWait } from "../../operations/downstream/control-plane-waits.ts";
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
@@ -13,6 +15,7 @@ import { abandonRestore, restoreRecordIn } from "../../operations/restore/restor
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
+import { checkoutVerdicts, requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
@@ -51,6 +54,7 @@ export async function up(run: StackRun): Promise<void> {
   const opening = run.begin("opening");
   await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
+  await stopIfBehind(run, stack);
   // A killed run, or plain Pulumi, can have left the recovery file outdated.
   stack.noteChange();
   const { replacedNode } = options;
@@ -59,7 +63,7 @@ export async function up(run: StackRun): Promise<void> {
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.refresh) await requireRightEndpoints(stack, selection.files.shared.proxmox, true);
   if (request.exclusive) await takeOver(stack);
-  run.note(await settle(stack, opening, selection.files.shared.proxmox));
+  run.note(await settle(stack, opening, selection.files.shared.proxmox, plan?.facts.nodes));
   if (request.refresh || replacedNode !== undefined) requireSameGroups(stack, selection.files.shared.proxmox);
   if (request.refresh) await excludeUnreadableImages(run, stack);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
@@ -119,6 +123,14 @@ async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
   const held = postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
   run.outcome.conditions = held.length > 0 ? held : undefined;
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
+}
+
+/** The program refuses an older checkout too, but repairs of the state and refreshes come before it. */
+async function stopIfBehind(run: StackRun, stack: EngineStack): Promise<void> {
+  const verdicts = (await checkoutVerdicts(stack, run.fleet.options.recovery !== undefined)).filter(stopsRun);
+  if (verdicts.length === 0 || (!run.fleet.request.push && (await isUpToDate(run, stack)))) return;
+  Object.assign(run.outcome, { verdicts, refusals: verdicts.map(({ text }) => text) });
+  throw new Error(reasonsIn(verdicts));
 }
 
 /** Deploys only what needs no etcd. */
@@ -197,6 +209,7 @@ async function checkClusters({ fleet: { engine, selection } }: StackRun): Promis
   const clusters = await Promise.all(
     Object.keys(files.clusters).map(async (stack) => {
       const state = (await engine.readState(stack)) ?? {};
+      if (plans[stack]) await requireCurrent({ name: stack, engine, opened: state });
       const deployed = deployedOf(withoutMisreadVms(state, files.shared.proxmox) ?? state);
       const next = plans[stack]?.facts.release;
       if (!next || !dependsOnNodes(deployed, next)) return { stack, deployed };

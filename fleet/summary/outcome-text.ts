@@ -1,6 +1,7 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
 import { chartLines, hasChartText, releaseKey } from "../../facts/chart-text.ts";
+import { describeCheckout } from "../../facts/checkout.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
@@ -56,6 +57,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   if (charts.length > 0) lines.push(indent(charts.join("\n")));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
+  if (stack.deployedFrom) lines.push(`  deployed with ${describeCheckout(stack.deployedFrom)}`);
   lines.push(...findingLines(stack));
   if (stack.failure) lines.push(renderFailure(stack.failure));
   return lines.join("\n");

@@ -1,5 +1,6 @@
 import type { Override } from "../../config/overrides.ts";
 import type { ReleaseChanges } from "../../facts/chart-changes.ts";
+import type { Checkout } from "../../facts/checkout.ts";
 import type { Effect } from "../../facts/effects.ts";
 import type { Finding } from "../../facts/verdict.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
@@ -43,6 +44,8 @@ export interface StackOutcome {
   upToDate?: true;
   /** Whether a program defines the cluster instead of its stack file; only in a status. @default false */
   definedByProgram?: true;
+  /** Version of Orrery and commit of the last `up`; only in a status. @default not recorded */
+  deployedFrom?: Checkout;
   unchangedResources: number;
   warnings: string[];
   /** Existing resources that were adopted, because a run was interrupted or the response to their creation was lost. */

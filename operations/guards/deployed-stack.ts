@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { Checkout } from "../../facts/checkout.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, withoutCluster } from "../../facts/urn.ts";
 import { refusalHook, type Step } from "../hooks/guard-hooks.ts";
@@ -27,6 +28,8 @@ export class DeployedStack {
   isDestroyed: boolean;
   /** @default the run is not an update of a deployed stack */
   preflight?: Preflight;
+  /** The cluster records it before its nodes change, because the run can fail. A text stands for an unknown value. */
+  checkout?: Checkout | string;
   private readonly urns: ReadonlySet<string>;
   private readonly hasGuard: boolean;
 

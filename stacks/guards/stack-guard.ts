@@ -1,4 +1,5 @@
 /** Registers the resources of a stack together with a hook that can prevent its destruction. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { clusterStacksIn, type StackFiles, stackFileName } from "../../config/load.ts";
 import { describe } from "../../config/problems.ts";
@@ -26,7 +27,9 @@ import { keyOutputs } from "../shared/key-outputs.ts";
 import { checkSharedPlan } from "../shared/plan-checks.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
+import { guardCheckout } from "./checkout-guard.ts";
 import { ConditionGuard } from "./condition-guard.ts";
+import { guardSettingsRecord } from "./older-releases.compat.ts";
 import { reportOverrides } from "./overrides.ts";
 import { keepNodesUnchanged } from "./running-import.ts";
 
@@ -42,6 +45,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const resources = collectResources(Object.keys(state));
   // The checks can need what the component depends on.
   if (own) await whenRegistered([own.component]);
+  const checkout = await guardCheckout(stack, state, options);
   options.signal?.throwIfAborted();
   const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
   const { groups } = proxmox;
@@ -65,6 +69,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
   const deployedStack = new DeployedStack(urns, destroying);
+  deployedStack.checkout = checkout;
   const stored = deployedIn(state);
   const isRunning = stack === sharedStack ? !isEmpty(state) : stored.isBootstrapped;
   if (isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing && !options.recovery?.awaitsEtcd) {
@@ -130,7 +135,11 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const all = Promise.resolve(nodeChanges as Outputs | undefined).then((late) => ({ ...others, ...late }));
   // An own program has its own outputs, and the next run needs those of the cluster.
   const ofCluster = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
-  const record = Promise.resolve(ofCluster).then((recorded) => ({ ...recorded, guardSettings }));
+  const record = Promise.resolve(ofCluster).then((recorded) => ({
+    ...recorded,
+    ...guardSettingsRecord(guardSettings),
+    checkout,
+  }));
   const before = resources();
   const guard = new DeletionGuard({ problem, protect, before, deployed: deployedStack, isIndivisible, record });
   if (own) await Promise.all([all, whenRegistered([guard])]).then(own.onRegistered);

@@ -8,7 +8,6 @@ import { types } from "../../facts/resource-types.ts";
 export function storedGuardSettings(
   resources: readonly { type: string; outputs?: Record<string, unknown> }[],
 ): GuardSettings | undefined {
-  return resources.find(({ type }) => type === types.deletionGuard)?.outputs?.guardSettings as
-    | GuardSettings
-    | undefined;
+  const { outputs } = resources.find(({ type }) => type === types.deletionGuard) ?? {};
+  return (outputs?.settingsOfGuards ?? outputs?.guardSettings) as GuardSettings | undefined;
 }

@@ -1,0 +1,57 @@
+/** The version of Orrery and the commit of the site from which a stack was deployed. */
+import { types } from "./resource-types.ts";
+
+export interface Commit {
+  id: string;
+  /** ID of its files, which a squashed branch can keep. */
+  tree: string;
+  author: string;
+  subject: string;
+  /** Time in ISO 8601, which stays the same when the commit is rebased or amended. */
+  authoredAt: string;
+  committedAt: string;
+}
+
+export interface SiteCommit extends Commit {
+  /** Newest commit that it shares with the default branch. @default the clone has no default branch */
+  base?: string;
+  /** Whether tracked files of the site had changes that were not committed. */
+  isDirty: boolean;
+}
+
+export interface Checkout {
+  version: string;
+  /** @default the site is not in Git */
+  commit?: SiteCommit;
+}
+
+/** Names the commit or the version to which the user wants to go back, or both with a comma between them. */
+export const rollBackVariable = "ORRERY_ROLL_BACK_TO";
+
+export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
+  return env[rollBackVariable]?.match(/[^,\s]+/g) ?? [];
+}
+
+/**
+ * Returns the checkout of the last `up`; undefined before Orrery 1.4. Components record it, because an output of the
+ * stack would make each commit a change. The cluster has it from the start of an `up`, and the deletion guard from its end.
+ */
+export function storedCheckout(
+  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
+): Checkout | undefined {
+  const recordOf = (wanted: string): unknown => resources.find(({ type }) => type === wanted)?.outputs?.checkout;
+  return (recordOf(types.talosCluster) ?? recordOf(types.deletionGuard)) as Checkout | undefined;
+}
+
+export function shortId({ id }: Commit): string {
+  return id.slice(0, 8);
+}
+
+export function describeCommit(commit: Commit): string {
+  return `commit ${shortId(commit)} ("${commit.subject}", ${commit.author}, ${commit.committedAt.slice(0, 10)})`;
+}
+
+export function describeCheckout({ version, commit }: Checkout): string {
+  if (!commit) return `Orrery ${version}`;
+  return `Orrery ${version}, ${describeCommit(commit)}${commit.isDirty ? " with uncommitted changes" : ""}`;
+}

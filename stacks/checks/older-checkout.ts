@@ -1,0 +1,70 @@
+/** Refuses a run that would undo a newer commit of the site, or the work of a newer Orrery. */
+import { readFileSync } from "node:fs";
+import semver from "semver";
+import { printable } from "../../config/printable.ts";
+import { type Checkout, describeCommit, rollBackTargets, rollBackVariable, shortId } from "../../facts/checkout.ts";
+import { decided } from "../../facts/guards.ts";
+import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
+import { GitHistory } from "../read/git-history.ts";
+
+export const ownVersion: string = JSON.parse(
+  readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
+).version;
+
+export interface CheckoutComparison {
+  own: Checkout;
+  verdicts: Verdict[];
+  warnings: string[];
+}
+
+interface ComparisonOptions {
+  /** Whether a missing commit is only a warning, because it can be lost too. @default false */
+  isRecovery?: boolean;
+  /** @default that of this process */
+  env?: NodeJS.ProcessEnv;
+}
+
+/** @param site folder with the user's stack files */
+export async function compareCheckout(
+  stack: string,
+  site: string,
+  stored: Checkout | undefined,
+  { isRecovery = false, env = process.env }: ComparisonOptions = {},
+): Promise<CheckoutComparison> {
+  const history = new GitHistory(site);
+  const head = await history.head();
+  const inclusion = head && stored?.commit && (await history.includes(head, stored.commit));
+  const isDowngrade = stored !== undefined && semver.lt(ownVersion, stored.version);
+  const isBehind = head !== undefined && inclusion === "no" && !isRecovery;
+
+  const targets = rollBackTargets(env);
+  const needed = [isBehind && shortId(head), isDowngrade && ownVersion].filter(Boolean).join(",");
+  const verdictOn = (problem: string, remedy: string, isWanted: boolean): Verdict =>
+    isWanted
+      ? { kind: "overridden", setting: rollBackVariable, text: `${problem}; ${rollBackVariable} allows that` }
+      : refused(`${problem}; ${remedy}. To go back on purpose, set ${rollBackVariable}=${needed}`);
+  const origin = stored?.commit && printable(`stack ${stack} was deployed from ${describeCommit(stored.commit)}`);
+  const ofCommit = isBehind
+    ? verdictOn(
+        `${origin}, and this checkout is behind it`,
+        "run `git pull`, or merge the branch with that commit",
+        targets.some((target) => target.length >= 7 && head.id.startsWith(target)),
+      )
+    : allowed;
+  const ofVersion = isDowngrade
+    ? verdictOn(
+        `stack ${stack} was deployed with Orrery ${stored.version}, and this is the older ${ownVersion}`,
+        "update the checkout, and run `npm ci`",
+        targets.includes(ownVersion),
+      )
+    : allowed;
+
+  const doubt = head
+    ? "which is not in the history of this checkout; unless a squashed commit has its changes, a deployment undoes them"
+    : "but Git finds no commit of the site in this folder, so Orrery cannot tell whether these files are older";
+  return {
+    own: { version: ownVersion, ...(head && { commit: head }) },
+    verdicts: [decided("older-commit", ofCommit), decided("older-orrery", ofVersion)],
+    warnings: origin && inclusion !== "yes" && !isBehind ? [`${origin}, ${doubt}`] : [],
+  };
+}

@@ -1,0 +1,36 @@
+import * as pulumi from "@pulumi/pulumi";
+import { type Checkout, storedCheckout } from "../../facts/checkout.ts";
+import { reasonsIn } from "../../facts/guards.ts";
+import { afterUp } from "../../operations/hooks/after-up.ts";
+import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
+import { hookLog, sendReport } from "../../operations/hooks/hooks.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
+import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
+import { compareCheckout } from "../checks/older-checkout.ts";
+import type { ProgramOptions } from "../options.ts";
+
+/** End of the path of the folder in which the fleet program and the lab keep their copies of the stack files. */
+const workCopy = /\/\.orrery(\/lab)?\/work$/;
+
+/**
+ * Compares this checkout with the deployed one, and returns the value that `up` must store. That value is unknown in a
+ * preview, so that a plan which was saved for a pull request also fits its merge commit.
+ * @throws pulumi.RunError if the checkout is older, unless this is a preview
+ */
+export async function guardCheckout(
+  stack: string,
+  state: State,
+  { folder, recovery, correctsState, importing }: ProgramOptions,
+): Promise<Checkout | string> {
+  const stored = storedCheckout(Object.values(state));
+  const site = folder.replace(workCopy, "");
+  const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, { isRecovery: Boolean(recovery) });
+  const problems = reasonsIn(verdicts);
+  if (problems && !pulumi.runtime.isDryRun()) throw new pulumi.RunError(problems);
+  if (problems && !correctsState && !importing) watchRefusals();
+  for (const verdict of verdicts) verdictLog()(verdict);
+  for (const warning of warnings) hookLog("warn")(warning);
+  // A commit can change no resource, but the files that Argo CD or Flux read.
+  if (own.version !== stored?.version || own.commit?.id !== stored.commit?.id) sendReport({ kind: "outdated-records" });
+  return afterUp(own);
+}
