@@ -1,6 +1,6 @@
 /**
  * Moves objects from one Application to another. An Application prunes every object that has its tracking ID and is not
- * in its source, even if another Application wants the object. A sync keeps the source and the option `prune` with which it
+ * in its source, even if another Application applies the object. A sync keeps the source and the option `prune` with which it
  * has started, through all its retries.
  * Source: github.com/argoproj/argo-cd, v3.4.4: controller/appcontroller.go (`autoSync`, `processRequestedAppOperation`,
  * `persistAppStatus`), controller/state.go (`CompareAppState`); gitops-engine/pkg/sync/sync_context.go (`pruneObject`).
@@ -25,7 +25,14 @@ type Application = ApplicationObject & {
   spec?: { source?: Source; syncPolicy?: { automated?: { prune?: boolean } } };
   operation?: { sync?: { prune?: boolean; source?: Source } };
   status?: {
-    resources?: { group?: string; kind: string; name: string; namespace?: string; requiresPruning?: boolean }[];
+    resources?: {
+      group?: string;
+      kind: string;
+      name: string;
+      namespace?: string;
+      requiresPruning?: boolean;
+      hook?: boolean;
+    }[];
     operationState?: { syncResult?: { resources?: { hookType?: string; hookPhase?: string }[] } };
   };
 };
@@ -108,7 +115,9 @@ async function handOver({ metadata, status }: Application, successor: string, ku
     errors.length > 0 && errors.every((text) => /^Failed (to load target state|last sync)/.test(text));
   if (!isCompared && !lacksOnlyGit) return unknown;
   const left: string[] = [];
-  for (const { group, kind, name, namespace } of resources.filter(({ requiresPruning }) => requiresPruning)) {
+  // The finished jobs of the user's hooks have the same flag, but are never pruned.
+  const extra = resources.filter(({ requiresPruning, hook }) => requiresPruning && !hook);
+  for (const { group, kind, name, namespace } of extra) {
     const place = [group ? `${kind}.${group}` : kind, name, ...(namespace ? ["--namespace", namespace] : [])];
     const object = await readObject<KubernetesObject>(kubectl, ...place);
     if (!object || isPruneDisabled("argocd", object)) continue;

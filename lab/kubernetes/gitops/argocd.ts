@@ -157,7 +157,7 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
 
   /** Returns objects of this application that are no longer in the repository. */
   function gone(desired: readonly KubernetesObject[]): ObjectReference[] {
-    // The annotation alone makes an object part of an application, whoever has written it.
+    // The annotation alone makes an object part of an application, even if another tool has written it.
     const wanted = new Set(desired.map((each) => annotationOf(each, trackingId)));
     for (const live of Object.values(api.state.objects)) {
       const id = annotationOf(live, trackingId);

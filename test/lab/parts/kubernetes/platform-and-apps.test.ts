@@ -151,6 +151,13 @@ describe("the platform and the user's applications in one repository", () => {
       await finish();
     });
 
+    it("leave the jobs of hooks with the user's Application", async () => {
+      const job = JSON.stringify({ group: "batch", kind: "Job", name: "migrate", hook: true, requiresPruning: true });
+      kubectl.respond = (...command) => respond(...command).replace('"resources":[', `$&${job},`);
+      await finish();
+      assert.doesNotMatch(kubectl.commands.join(), /migrate/);
+    });
+
     it("end a running sync before the source changes, but not during a hook", async () => {
       let hookPolls = 3;
       let hasEnded = false;
