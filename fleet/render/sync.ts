@@ -70,6 +70,8 @@ export async function unsynced(kubectl: Kubectl, clone: Commit, goal: SyncGoal):
       : await isCurrent(lastAppliedRevision);
     if (isRead && (isApplied || !needed)) continue;
     const reason = unreadyOf(reader)?.reason ?? (last?.phase === "Running" ? last.message : undefined);
+    // Git deletes a folder with its last file. Argo CD reports that as an error, and applies nothing.
+    if (!needed && reason?.includes("app path does not exist")) continue;
     missing.push(
       `the ${labelOf(reader)} has not ${isRead ? "applied" : "read"} the commit${reason ? `: ${reason}` : ""}`,
     );

@@ -25,7 +25,7 @@ export async function planClone(
   const { planStaged } = await import("../render/render-stack.ts");
   const { readerOf } = await import("../render/staged-render.ts");
   const { engine, selection } = fleet;
-  // In CI, another job has built them, and nobody has committed their digests yet.
+  // In CI, another job has built them, and their digests are not committed yet.
   const images = ((await engine.sharedOutputs())?.images ?? {}) as SharedFacts["images"];
   const request = {
     verb: "render",

@@ -121,7 +121,7 @@ async function waitFor(run: StackRun, what: string, poll: (kubectl: Kubectl) => 
     const ask = async (): Promise<string[]> => {
       const missing = (await poll(kubectl)).map((text) => line(text));
       if (missing[0]) run.tracker.show(missing[0]);
-      // Times and numbers of attempts are no progress.
+      // Times and numbers of attempts do not count as progress.
       seen.add(missing.join().replace(/\d/g, ""));
       return missing;
     };

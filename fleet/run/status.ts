@@ -105,7 +105,7 @@ export async function status(run: StackRun): Promise<void> {
     const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
-  if (summary && conditions.length === 0) await reportGit(run);
+  if (summary && conditions.length === 0 && behind.length === 0) await reportGit(run);
   await reportPausedApplications(run);
   if (stack) await reportDownstreamAddons(run, stack);
   if (summary?.kind === "cluster") await addDownstreamNodes(run, summary, picture, store);

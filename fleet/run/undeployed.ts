@@ -6,6 +6,7 @@ import { observe } from "../../operations/picture/observation.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { hasPendingOperations, resourcesOf } from "../state/format.ts";
+import { dependsOnGit } from "./git-status.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Number of changes that a warning names. */
@@ -27,7 +28,8 @@ export async function undeployedWarnings(run: StackRun, picture: ClusterPicture)
   if (changes.length === 0) return warnings;
   const others = changes.length > namedChanges ? `, and ${changes.length - namedChanges} more` : "";
   const list = changes.slice(0, namedChanges).join(", ") + others;
-  return [...warnings, `${settingsPlace()} has changes that are not deployed (${list}); to deploy them, run ${up}`];
+  const deploy = dependsOnGit(plan) ? orrery(`up ${run.stack} --push`) : up;
+  return [...warnings, `${settingsPlace()} has changes that are not deployed (${list}); to deploy them, run ${deploy}`];
 }
 
 /** Names the new versions of charts in a cluster with `after`, and why they wait. */

@@ -28,8 +28,10 @@ describe("the wait for a sync", () => {
   const url = "https://git.example.net/clusters.git";
   const clone = { name: "git.example.net/clusters", hasSameFiles: async (commit: string) => commit === "new" };
   const goal = { folders: [], read: [], applied: ["apps/platform/a.yaml"], leaving: [] };
-  const missing = async (lists: Record<string, object[]>) =>
-    (await unsynced(async (_, type) => JSON.stringify({ items: lists[type.split(".")[0]] ?? [] }), clone, goal)).join();
+  const missing = async (lists: Record<string, object[]>, wanted = goal) =>
+    (
+      await unsynced(async (_, type) => JSON.stringify({ items: lists[type.split(".")[0]] ?? [] }), clone, wanted)
+    ).join();
   const application = (name: string, key: string, revision: string, status: string) => ({
     apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",
@@ -46,6 +48,14 @@ describe("the wait for a sync", () => {
     assert.match(await at("new", "OutOfSync"), /platform has not applied the commit/);
     assert.equal(await at("new", "Synced"), "");
     assert.match(await missing({ applications: [apps] }), /no Application or Kustomization reads/);
+  });
+
+  it("ends when the last file of a folder is deleted", async () => {
+    const platform = application("platform", "include", "new", "Unknown");
+    platform.status.conditions = [{ type: "ComparisonError", message: "apps: app path does not exist" }];
+    const lists = { applications: [platform] };
+    assert.equal(await missing(lists, { ...goal, read: goal.applied, applied: [] }), "");
+    assert.match(await missing(lists), /app path does not exist/);
   });
 
   it("names the error of Flux", async () => {
