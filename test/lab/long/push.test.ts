@@ -18,6 +18,18 @@ describe("a cluster whose add-ons only Git manages", function () {
 
   after(() => site.remove());
 
+  it("renders any correction while the cluster does not exist", async () => {
+    const render = () =>
+      renderCommand({ ...request, verb: "render", stack: "x", to: join(site.folder, "draft") }, site.folder);
+    setAddons({ "cert-manager": { delivery: "argocd" } });
+    await render();
+    setAddons({ "cert-manager": true });
+    await assert.rejects(render(), /cannot change the delivery/);
+    await site.succeed("up shared");
+    assert.deepEqual((await render()).removed, [fileOf("cert-manager")]);
+    setAddons({ "cert-manager": false });
+  });
+
   it("comes up from an empty repository", async () => {
     const { x } = await site.succeed("up x --push");
     assert.equal(versionOf("reloader"), "2.2.16");
@@ -55,5 +67,30 @@ describe("a cluster whose add-ons only Git manages", function () {
     assert.deepEqual(await push(), [[fileOf("reloader")], [fileOf("cert-manager")]]);
     assert.equal(versionOf("reloader"), undefined);
     assert.ok(find("Deployment.apps/cert-manager/cert-manager"));
+  });
+
+  it("keeps the volume of a user's add-on whose namespace stays", async () => {
+    const [metadata, labels] = [{ name: "shop", namespace: "default" }, { app: "shop" }];
+    const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const pod = {
+      containers: [{ name: "shop", image: "example.net/shop:1" }],
+      volumes: [{ name: "data", persistentVolumeClaim: { claimName: "shop" } }],
+    };
+    const manifests = [
+      { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: claim },
+      {
+        apiVersion: "apps/v1",
+        kind: "Deployment",
+        metadata,
+        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+      },
+    ];
+    setAddons({
+      openebs: { settings: { defaultClass: true } },
+      shop: { delivery: "argocd", namespace: "default", manifests },
+    });
+    await push();
+    setAddons({ shop: undefined });
+    await assert.rejects(push(), /cannot delete PersistentVolumeClaim shop.*default\/shop/);
   });
 });
