@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { planStaged } from "../../../../fleet/render/render-stack.ts";
+import { changesIn, writePart } from "../../../../fleet/render/write.ts";
+import { observe } from "../../../../operations/picture/observation.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { managementSite } from "../../guards/management-site.ts";
+
+describe("a new release for downstream clusters in Git", function () {
+  this.timeout(60_000);
+
+  async function changedFiles(settings: object): Promise<string[]> {
+    const to = mkdtempSync(join(tmpdir(), "orrery-render-"));
+    const files = managementSite({ delivery: "git", talosForm: "release" }, {}, settings);
+    const { releases } = files.shared;
+    const release = { ...releases.stable, since: "2025-01-01T00:00:00Z", published: { fileIds: {} } };
+    const states = (work) => observe(() => work(async () => ({ ...deployedIn({}), release })));
+    const plan = async () =>
+      (await planStaged({ verb: "render", stack: "sol", to, json: false, files }, to, states)).plan.part;
+    try {
+      writePart(to, await plan());
+      releases.stable = { ...releases.stable, kubernetes: release.kubernetes.replace(/\d+$/, "99") };
+      return [...changesIn(to, await plan()).keys()];
+    } finally {
+      rmSync(to, { recursive: true });
+    }
+  }
+
+  it("changes their files", async () => assert.match((await changedFiles({})).join(), /media\.yaml/));
+  it("waits for staging", async () => assert.deepEqual(await changedFiles({ after: "luna" }), []));
+  it("waits for canaries", async () =>
+    assert.deepEqual(await changedFiles({ rollout: { canaries: ["solwk01"] } }), []));
+});
