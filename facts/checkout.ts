@@ -25,7 +25,7 @@ export interface Checkout {
   commit?: SiteCommit;
 }
 
-/** Names the commit or the version to which the user wants to go back, or both with a comma between them. */
+/** Names the commit or the version to which the user goes back on purpose, or both with a comma between them. */
 export const rollBackVariable = "ORRERY_ROLL_BACK_TO";
 
 export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
