@@ -105,6 +105,7 @@ describe("fleet/last-up", () => {
       "catalogue/charts/archive.ts",
       "components/downstream-clusters/rollout-strategy.ts",
       "config/default-time-servers.ts",
+      "facts/checkout.ts",
       "fleet/engine/stack-secrets.ts",
       "fleet/picture/cluster-files.ts",
       "machines/proxmox/credentials.ts",
