@@ -73,6 +73,12 @@ describe(".ci/run", () => {
     assert.deepEqual(output.match(/npm test|\S+\.test\.ts/g)?.sort(), ["npm test", ...files]);
   });
 
+  it("starts a small file with a long timeout before a large file", async () => {
+    writeAtomically(join(cwd, "test/lab/long/c.test.ts"), "timeout(900_000)");
+    writeAtomically(join(cwd, "test/lab/long/e.test.ts"), "\n".repeat(100));
+    assert.match((await run(["1/1"])).output, /--jobs 2 \S+c\.test\.ts \S+e\.test\.ts /);
+  });
+
   it("refuses a shard that does not exist", async () => {
     assert.match((await run(["5/4"])).result, /^2: error: unknown part "5\/4"/);
   });
