@@ -8,6 +8,7 @@ import { connect } from "node:net";
 import { PassThrough } from "node:stream";
 import { isOffline } from "../../lab/tools/offline.js";
 import { replaceTools } from "./processes.ts";
+import { generateOrRepeat } from "./repeated-generations.ts";
 
 // The original function, which `replaceTools` does not change.
 const { spawn } = childProcess;
@@ -16,9 +17,12 @@ const labAddress = /^([^/:]+):(\d+)\/(.+)$/;
 
 replaceTools((program, args, options) => {
   const [, host, port, key] = labAddress.exec(options.env?.ORRERY_LAB ?? "") ?? [];
-  if (!host || !key || (program === "talosctl" && isOffline([...args]))) return spawn(program, args, options);
+  const start = () => spawn(program, args, options);
+  if (!host || !key || (program === "talosctl" && isOffline([...args]))) return start();
+  // A path names the real talosctl of a release.
+  if (program.includes("/")) return options.signal?.aborted ? start() : generateOrRepeat(program, args, start);
   return callLab({ host, port: Number(port) }, [key, program, process.cwd()], args, options);
-});
+}, /(^|\/)talosctl$|^kubectl$/);
 
 /** Sends one command, like `lab/tools/client.sh`. */
 function callLab(
