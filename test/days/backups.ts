@@ -7,7 +7,7 @@ import { withStoredCluster } from "../../fleet/context/with-cluster.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
-import { type Mishaps, silent, type TestSite } from "../lab/support/site.ts";
+import { type Mishaps, neverStopped, silent, type TestSite } from "../lab/support/site.ts";
 import { boundClaims } from "./invariants.ts";
 
 export interface Snapshot {
@@ -16,10 +16,8 @@ export interface Snapshot {
   claims: string[];
 }
 
-const { signal } = new AbortController();
-
 function terminalWith(mishaps: Mishaps) {
-  return { options: { display: () => silent, stop: { run: signal, engine: signal }, ...mishaps }, log() {} };
+  return { options: { display: () => silent, stop: neverStopped, ...mishaps }, log() {} };
 }
 
 export async function takeSnapshot(site: TestSite, stack: string, mishaps: Mishaps = {}): Promise<Snapshot> {

@@ -3,14 +3,11 @@ import type { ImportRequest } from "../../../fleet/import/new-stack.ts";
 import { runImport } from "../../../fleet/import/run-import.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
-import type { TestSite } from "./site.ts";
-
-const { signal } = new AbortController();
+import { neverStopped, type TestSite } from "./site.ts";
 
 /** Runs `orrery import` in the lab. */
 export function importOf(site: TestSite, stack: string, more: Partial<ImportRequest> = {}, faults?: FaultRule[]) {
-  const stop = { run: signal, engine: signal };
-  return runImport({ stack, lab: true, folder: site.folder, ...more }, { stop, faults }, () => {});
+  return runImport({ stack, lab: true, folder: site.folder, ...more }, { stop: neverStopped, faults }, () => {});
 }
 
 /** Returns what has happened to nodes, VMs and networks. */

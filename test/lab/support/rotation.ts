@@ -5,9 +5,7 @@ import { type RotateRequest, rotate } from "../../../fleet/rotation/rotate.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { credentialsIn, withCredentials } from "../../../operations/rotation/certificates.ts";
-import { silent, type TestSite } from "./site.ts";
-
-const { signal } = new AbortController();
+import { neverStopped, silent, type TestSite } from "./site.ts";
 
 /** Rotates authorities of `luna` in this process. */
 export function rotateLuna(
@@ -15,7 +13,7 @@ export function rotateLuna(
   request: Pick<RotateRequest, "apis"> & Partial<RotateRequest>,
   { faults, log = () => {} }: { faults?: FaultRule[]; log?: (line: string) => void } = {},
 ) {
-  const options = { display: () => silent, stop: { run: signal, engine: signal }, faults };
+  const options = { display: () => silent, stop: neverStopped, faults };
   return rotate("luna", { lab: true, folder: site.folder, without: [], reboot: true, ...request }, { options, log });
 }
 

@@ -36,8 +36,15 @@ const examples = join(project, "examples");
 /** A display without output. */
 export const silent: Display = { phase() {}, finish() {}, async close() {} };
 
-const { signal } = new AbortController();
-export const neverStopped = { run: signal, engine: signal };
+/** Each use gets a new signal. Pulumi's SDK never removes its listeners, which keep the whole run in memory. */
+export const neverStopped = {
+  get run(): AbortSignal {
+    return new AbortController().signal;
+  },
+  get engine(): AbortSignal {
+    return new AbortController().signal;
+  },
+};
 
 /** A temporary project folder with the example's stack files and an empty lab. */
 export class TestSite {
@@ -149,6 +156,7 @@ export class TestSite {
       const severity: string = event?.severity ?? "debug";
       if (event && severity !== "debug") messages.push({ severity, text: event.message.trim() });
     };
+    const signal = neverStopped.engine;
     await withPlainStack(this.folder, name, { mustExist: true }, (stack) => work(stack, { onEvent, signal }, messages));
   }
 
