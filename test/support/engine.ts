@@ -1,5 +1,4 @@
 import "./direct-tools.ts";
-import "./ended-programs.ts";
 import { inTests } from "../../tools/setup/in-tests.js";
 
 // Even when Mocha was started without `tools/run.js`.
