@@ -4,7 +4,7 @@ import { lossReader, lossVerdict } from "../../catalogue/delivery/deletion-hook.
 import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
-import { decided, type GuardName, reasonsIn } from "../../facts/guards.ts";
+import { decided, type GuardName } from "../../facts/guards.ts";
 import { type Finding, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
@@ -26,15 +26,31 @@ export function waitsForGit(verdict: Finding): boolean {
   return stopsRun(verdict) && waitingForGit.includes(verdict.guard ?? "");
 }
 
+const dataGuards: readonly string[] = [
+  "addon-deletion",
+  "claim-changes",
+  "addon-quorum",
+  "used-pools",
+] satisfies GuardName[];
+
+/** `up` asks such a guard again before its step, but an engine applies a commit without asking. */
+export function isUncheckedData(verdict: Finding): boolean {
+  return verdict.kind === "unknown" && !verdict.losesData && dataGuards.includes(verdict.guard ?? "");
+}
+
 /** Returns the refusals of a preview that no commit ends. */
 export function lastingRefusals(verdicts: readonly Finding[]): Finding[] {
   return verdicts.filter((each) => stopsRun(each) && !waitsForGit(each));
 }
 
-/** No hook runs when an engine deletes an object. Returns which data it would lose; empty if none. */
-export async function prunedDataProblem(plan: RenderPlan, changes: FileChanges, deployed: Deployed): Promise<string> {
+/** No hook runs when an engine deletes an object. Returns the verdicts on the data that it would lose. */
+export async function prunedDataVerdicts(
+  plan: RenderPlan,
+  changes: FileChanges,
+  deployed: Deployed,
+): Promise<Verdict[]> {
   const kubeconfig = deployed.kubeconfig?.();
-  if (kubeconfig === undefined) return "";
+  if (kubeconfig === undefined) return [];
   const { facts, addons, config, earlier } = plan;
   // The preview checks the namespaces that `up` deletes.
   const isKept = (): boolean => true;
@@ -57,7 +73,7 @@ export async function prunedDataProblem(plan: RenderPlan, changes: FileChanges, 
     if (risk && !risk.isAllowed)
       verdicts.push(decided("addon-deletion", lossVerdict(risk, await observe(() => lossOf(risk, kubeconfig)))));
   }
-  return reasonsIn(verdicts);
+  return verdicts;
 }
 
 /** Returns the earlier files that describe something that never existed, so that no change of them can do harm. */

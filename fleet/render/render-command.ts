@@ -2,40 +2,44 @@
 import { existsSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { reasonsIn } from "../../facts/guards.ts";
+import { allowed, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
 import { filesToKeep } from "./removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render-stack.ts";
+import type { States } from "./staged-render.ts";
 import { changesIn, noLongerRendered } from "./write.ts";
 
 /** Without access to the state, only the earlier files are compared, and a warning says so. */
 export async function renderCommand(request: RenderRequest, project: string): Promise<Rendered> {
-  const { plan, warnings } = await planStaged(request, project);
+  // Imported on demand, because it loads the engine.
+  const states: States | undefined = hasState(request, project)
+    ? async (work) => (await import("./staged-render.ts")).statesOf(request, project)(work)
+    : undefined;
+  const { plan, warnings } = await planStaged(request, project, states);
   if (changesIn(request.to, plan.part).size === 0) return renderChecked(request, project, plan, warnings);
   const { problem, unapplied, doubt } = await askCluster(request, project, plan);
   if (problem) throw new Error(`${problem}. Nothing was written`);
   if (doubt)
     warnings.push(`the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack}`)}`);
-  const risk = request.takenBack && (await takenBackProblem(request, project, plan));
-  if (risk) warnings.push(`--taken-back has no effect: ${risk}`);
-  return renderChecked(risk ? { ...request, takenBack: false } : request, project, { ...plan, unapplied }, warnings);
+  const verdict = request.takenBack ? await takenBackVerdict(request, plan, states) : allowed;
+  if (verdict.kind === "refused") warnings.push(`--taken-back has no effect: ${verdict.text}`);
+  if (verdict.kind === "unknown")
+    warnings.push(`${verdict.text}; only push if ${orrery(`up ${request.stack}`)} has adopted the clusters`);
+  const takenBack = request.takenBack && verdict.kind !== "refused";
+  return renderChecked({ ...request, takenBack }, project, { ...plan, unapplied }, warnings);
 }
 
-async function takenBackProblem(
-  request: RenderRequest,
-  project: string,
-  plan: RenderPlan,
-): Promise<string | undefined> {
-  const { stack, to } = request;
+/** If the verdict is unknown, the option decides, because a job that only renders has no credentials. */
+async function takenBackVerdict({ stack, to }: RenderRequest, plan: RenderPlan, states?: States): Promise<Verdict> {
   const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.downstream, false));
-  if (files.length === 0) return undefined;
-  const { keptFilesProblem, uncheckedProblem } = await import("./taken-back.ts");
-  if (!hasState(request, project)) return uncheckedProblem(stack, "this checkout has no state");
-  const { statesOf } = await import("./staged-render.ts");
-  const seen = await statesOf(request, project)(async (read) => keptFilesProblem(stack, files, await read(stack)));
-  return seen.isKnown ? seen.value : uncheckedProblem(stack, seen.reason);
+  if (files.length === 0) return allowed;
+  const { keptFilesVerdict, unchecked } = await import("./taken-back.ts");
+  if (!states) return unchecked(stack, "this checkout has no state");
+  const seen = await states(async (read) => keptFilesVerdict(stack, files, await read(stack)));
+  return seen.isKnown ? seen.value : unchecked(stack, seen.reason);
 }
 
 /** A job that only renders must not install Pulumi or create a backend. */
@@ -54,7 +58,7 @@ async function askCluster(
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("./staged-render.ts");
-  const { lastingRefusals, prunedDataProblem, unappliedFiles } = await import("./live-guards.ts");
+  const { lastingRefusals, prunedDataVerdicts, unappliedFiles } = await import("./live-guards.ts");
   const { runFleet } = await import("../run/run.ts");
   const { openTerminal } = await import("../progress/terminal.ts");
   const { prepare } = await import("../context/prepare.ts");
@@ -65,8 +69,12 @@ async function askCluster(
     const deployed = await read(stack);
     // An empty backend can be the wrong one.
     if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
-    const problem = await prunedDataProblem(plan, changesIn(request.to, plan.part), deployed);
-    return { isDeployed: deployed.hasSecrets, problem, unapplied: await unappliedFiles(plan, deployed) };
+    const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
+    const [problem, doubt] = [
+      reasonsIn(verdicts.filter(stopsRun)),
+      reasonsIn(verdicts) && "its volumes cannot be read",
+    ];
+    return { isDeployed: deployed.hasSecrets, problem, doubt, unapplied: await unappliedFiles(plan, deployed) };
   });
   if (!seen.isKnown) return { doubt: seen.reason };
   if (!seen.value?.isDeployed || seen.value.problem) return seen.value ?? withoutState;
@@ -81,5 +89,6 @@ async function askCluster(
   const { verdicts = [], failure, skipped } = outcome.value?.stacks.find((each) => each.stack === stack) ?? {};
   // A failure without a guard can be a host that does not answer.
   const problem = reasonsIn(lastingRefusals(verdicts).filter(({ guard }) => guard));
-  return { ...seen.value, problem, doubt: failure?.causes[0]?.message ?? (skipped && `skipped, ${skipped}`) };
+  const doubt = seen.value.doubt || failure?.causes[0]?.message || (skipped && `skipped, ${skipped}`);
+  return { ...seen.value, problem, doubt };
 }

@@ -59,7 +59,7 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
   return renderChecked(request, project, plan, warnings);
 }
 
-/** Plans the files with the versions that `up` would deploy now. @param given by a run that has opened the states */
+/** Plans the files with the versions that `up` would deploy now. @param given by a caller that has access to the states */
 export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const first = planRender(request, project);
   const { delivery, keptForms } = first.downstream ?? {};
@@ -77,7 +77,7 @@ export async function planStaged(request: RenderRequest, project: string, given?
   const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
   const plan = forms?.length ? planRender(request, project, {}, forms) : first;
   if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings: doubts };
-  const held = await stageRender(request.stack, states, plan);
+  const held = await stageRender(request.stack, states, plan, given !== undefined);
   const staged = held.heldCharts || held.releases ? planRender(request, project, held, forms) : plan;
   return { plan: staged, warnings: [...doubts, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)] };
 }

@@ -1,7 +1,7 @@
 /** A temporary clone of the repository that a cluster's Argo CD or Flux reads. The user's checkout is never changed. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { AddonPlan } from "../../catalogue/addon.ts";
+import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run } from "../../machines/tools/run-tool.ts";
@@ -35,14 +35,7 @@ export function repositoryName(url: string): string {
  */
 export function remoteOf(addons: readonly AddonPlan[]): Remote | undefined {
   const all = ["argocd", "flux"].flatMap((engine) => {
-    const found = addons
-      .find(({ name }) => name === engine)
-      ?.objects.flatMap(({ spec }) => {
-        const source = valueAt(spec, ["source"]) ?? valueAt(spec, ["template", "spec", "source"]);
-        const url = valueAt(source, ["repoURL"]) ?? valueAt(spec, ["url"]);
-        const branch = valueAt(source, ["targetRevision"]) ?? valueAt(spec, ["ref", "branch"]);
-        return typeof url === "string" && typeof branch === "string" ? { url, branch } : [];
-      });
+    const found = addons.find(({ name }) => name === engine)?.objects.flatMap((each) => remoteIn(each) ?? []);
     return found?.[0] ? { remote: found[0], isUsed: addons.some(({ delivery }) => delivery === engine) } : [];
   });
   const [first, second] = all.filter(({ isUsed }) => isUsed).map(({ remote }) => remote);
@@ -54,6 +47,14 @@ export function remoteOf(addons: readonly AddonPlan[]): Remote | undefined {
   );
 }
 
+/** Returns what an Application, an ApplicationSet or a GitRepository reads. */
+export function remoteIn({ spec }: KubernetesObject): Remote | undefined {
+  const source = valueAt(spec, ["source"]) ?? valueAt(spec, ["template", "spec", "source"]);
+  const url = valueAt(source, ["repoURL"]) ?? valueAt(spec, ["url"]);
+  const branch = valueAt(source, ["targetRevision"]) ?? valueAt(spec, ["ref", "branch"]);
+  return typeof url === "string" && typeof branch === "string" ? { url, branch } : undefined;
+}
+
 /** Runs `work` with a clone, and deletes that afterwards. @throws Error if the repository cannot be read */
 export function withClone<T>(remote: Remote, work: (clone: Clone) => Promise<T>): Promise<T> {
   return withPrivateFolder(async (_, folder) => work(await Clone.open(remote, folder)));
@@ -62,7 +63,7 @@ export function withClone<T>(remote: Remote, work: (clone: Clone) => Promise<T>)
 export class Clone {
   readonly folder: string;
   readonly name: string;
-  private readonly remote: Remote;
+  readonly remote: Remote;
   private readonly address: string;
   /** Undefined if the cluster follows a tag or a commit. */
   private ref?: string;

@@ -7,9 +7,11 @@ import { type Observation, observe } from "../../operations/picture/observation.
 import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
 import { holdCharts, type StagedCharts, stagedChanges } from "../../stacks/charts/staged-charts.ts";
+import { storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.ts";
 import { holdRelease, isSameRelease, withCurrentRelease } from "../../stacks/checks/staging.ts";
 import { unstagedWarnings } from "../../stacks/checks/unstaged-downstream.ts";
 import { deployedForms } from "../../stacks/plan/downstream/talos-form.compat.ts";
+import type { RepositoryPart } from "../../stacks/plan/git-repository.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { prepare } from "../context/prepare.ts";
@@ -18,6 +20,7 @@ import type { Engine } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { renderedCharts } from "./harmful-commits.ts";
 import { objectsIn } from "./removed-files.ts";
+import { manifestsOf } from "./write.ts";
 
 /** Names the versions that a commit gives to downstream clusters without staging. */
 export function unstagedInFiles(plan: ChartsPlan & { earlier: Record<string, string> }): string[] {
@@ -36,16 +39,20 @@ export interface Held extends StagedCharts {
   releases?: SharedFacts["releases"];
 }
 
-/** Only reads states if the version of a chart would change, or if Git has files of downstream clusters. */
+/**
+ * Returns the versions that must stay out of Git.
+ * @param hasStates if false, states are only read if a chart in Git would change, or if Git has downstream clusters
+ */
 export async function stageRender(
   stack: string,
   states: States,
-  plan: ChartsPlan & { earlier: Record<string, string> },
+  plan: ChartsPlan & { earlier: Record<string, string>; part: RepositoryPart },
+  hasStates: boolean,
 ): Promise<Held> {
   const { config, facts } = plan;
   const before = renderedCharts(plan.earlier);
   const changes = stagedChanges(plan, deployedIn({}), before);
-  if (changes.length === 0 && !hasRenderedAddons(plan)) return { warnings: [] };
+  if (!hasStates && changes.length === 0 && !hasRenderedAddons(plan)) return { warnings: [] };
   const staged = await states(async (read): Promise<Held> => {
     const deployed = await read(stack);
     const { release } = deployed;
@@ -54,7 +61,10 @@ export async function stageRender(
     const isPaused = config.rollout.canaries?.length && release?.since && !isSameRelease(release, facts.release);
     const paused = isPaused ? withCurrentRelease(published, facts.releaseName, release) : undefined;
     const wait = held?.wait ?? (paused && { cause: "the upgrade pauses at its canaries" });
-    const charts = await holdCharts(config, stagedChanges(plan, deployed, before), read, wait);
+    // An add-on can run before it has a file.
+    const [stored, next] = [storedCharts(deployed), renderedCharts(manifestsOf(plan.part.files, plan.part))];
+    const running: VersionOf = (chart) => before(chart) ?? (next(chart) && stored(chart));
+    const charts = await holdCharts(config, stagedChanges(plan, deployed, running), read, wait);
     if (wait && hasRenderedAddons(plan))
       charts.warnings.push({ text: `downstream clusters do not get the new release, because ${wait.cause}` });
     return { ...charts, releases: (held?.published ?? paused)?.releases };

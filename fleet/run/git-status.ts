@@ -8,6 +8,7 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import type { StagedPlan } from "../render/render-stack.ts";
 import { type Clone, remoteOf, withClone } from "../render/repository.ts";
+import type { States } from "../render/staged-render.ts";
 import { changesIn } from "../render/write.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -36,10 +37,9 @@ export async function planClone(
     files: selection.files,
     installers: Object.values(images).flatMap((image) => image.downstreamInstaller ?? []),
   } as const;
-  return {
-    request,
-    ...(await planStaged(request, engine.folders.project, (work) => observe(() => work(readerOf(engine))))),
-  };
+  // An unreadable state fails the run. `render` only warns, because its user reads that before the push.
+  const states: States = async (work) => ({ isKnown: true, value: await work(readerOf(engine)) });
+  return { request, ...(await planStaged(request, engine.folders.project, states)) };
 }
 
 /** Adds to the outcome which files Git lacks, and returns the warning. */

@@ -1,14 +1,17 @@
 /** `up --push`: deploys a cluster together with its files in Git. */
+import { reasonsIn } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
+import { enforce } from "../../facts/verdict.ts";
 import { run as runTool } from "../../machines/tools/run-tool.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
-import { prunedDataProblem, unappliedFiles, waitsForGit } from "../render/live-guards.ts";
+import { isUncheckedData, prunedDataVerdicts, unappliedFiles, waitsForGit } from "../render/live-guards.ts";
 import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
+import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
 import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
 import { type Clone, type FileChanges, remoteOf, withClone } from "../render/repository.ts";
 import { readerOf } from "../render/staged-render.ts";
-import { keptFilesProblem } from "../render/taken-back.ts";
+import { keptFilesVerdict } from "../render/taken-back.ts";
 import { changesIn, renderedAgain } from "../render/write.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { confirmDeployment } from "./before-up.ts";
@@ -69,7 +72,7 @@ function dropWaitingRefusals(tracker: Tracker): void {
 
 async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, deploy: Deploy): Promise<void> {
   const { outcome, fleet } = run;
-  const { plan, before, after, kept } = await render(run, stack, clone);
+  const { plan, before, after, kept, isMove } = await render(run, stack, clone);
   const { folders } = plan.part;
   if (before.size + after.size > 0) await clone.requireWritable();
   if (before.size > 0) {
@@ -79,7 +82,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     const read = [...before.keys()].filter((path) => path in plan.earlier && !path.startsWith(`${plan.part.charts}/`));
     // `up` reads the objects of downstream clusters from the management cluster.
     const applied = [...kept, ...read.filter((path) => path.includes("/downstream/") && before.get(path))];
-    if (hasEngine(stack)) await waitForSync(run, clone, { folders, read, applied, leaving });
+    if (hasEngine(stack) && !isMove) await waitForSync(run, clone, { folders, read, applied, leaving });
   }
   await deploy(stack);
   if (outcome.conditions?.some(({ kind }) => kind === "shutdown")) {
@@ -89,8 +92,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
   }
   if (kept.length > 0) {
     const files = kept.map((path) => plan.earlier[path] ?? "");
-    const problem = await keptFilesProblem(run.stack, files, await readerOf(fleet.engine)(run.stack));
-    if (problem) throw new Error(problem);
+    enforce(await keptFilesVerdict(run.stack, files, await readerOf(fleet.engine)(run.stack)));
   }
   if (after.size > 0) await push(run, clone, after, folders);
   // Also without a push, because an earlier run can have ended here.
@@ -116,26 +118,32 @@ async function render(
   run: StackRun,
   stack: EngineStack,
   clone: Clone,
-): Promise<{ plan: RenderPlan; before: FileChanges; after: FileChanges; kept: string[] }> {
+): Promise<{ plan: RenderPlan; before: FileChanges; after: FileChanges; kept: string[]; isMove: boolean }> {
   const { request, plan, warnings } = await planClone(run, clone);
   const wanted = changesIn(clone.folder, plan.part);
-  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [] };
-  const { engine } = run.fleet;
+  const { engine, selection } = run.fleet;
   const deployed = await readerOf(engine)(run.stack);
+  const isMove = changesSource(plan, deployed);
+  const kubeconfig = hasEngine(stack) ? deployed.kubeconfig?.() : undefined;
+  const misplaced =
+    sharedFolderProblem(run.stack, selection.files.clusters, clone.remote, [...wanted.keys()]) ??
+    (kubeconfig && (await missingFilesProblem(plan, clone.folder, kubeconfig, isMove)));
+  if (misplaced) throw new Error(misplaced);
+  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isMove };
   const unapplied = await unappliedFiles(plan, deployed);
   const rendered = await renderChecked(request, engine.folders.project, { ...plan, unapplied }, warnings);
-  const problem = await prunedDataProblem(plan, wanted, deployed);
+  const problem = reasonsIn(await prunedDataVerdicts(plan, wanted, deployed));
   if (problem) throw new Error(problem);
   const { added, changed, removed, kept } = rendered;
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));
   const hasWaits = hasEngine(stack) && Boolean((await waitsOf(run, stack))?.length);
-  // The engine of a new cluster must not find outdated files.
-  const before = deployed.hasSecrets ? changesBeforeUp(plan, written, hasWaits) : written;
+  // An engine must not find outdated files when it first reads a folder.
+  const before = deployed.hasSecrets && !isMove ? changesBeforeUp(plan, written, hasWaits) : written;
   // The files of clusters that return to Pulumi can be deleted once `up` has adopted them.
   const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
   if (run.outcome.git) run.outcome.git.outdated = [...wanted.keys()];
-  return { plan, before, after, kept };
+  return { plan, before, after, kept, isMove };
 }
 
 function hasEngine({ deployed }: EngineStack): boolean {
@@ -148,6 +156,9 @@ async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<vo
   await previewStack(run, stack, false, false);
   dropWaitingRefusals(run.tracker);
   stopIfRefused(run);
+  const unchecked = reasonsIn(verdictsIn(run.tracker.reported).filter(isUncheckedData));
+  if (unchecked && hasEngine(stack))
+    throw new Error(`${unchecked}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
   await confirmDeployment(run, stack);
 }
 

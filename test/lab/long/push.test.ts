@@ -36,6 +36,14 @@ describe("a cluster whose add-ons only Git manages", function () {
     assert.equal(x.summary.platform.state, "healthy");
   });
 
+  it("only follows another branch once that has its files", async () => {
+    site.edit("x", (config) => Object.assign(config.addons.argocd.settings.repository, { revision: "deployed" }));
+    await assert.rejects(push(), /Application reloader.*first copy all files/);
+    execFileSync("git", ["--git-dir", repository, "branch", "deployed", "HEAD"]);
+    assert.deepEqual(await push(), []);
+    execFileSync("git", ["--git-dir", repository, "symbolic-ref", "HEAD", "refs/heads/deployed"]);
+  });
+
   it("reports a merged version that Git lacks, and deploys it with --push", async () => {
     setAddons({ reloader: { delivery: "argocd", chart: { version: "2.2.17" } } });
     const behind = /Git is behind the stack file \(\S+reloader.yaml\).*up x --push/;

@@ -5,7 +5,8 @@ import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
 import { clusterObjects, planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { takeBackProblem, takenBackHook } from "../../../../components/downstream-clusters/taken-back.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
-import { keptFilesProblem } from "../../../../fleet/render/taken-back.ts";
+import { reasonsIn } from "../../../../facts/guards.ts";
+import { keptFilesVerdict } from "../../../../fleet/render/taken-back.ts";
 import { readersIn } from "../../../../operations/picture/git-readers.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { FakeTools } from "../../operations/fake-tools.ts";
@@ -135,7 +136,9 @@ describe("downstream clusters that Pulumi takes over from Git", () => {
 
     it("keep their files until the running objects have the annotation too", async () => {
       const ask = async (): Promise<string> =>
-        (await keptFilesProblem("sol", [manifestText(marked(kept))], { kubeconfig: () => "apiVersion: v1" })) ?? "";
+        reasonsIn([
+          await keptFilesVerdict("sol", [manifestText(marked(kept))], { kubeconfig: () => "apiVersion: v1" }),
+        ]);
       answer("applications.argoproj.io", [application()]);
       assert.match(await ask(), /^cannot ask sol/);
       answer("kustomizations.kustomize.toolkit.fluxcd.io", []);

@@ -407,9 +407,8 @@ describe("fleet render", () => {
       { verb: "render", stack: "sol", to: repository, json: false, lab: true, takenBack: true },
       folder,
     );
-    assert.deepEqual(blind.kept, kept);
-    assert.match(String(blind.warnings), /--taken-back has no effect: cannot ask sol/);
-    assert.deepEqual([sol({ takenBack: true }).removed, content()], [kept, {}]);
+    assert.match(String(blind.warnings), /cannot ask sol .*only push if .*up sol has adopted/);
+    assert.deepEqual([blind.removed, content()], [kept, {}]);
   });
 
   it("deletes charts of downstream clusters without parsing them, and keeps other files", () => {

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Clone, repositoryName, tokenVariableFor, withClone } from "../../../../fleet/render/repository.ts";
@@ -53,6 +55,29 @@ describe("the clone of a cluster's repository", function () {
       open((clone) => clone.requireWritable(), "v1"),
       /follows v1, which is not a branch/,
     );
+  });
+
+  it("logs in with the token, and shows no password in its errors", async () => {
+    const logins: string[] = [];
+    const server = createServer(({ headers: { authorization } }, response) => {
+      if (authorization) logins.push(atob(authorization.replace("Basic ", "")));
+      response.writeHead(401, { "WWW-Authenticate": 'Basic realm="git"' }).end();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    process.env.ORRERY_GIT_TOKEN = "hidden $token";
+    try {
+      for (const user of ["", "admin:hidden@"]) {
+        const remote = { url: `http://${user}127.0.0.1:${server.address().port}/clusters.git`, branch: "main" };
+        await assert.rejects(
+          withClone(remote, async () => {}),
+          /^(?!.*hidden).*cannot read 127.0.0.1\/clusters: /,
+        );
+      }
+    } finally {
+      delete process.env.ORRERY_GIT_TOKEN;
+      server.close();
+    }
+    assert.deepEqual([...new Set(logins)], ["x-access-token:hidden $token", "admin:hidden"]);
   });
 
   it("uses the token of a GitHub job only for its own repository", () => {

@@ -6,7 +6,21 @@ import { planStaged } from "../../../../fleet/render/render-stack.ts";
 import { changesIn, writePart } from "../../../../fleet/render/write.ts";
 import { observe } from "../../../../operations/picture/observation.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
 import { managementSite } from "../../guards/management-site.ts";
+
+describe("an add-on that runs in production, but has no file yet", () => {
+  it("keeps its version until staging has run the new one", async () => {
+    const argocd = { settings: { repository: { url: "https://git.example.net/clusters.git" } } };
+    const sol = testCluster({ after: "luna", addons: { argocd, reloader: { delivery: "argocd" } } });
+    const files = { shared: testShared(), clusters: { sol } };
+    const outputs = () => ({ addons: [{ name: "reloader", version: "2.2.1" }] });
+    const states = (work) => observe(() => work(async () => ({ ...deployedIn({}), outputs })));
+    const to = join(import.meta.dirname, "missing");
+    const { plan } = await planStaged({ verb: "render", stack: "sol", to, json: false, files }, to, states);
+    assert.match(plan.part.files["clusters/sol/apps/platform/reloader.yaml"], /targetRevision: "?2\.2\.1\b/);
+  }).timeout(60_000);
+});
 
 describe("a new release for downstream clusters in Git", function () {
   this.timeout(60_000);
