@@ -7,8 +7,8 @@
  */
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { tryUntil } from "../../machines/wait.ts";
-import { type ApplicationObject, engineTypes } from "../clients/custom-objects.ts";
-import { fieldManager, type Kubectl, readObject, withKubectl } from "../clients/kubectl.ts";
+import { type ApplicationObject, engineTypes, resourceTypes } from "../clients/custom-objects.ts";
+import { fieldManager, type Kubectl, listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import { isPruneDisabled, placeOf } from "../picture/git-readers.ts";
 
 const trackingId = "argocd.argoproj.io/tracking-id";
@@ -58,7 +58,13 @@ export async function narrowApplication(
       await kubectl("patch", ...place, "--type", "merge", "--patch-file", file, fieldManager);
     };
     const first = await readObject<Application>(kubectl, ...place);
-    if (!first || (isNarrow(first.spec?.source) && first.spec?.syncPolicy?.automated?.prune)) return;
+    if (first && isNarrow(first.spec?.source) && first.spec?.syncPolicy?.automated?.prune) return;
+    if (!first) {
+      if (!(await hasLeftObjects(name, kubectl))) return;
+      const spec = { ...(wanted.spec as object), syncPolicy: { automated: { prune: false } } };
+      const file = await write("application.json", JSON.stringify({ ...wanted, spec }));
+      await kubectl("create", "--filename", file, fieldManager);
+    }
 
     /** Repeats a step, each time after a new comparison, until it has nothing left to wait for. */
     const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
@@ -83,6 +89,15 @@ export async function narrowApplication(
     );
     await repeat((application) => handOver(application, successor, kubectl));
   });
+}
+
+/** The add-ons and clusters of a deleted Application keep its tracking ID, so a new one with its name would prune them. */
+async function hasLeftObjects(name: string, kubectl: Kubectl): Promise<boolean> {
+  for (const type of [engineTypes.argocd, resourceTypes.cluster]) {
+    const objects = await listType<KubernetesObject>(kubectl, type);
+    if (objects.some(({ metadata }) => metadata.annotations?.[trackingId]?.startsWith(`${name}:`))) return true;
+  }
+  return false;
 }
 
 /** Terminates a sync, because it may retry without a limit. A running hook, such as a database migration, can finish. */

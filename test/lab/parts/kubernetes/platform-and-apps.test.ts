@@ -78,6 +78,7 @@ describe("the platform and the user's applications in one repository", () => {
     /** Runs a command of kubectl, after which Argo CD acts at once. */
     function respond(_: string, args: readonly string[]): string {
       const [, , verb, type = "", name] = args;
+      if (name === "--all-namespaces") return JSON.stringify({ items: rig.api.all(type) });
       const object = rig.api.all(type).find(({ metadata }) => metadata.name === name) ?? assert.fail(`${type} ${name}`);
       if (verb === "get") return JSON.stringify(object);
       if (verb === "patch") rig.apply(mergeValues(object, JSON.parse(fileOf("--patch-file", args))));
@@ -129,6 +130,19 @@ describe("the platform and the user's applications in one repository", () => {
     it("lose nothing if the new Application has started first", async () => {
       rig.apply(platform);
       await rig.pass(30);
+      await finish();
+    });
+
+    it("lose nothing if the Application was deleted by hand", async () => {
+      let exists = false;
+      kubectl.respond = (command, args) => {
+        if (!exists && command.includes("--ignore-not-found")) return "";
+        if (!command.startsWith("create")) return respond(command, args);
+        rig.apply(JSON.parse(fileOf("--filename", args)));
+        deliver(rig.api, repository.repositories);
+        exists = true;
+        return "";
+      };
       await finish();
     });
 
