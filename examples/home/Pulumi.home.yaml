@@ -1,5 +1,4 @@
-# Eight small machines without a hypervisor, in an existing network with IPv4 only. To try it in the lab:
-# npx orrery start home --folder <this folder>
+# Eight small machines without a hypervisor, in an existing network with IPv4 only.
 config:
   orrery:cluster:
     id: 60
@@ -34,6 +33,9 @@ config:
       - { name: k8s-7, role: worker, suffix: 27, installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
       - { name: k8s-8, role: worker, suffix: 28, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
       - { name: k8s-9, role: worker, suffix: 29, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
+      # These two wait for repair: docs/offline-nodes.md.
+      - { name: k8s-4, role: worker, suffix: 24, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
+      - { name: k8s-10, role: worker, suffix: 30, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
 
     machine:
       # The Pi-hole, which runs outside the cluster. Only it resolves the names below home.example.net.
@@ -54,9 +56,10 @@ config:
 
     # Volumes with a nightly backup, which `up` restores in a rebuilt cluster. `npx orrery status home` lists those without one.
     backup:
-      volumes: [photos/photos] # apps/photos
+      volumes: [photos/photos] # repository/clusters/home/apps/photos
 
     # The platform. `npx orrery preview home` lists missing secrets.
+    delivery: argocd
     addons:
       # Basic services.
       cilium: true
@@ -89,6 +92,7 @@ config:
 
       # Certificates and secrets.
       cert-manager:
+        delivery: direct # Envoy Gateway needs it, and Argo CD cannot install that
         settings:
           acme: { email: admin@example.net, solver: { type: cloudflare, zones: [example.net] } }
       external-secrets:
@@ -103,6 +107,7 @@ config:
       # Routes below home.example.net are private. To publish a service, give it a route with a name directly below example.net,
       # which Cloudflare's free certificate covers, and with the label `public: "true"`. Then add the name to cloudflared.
       envoy-gateway:
+        delivery: direct
         namespace: network
         settings:
           gateway:
@@ -131,7 +136,7 @@ config:
         namespace: network
         settings: { url: "http://10.0.60.2" }
 
-      # Argo CD deploys applications from Git: everything in clusters/home/apps.
+      # Argo CD deploys the add-ons from Git, and the applications in clusters/home/apps.
       argocd:
         settings:
-          repository: { url: "https://git.example.net/home/clusters.git" }
+          repository: { url: "https://git.example.net/home/clusters.git", takesOver: true }

@@ -8,6 +8,9 @@ config:
         cilium: 1.20.5
         gatewayApi: 1.6.1
         image: { source: factory }
+        # Renovate proposes newer versions of the charts that are named here.
+        charts:
+          reloader: 2.2.16
 
     # A bucket outside the house for etcd, the listed volumes and the recovery file: docs/backups.md.
     backup:

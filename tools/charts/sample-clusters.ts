@@ -29,12 +29,12 @@ export function plannedClusters(folder: string): ClusterPlan[] {
  * Plans the clusters of the examples separately, because their IDs and releases can conflict with those of a folder.
  */
 function exampleClusters(): Record<string, ClusterPlan> {
-  return { home: planCluster("home", readStackFiles(join(examples, "home"))), frr: frrCluster() };
+  return { home: homeCluster(), frr: frrCluster() };
 }
 
 /** Returns a cluster with older releases, for which some add-ons pin other chart versions. */
 export function olderReleases(): NamedCluster[] {
-  const home = planCluster("home", readStackFiles(join(examples, "home")));
+  const home = homeCluster();
   const { gatewayApi: _, ...release } = home.facts.release;
   return [{ kubernetes: "1.32.0", cilium: "1.19.11" }, { kubernetes: "1.33.0" }, { kubernetes: "1.34.0" }].map(
     (older) => ({
@@ -63,6 +63,16 @@ export function clusterWithServices(): NamedCluster {
   const registryMirrors = { "docker.io": ["https://mirror.example.net"] };
   const cluster = planCluster("sol", { shared: { ...shared, registryMirrors }, clusters: { sol } });
   return { cluster, title: "sol with a mirror and a name server" };
+}
+
+/** The cluster of `examples/home` with the catalogue's chart versions and direct delivery, which every add-on accepts. */
+function homeCluster(): ClusterPlan {
+  const { shared, clusters } = structuredClone(readStackFiles(join(examples, "home")));
+  for (const release of Object.values(shared.releases)) delete release.charts;
+  return planCluster("home", {
+    shared,
+    clusters: { home: { ...(clusters.home as ClusterConfig), delivery: "direct" } },
+  });
 }
 
 /** The cluster of `examples/frr` by the name of the folder, because the project's own have its name. */

@@ -9,6 +9,7 @@ import { runDatabases } from "../databases.ts";
 import { makeSecrets } from "../external-secrets.ts";
 import { condition } from "../fields.ts";
 import { syncFromGit } from "../gitops/argocd.ts";
+import { applyFromGit } from "../gitops/flux.ts";
 import { runLonghorn } from "../longhorn.ts";
 import { runStatefulSets } from "../stateful-sets.ts";
 import { provisionVolumes, storageNodes } from "../volumes.ts";
@@ -22,6 +23,7 @@ export function runInside(
 ): void {
   runServices(home, api, cluster);
   makeSecrets(api);
+  if (repositories) applyFromGit(api, repositories);
   syncFromGit(api, repositories, () => undefined);
   issueCertificates(api);
   if (api.runs("DaemonSet.apps/kube-system/harvester-csi-driver")) addHarvesterClass(api);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { TestSite } from "../support/site.ts";
 
 describe("add-ons with volumes in a namespace of the stack file", () => {
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   after(() => site.remove());
   const settings = { settings: { host: "s3.example.net", servers: 1 } };
   const up = async (addons: object, allowDataLoss: string[] = []) => {

@@ -9,7 +9,7 @@ import { TestSite } from "../support/site.ts";
 
 describe("add-ons next to the user's applications", function () {
   this.bail(true);
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   after(() => site.remove());
   const chart = { repository: "oci://registry.example.net/charts", name: "app-template", version: "4.1.2" };
   const labels = { [levelLabel]: "privileged", team: "family" };

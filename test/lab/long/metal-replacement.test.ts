@@ -8,7 +8,7 @@ import { TestSite } from "../support/site.ts";
 const mac = (end: number) => `02:00:00:00:00:${end}`;
 
 describe("the replacement of bare-metal machines", () => {
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   const names = ["one", "two", "three", "worker"];
   after(() => site.remove());
 

@@ -10,7 +10,7 @@ const first = "a0:36:9f:00:00:21";
 const second = "a0:36:9f:00:01:21";
 
 describe("a machine that the cluster's Tinkerbell boots", () => {
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   after(() => site.remove());
   const subjects = (mark, kind) => site.recordsSince(mark, kind).map(({ subject }) => subject);
   const up = async (line = "up home --only") => {

@@ -87,7 +87,7 @@ describe("recover --new-keys", function () {
 
 describe("recover --new-keys on bare metal", function () {
   this.timeout(600_000);
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   after(() => site.remove());
 
   it("only resets a machine that it finds again, and installs it with new keys", async () => {

@@ -7,7 +7,7 @@ function change(site: TestSite, key: string, fields: object): void {
 }
 
 describe("the only control plane, if its Talos API is silent", () => {
-  const site = new TestSite(["shared", "home"], "home").withoutBackups();
+  const site = TestSite.onBareMetal();
   after(() => site.remove());
 
   it("gets no spare until Kubernetes is silent too", async () => {

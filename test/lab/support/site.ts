@@ -61,6 +61,14 @@ export class TestSite {
     for (const stack of stacks) copy(join(examples, example), `Pulumi.${stack}.yaml`);
   }
 
+  /** Returns examples/home for a test that sets its own machines and add-ons. */
+  static onBareMetal(): TestSite {
+    const site = new TestSite(["shared", "home"], "home").withoutBackups();
+    site.edit("home", (config) => delete config.delivery);
+    site.edit("shared", (config) => delete config.releases.stable.charts);
+    return site;
+  }
+
   /** Runs the fleet program in the lab: `up luna`. */
   async run(line: string, display: Display = silent, mishaps: Mishaps = {}): Promise<FleetOutcome> {
     const request = requestOf([...line.split(" "), "--lab", "--folder", this.folder]);

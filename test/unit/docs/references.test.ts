@@ -25,7 +25,7 @@ function anchors(file: string): Set<string> {
 }
 
 describe("README.md and docs", () => {
-  for (const page of pages) {
+  for (const page of [...pages, ...globSync("examples/*/README.md", { cwd: root })]) {
     const text = readFileSync(join(root, page), "utf8");
 
     it(`${page}: links are valid`, () => {

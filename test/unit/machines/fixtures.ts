@@ -92,8 +92,14 @@ export function clusterFacts(config: ClusterConfig, clusterName: string): Cluste
   };
 }
 
-/** The example with eight small bare-metal machines and IPv4 only. */
-export const home = exampleConfig("home");
+const homeExample = exampleConfig("home");
+
+/** The example with eight small bare-metal machines and IPv4 only, without its offline ones. Pulumi applies its add-ons. */
+export const home: ClusterConfig = {
+  ...homeExample,
+  delivery: "direct",
+  metal: homeExample.metal.filter(({ offline }) => !offline),
+};
 
 function exampleConfig(name: string): ClusterConfig {
   const file = join(import.meta.dirname, "../../../examples", name, stackFileName(name));

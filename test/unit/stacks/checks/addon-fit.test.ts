@@ -139,7 +139,15 @@ describe("the requests of add-ons", () => {
   });
 
   it("fit in all examples", () => {
-    for (const folder of ["examples/fleet", "examples/frr", "examples/home", "examples/platform", "."]) {
+    for (const folder of [
+      "examples/fleet",
+      "examples/frr",
+      "examples/harvester",
+      "examples/home",
+      "examples/sveltos-flux",
+      "examples/platform",
+      ".",
+    ]) {
       const files = readStackFiles(resolve(root, folder));
       for (const stack of Object.keys(files.clusters)) assert.equal(warningsOf(planCluster(stack, files)), "", stack);
     }

@@ -30,12 +30,14 @@ describe("examples/home", () => {
   const patchesFor = clusterPatches({ facts, config, shared, requirements: [] });
   const patchesOf = (node: NodePlan) => patchesFor(node, "installer").map((patch) => parse(patch));
 
-  it("has eight machines, each with its address and install disk", () => {
+  it("has ten machines, each with its address and install disk", () => {
     const disksOf = (node: NodePlan) => patchesOf(node).flatMap(({ machine }) => machine?.install?.disk ?? []);
     assert.deepEqual(facts.nodes.map((node) => [node.name, node.role, ...node.addresses, ...disksOf(node)]).sort(), [
       ["k8s-1", "controlplane", "10.0.60.21", "/dev/nvme1n1"],
+      ["k8s-10", "worker", "10.0.60.30", "/dev/nvme0n1"],
       ["k8s-2", "worker", "10.0.60.22", "/dev/nvme1n1"],
       ["k8s-3", "controlplane", "10.0.60.23", "/dev/nvme1n1"],
+      ["k8s-4", "worker", "10.0.60.24", "/dev/nvme0n1"],
       ["k8s-5", "controlplane", "10.0.60.25", "/dev/nvme1n1"],
       ["k8s-6", "worker", "10.0.60.26", "/dev/nvme0n1"],
       ["k8s-7", "worker", "10.0.60.27", "/dev/nvme1n1"],
@@ -112,7 +114,7 @@ describe("examples/home", () => {
       "siderolabs/intel-ucode",
       "siderolabs/mei",
     ]);
-    assert.equal(installer?.machines.length, 8);
+    assert.equal(installer?.machines.length, 10);
     assert.match(installer?.reference ?? "", /^factory\.talos\.dev\/metal-installer\/[0-9a-f]{64}:v1\.14\.1$/);
   });
 });

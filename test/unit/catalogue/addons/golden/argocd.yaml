@@ -228,5 +228,7 @@ home:
     jsonPointers: [/metadata/annotations/argocd.argoproj.io~1tracking-id]
   objects/0/spec/source/repoURL: https://git.example.net/home/clusters.git
   objects/0/spec/source/path: clusters/home/apps
+  objects/0/spec/syncPolicy/automated/allowEmpty: true
   objects/1/spec/source/repoURL: https://git.example.net/home/clusters.git
   objects/1/spec/source/path: clusters/home/apps
+  objects/1/spec/syncPolicy/automated/allowEmpty: null

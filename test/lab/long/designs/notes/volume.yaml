@@ -1,20 +1,20 @@
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: { name: photos, namespace: photos }
+metadata: { name: notes, namespace: notes }
 spec:
   accessModes: [ReadWriteOnce]
   storageClassName: ceph-block
   resources: { requests: { storage: 100Gi } }
-  dataSourceRef: { apiGroup: volsync.backube, kind: ReplicationDestination, name: photos }
+  dataSourceRef: { apiGroup: volsync.backube, kind: ReplicationDestination, name: notes }
 ---
 apiVersion: volsync.backube/v1alpha1
 kind: ReplicationSource
-metadata: { name: photos, namespace: photos }
+metadata: { name: notes, namespace: notes }
 spec:
-  sourcePVC: photos
+  sourcePVC: notes
   trigger: { schedule: "17 3 * * *" }
   restic:
-    repository: photos-backup
+    repository: notes-backup
     copyMethod: Snapshot
     volumeSnapshotClassName: ceph-block
     pruneIntervalDays: 7
@@ -23,11 +23,11 @@ spec:
 ---
 apiVersion: volsync.backube/v1alpha1
 kind: ReplicationDestination
-metadata: { name: photos, namespace: photos }
+metadata: { name: notes, namespace: notes }
 spec:
   trigger: { manual: once }
   restic:
-    repository: photos-backup
+    repository: notes-backup
     copyMethod: Snapshot
     volumeSnapshotClassName: ceph-block
     storageClassName: ceph-block
