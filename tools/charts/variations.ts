@@ -92,7 +92,10 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     { vault: accountVault },
   ],
   flux: [
-    { repository: { ...repository, path: "clusters/all", branch: "next", takesOver: true }, imageAutomation: true },
+    {
+      repository: { ...repository, path: "clusters/all", appsPath: "apps", branch: "next", takesOver: true },
+      imageAutomation: true,
+    },
   ],
   "harvester-csi": [{ ...one, hostStorageClass: "harvester-fast" }],
   "ingress-nginx": [{ ...one, defaultClass: true }],
