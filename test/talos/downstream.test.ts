@@ -10,7 +10,7 @@
  * These parts are stand-ins:
  * - The management cluster is a real API server whose machine is in the lab. Its charts are empty, and the test reports its
  *   pods and add-ons as ready. The controllers and the loop for machines are processes with their own service accounts.
- * - In place of Git and Argo CD, the test applies the files of `orrery render`.
+ * - The test commits the files of `orrery render` to the lab's repository, and applies them in place of Argo CD.
  * - Orrery itself uses the lab's Proxmox VE. Cluster API uses support/stand-in-proxmox.ts, or real hosts if the variables
  *   of test/services/cluster-api.test.ts are set.
  * - Unless the driver has `canRunCilium`, a bridge on each node replaces Cilium, and the cluster has no DNS, Services or
@@ -98,6 +98,7 @@ describe("a downstream cluster on real Talos", () => {
   async function push(): Promise<void> {
     const repository = join(cluster.site.folder, "gitops");
     await fleet.succeed(`render sol --to ${repository}`);
+    await fleet.commit(repository);
     await cluster.sync(repository);
   }
 

@@ -12,7 +12,9 @@ import type { Description } from "./driver.ts";
 /** The default of `downstream.network.gateway`. */
 export const gateway = "10.10.40.1";
 
-const argocd = { settings: { repository: { url: "https://git.example.net/clusters.git" } } };
+export const repositoryUrl = "https://git.example.net/clusters.git";
+
+const argocd = { settings: { repository: { url: repositoryUrl } } };
 
 const cilium = {
   settings: { gatewayApi: false, hubble: false },

@@ -11,11 +11,12 @@ import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../../config/load.ts";
+import { Repositories } from "../../../lab/git/repositories.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import type { Open } from "../../proxmox/support/client.ts";
-import { gateway, planOf } from "./downstream-site.ts";
+import { gateway, planOf, repositoryUrl } from "./downstream-site.ts";
 import { shellWords } from "./plugins.ts";
 
 const program = join(import.meta.dirname, "../../../fleet/main.ts");
@@ -68,6 +69,16 @@ export class ManagementFleet {
     const result = await this.run(line);
     assert.notEqual(result.code, 0, `${line} has succeeded`);
     return reasonsIn(result);
+  }
+
+  /** Commits a folder to the lab's repository, which `up` and `status` compare with the stack file. */
+  async commit(folder: string): Promise<void> {
+    const repository = new Repositories(`${this.env.ORRERY_LAB_REPOSITORIES}`).create(repositoryUrl);
+    const settings = ["user.name=test", "user.email=test@example.net", "commit.gpgSign=false"];
+    const options = [`--git-dir=${repository}`, `--work-tree=${folder}`, ...settings.flatMap((each) => ["-c", each])];
+    const git = (...args: string[]) => promisify(execFile)("git", [...options, ...args]);
+    await git("add", "--all");
+    await git("commit", "--no-verify", "--allow-empty", "--message=render");
   }
 
   async setSecret(key: string, value: string): Promise<void> {

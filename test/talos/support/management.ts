@@ -1,5 +1,6 @@
 /** The servers of a management cluster: an API server, with Cluster API and Sveltos as processes. */
 import assert from "node:assert/strict";
+import type { ChildProcess } from "node:child_process";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -21,6 +22,16 @@ import { serveProxmox, standInToken } from "./stand-in-proxmox.ts";
 /** The token of Cluster API for Proxmox VE. */
 export const token = process.env.ORRERY_PROXMOX_CLUSTER_API_TOKEN || standInToken;
 
+/** Nothing restarts a controller that has crashed, so a later step would fail without naming the cause. */
+class WatchedServers extends Servers {
+  override start(...args: Parameters<Servers["start"]>): ChildProcess {
+    const child = super.start(...args);
+    return child.on("exit", (code, signal) => {
+      if (!child.killed) console.error(`${child.spawnfile} has ended unexpectedly (${signal ?? code})`);
+    });
+  }
+}
+
 /**
  * Starts the servers, and writes the stack files and the file `kubeconfig` into a folder.
  * @param cleanUp gets functions that delete and stop everything in reverse order, even if the start fails
@@ -28,7 +39,7 @@ export const token = process.env.ORRERY_PROXMOX_CLUSTER_API_TOKEN || standInToke
 export async function startManagement(folder: string, cleanUp: (() => unknown)[]): Promise<void> {
   const target = await (token === standInToken ? serveProxmox() : findTarget());
   const driver = await describeDriver();
-  const servers = new Servers();
+  const servers = new WatchedServers();
   cleanUp.push(() => servers.stop());
   const recorder = new ImageRecorder(target.api.endpoint, token);
   const relay = await openRelay({ ...target, api: recorder }, async () => {});
