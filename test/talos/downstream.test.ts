@@ -227,10 +227,13 @@ describe("a downstream cluster on real Talos", () => {
     await fleet.succeed("up sol");
     assert.deepEqual(await names(), before);
     const list = (kinds: string, output: string) => cluster.management("get", kinds, "--namespace=media", output);
-    const objects = await list("proxmoxmachines,talosconfigs,ipaddressclaims", "--output=name");
-    // The status of a TalosConfig contains keys.
-    const details = await list("proxmoxmachines,ipaddressclaims,ipaddresses.ipam.cluster.x-k8s.io", "--output=yaml");
-    assert.equal(objects.trim().split("\n").length, 3 * before.length, `${objects}\n${details}`);
+    // In the pools of the Proxmox provider, a deleted claim keeps its address for a minute: `addressReuseGracePeriodSeconds`.
+    await within(90, async () => {
+      const objects = await list("proxmoxmachines,talosconfigs,ipaddressclaims", "--output=name");
+      // The status of a TalosConfig contains keys.
+      const details = await list("proxmoxmachines,ipaddressclaims,ipaddresses.ipam.cluster.x-k8s.io", "--output=yaml");
+      assert.equal(objects.trim().split("\n").length, 3 * before.length, `${objects}\n${details}`);
+    });
   });
 
   it("holds back the workers of an upgrade by Git until `up` has replaced the control plane", async () => {
