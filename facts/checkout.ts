@@ -15,6 +15,8 @@ export interface Commit {
 export interface SiteCommit extends Commit {
   /** Newest commit that it shares with the default branch. @default the clone has no default branch */
   base?: string;
+  /** Files that its branch has changed since `base`, and a hash of their content. @default none, or too many */
+  changes?: { files: string[]; hash: string };
   /** Whether tracked files of the site had changes that were not committed. */
   isDirty: boolean;
 }

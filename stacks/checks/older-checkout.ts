@@ -2,10 +2,17 @@
 import { readFileSync } from "node:fs";
 import semver from "semver";
 import { printable } from "../../config/printable.ts";
-import { type Checkout, describeCommit, rollBackTargets, rollBackVariable, shortId } from "../../facts/checkout.ts";
+import {
+  type Checkout,
+  describeCommit,
+  rollBackTargets,
+  rollBackVariable,
+  type SiteCommit,
+  shortId,
+} from "../../facts/checkout.ts";
 import { decided } from "../../facts/guards.ts";
 import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
-import { GitHistory } from "../read/git-history.ts";
+import { GitHistory, type Inclusion } from "../read/git-history.ts";
 
 export const ownVersion: string = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
@@ -59,12 +66,31 @@ export async function compareCheckout(
       )
     : allowed;
 
-  const doubt = head
-    ? "which is not in the history of this checkout; unless a squashed commit has its changes, a deployment undoes them"
-    : "but Git finds no commit of the site in this folder, so Orrery cannot tell whether these files are older";
+  const gitProblem = !head && stored?.commit ? await history.problem() : undefined;
+  // Without the stored commit, no older checkout would be refused afterwards.
+  const commit = gitProblem && stored?.commit ? { ...stored.commit, isDirty: true } : head;
+  const doubt = stored?.commit && !isBehind && doubtAbout(stored.commit, head, inclusion, gitProblem);
   return {
-    own: { version: ownVersion, ...(head && { commit: head }) },
+    own: { version: ownVersion, ...(commit && { commit }) },
     verdicts: [decided("older-commit", ofCommit), decided("older-orrery", ofVersion)],
-    warnings: origin && inclusion !== "yes" && !isBehind ? [`${origin}, ${doubt}`] : [],
+    warnings: doubt ? [`${origin}, ${printable(doubt)}`] : [],
   };
+}
+
+/** Returns why a checkout that is not refused can still undo deployed work. */
+function doubtAbout(
+  deployed: SiteCommit,
+  head?: SiteCommit,
+  inclusion?: Inclusion,
+  gitProblem?: string,
+): string | undefined {
+  const unknown = "so Orrery cannot tell whether these files are older";
+  if (gitProblem) return `but Git cannot read this repository, ${unknown}: ${gitProblem}`;
+  if (!head) return `but Git finds no commit of the site in this folder, ${unknown}`;
+  if (inclusion !== "yes")
+    return "which is not in the history of this checkout; unless a squashed commit has its changes, a deployment undoes them";
+  const lacksChanges = deployed.isDirty && !head.isDirty && head.tree === deployed.tree;
+  return lacksChanges
+    ? "with uncommitted changes that this checkout does not have; a deployment undoes them"
+    : undefined;
 }

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type Checkout, rollBackVariable, storedCheckout } from "../../facts/checkout.ts";
+import { type Checkout, describeCheckout, rollBackVariable, storedCheckout } from "../../facts/checkout.ts";
 import { reasonsIn } from "../../facts/guards.ts";
 import { afterUp } from "../../operations/hooks/after-up.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
@@ -31,7 +31,7 @@ export async function guardCheckout(
   for (const verdict of verdicts) verdictLog()(verdict);
   for (const warning of warnings) hookLog("warn")(warning);
   // A commit can change no resource, but the files that Argo CD or Flux read.
-  const isSame = own.version === stored?.version && own.commit?.id === stored.commit?.id;
+  const isSame = stored !== undefined && describeCheckout(own) === describeCheckout(stored);
   if (!isSame || process.env[rollBackVariable]) sendReport({ kind: "outdated-records" });
   return afterUp(own);
 }

@@ -1,6 +1,10 @@
 /** Reads the Git history of a site. It never contacts a remote, and changes nothing in the repository. */
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import type { Commit, SiteCommit } from "../../facts/checkout.ts";
-import { run } from "../../machines/tools/run-tool.ts";
+import { messageOf } from "../../facts/message.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import { run, type ToolResult } from "../../machines/tools/run-tool.ts";
 
 /** `perhaps`: the commit was on a branch that can have been squashed since. */
 export type Inclusion = "yes" | "perhaps" | "no";
@@ -9,6 +13,9 @@ const defaultBranches = [
   ...["HEAD", "main", "master"].map((name) => `refs/remotes/origin/${name}`),
   ...["main", "master"].map((name) => `refs/heads/${name}`),
 ];
+
+/** Limits the size of the state. */
+const mostFiles = 100;
 
 export class GitHistory {
   private readonly folder: string;
@@ -20,14 +27,23 @@ export class GitHistory {
   /** Returns undefined without Git, and for a site that only lies inside another repository, such as a home folder. */
   async head(): Promise<SiteCommit | undefined> {
     if (!(await this.git("ls-files", "--", "Pulumi*.yaml"))) return undefined;
-    const [[commit], branches, changes] = await Promise.all([
+    const [[commit], branches, uncommitted] = await Promise.all([
       this.log("-1", "HEAD"),
       this.git("for-each-ref", "--format=%(objectname)", ...defaultBranches),
       // `up` itself writes to `vendor`.
       this.git("status", "--porcelain", "--untracked-files=no", "--", ".", ":!vendor"),
     ]);
     const base = branches && (await this.git("merge-base", "HEAD", ...branches.split("\n")));
-    return commit && { ...commit, ...(base ? { base } : {}), isDirty: Boolean(changes) };
+    if (!commit) return undefined;
+    const changes = base && base !== commit.id ? await this.changesBetween(base, commit.id) : undefined;
+    return { ...commit, ...(base ? { base } : {}), ...(changes && { changes }), isDirty: Boolean(uncommitted) };
+  }
+
+  /** Returns why Git cannot read the repository, such as another owner; undefined if it can, or if there is none. */
+  async problem(): Promise<string | undefined> {
+    if (!isInRepository(resolve(this.folder))) return undefined;
+    const { code, stderr } = await this.call("rev-parse", "--git-dir");
+    return code === 0 ? undefined : stderr.trim().replace(/\s+/g, " ");
   }
 
   /** Returns whether `head` has the work of a commit, which this clone may never have fetched. */
@@ -37,13 +53,36 @@ export class GitHistory {
     const later = await this.log(`--since=${wanted.committedAt}`, head.id);
     if (later.some((commit) => isRewritten(wanted, commit)) || (await this.beginsAfter(head, wanted))) return "yes";
     if (wanted.base === wanted.id || (wanted.base && !(await this.canInclude(head, wanted.base)))) return "no";
+    if (wanted.changes) {
+      const { files, hash } = wanted.changes;
+      const paths = files.map((file) => `:(top,literal)${file}`);
+      const candidates = await this.git("rev-list", `--since=${wanted.committedAt}`, head.id, "--", ...paths);
+      // A squashed commit would have changed these files.
+      if (!candidates) return "no";
+      for (const id of candidates.split("\n")) if ((await this.hashOf(id, files)) === hash) return "yes";
+    }
+    // The branch was merged without squashing, and this clone has only fetched it.
+    if (await this.git("for-each-ref", `--contains=${wanted.id}`, ...defaultBranches)) return "no";
     const hasMerge = later.some(({ id }) => id === (head.base ?? head.id) && id !== wanted.base);
     return hasMerge ? "perhaps" : "no";
   }
 
+  private async changesBetween(base: string, id: string): Promise<SiteCommit["changes"]> {
+    const files = (await this.git("diff-tree", "-r", "-z", "--name-only", base, id, "--", ":/"))?.match(/[^\0]+/g);
+    if (!files || files.length > mostFiles) return undefined;
+    const hash = await this.hashOf(id, files);
+    return hash ? { files, hash } : undefined;
+  }
+
+  private async hashOf(id: string, files: string[]): Promise<string | undefined> {
+    const entries = await this.git("--literal-pathspecs", "ls-tree", "-z", "--full-tree", id, "--", ...files);
+    return entries === undefined ? undefined : sha256(entries);
+  }
+
   /** In a shallow clone and in a new repository, only the dates can be compared. */
   private async beginsAfter(head: Commit, { committedAt }: Commit): Promise<boolean> {
-    const [first] = await this.log("--max-parents=0", head.id);
+    // A merged repository, such as a subtree, has a first commit of its own.
+    const [first] = await this.log("--first-parent", "--max-parents=0", head.id);
     if (!first) return false;
     return first.committedAt === committedAt ? this.isShallow() : first.committedAt > committedAt;
   }
@@ -72,11 +111,19 @@ export class GitHistory {
 
   /** Returns undefined if Git fails or is not installed. */
   private async git(...args: string[]): Promise<string | undefined> {
+    const { code, stdout } = await this.call(...args);
+    return code === 0 ? stdout.trim() : undefined;
+  }
+
+  private call(...args: string[]): Promise<ToolResult> {
     // A partial clone would fetch a commit that it lacks.
     const options = ["-C", this.folder, "--no-optional-locks", "-c", "protocol.allow=never"];
-    const result = await run("git", [...options, ...args]).catch(() => undefined);
-    return result?.code === 0 ? result.stdout.trim() : undefined;
+    return run("git", [...options, ...args]).catch((error) => ({ code: -1, stdout: "", stderr: messageOf(error) }));
   }
+}
+
+function isInRepository(folder: string): boolean {
+  return existsSync(join(folder, ".git")) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
 }
 
 /** Returns whether a commit is the result of squashing, rebasing or amending the original. */

@@ -94,11 +94,71 @@ describe("a checkout, compared with the deployed one", () => {
       if (hasMoved) commit(site, "other");
       for (const line of ["merge --squash topic", "commit -m squashed", "branch -D topic"]) git(site, line);
       commit(site);
-      assert.equal(await result(clone("runner")), hasMoved ? "warned" : "allowed");
+      assert.equal(await result(clone("runner")), "allowed");
       commit(stale, "other");
       assert.equal(await result(stale), "refused");
     });
   }
+
+  describe("after a branch of a site in a subfolder was deployed", () => {
+    let inner: string;
+    beforeEach(async () => {
+      inner = join(site, "infra [ä]");
+      mkdirSync(inner);
+      commit(inner);
+      git(stale, "pull");
+      git(site, "checkout -b topic");
+      commit(inner);
+      commit(inner);
+      await deploy(inner);
+      git(site, "checkout main");
+    });
+
+    it("is refused with unrelated commits, and warned if one can be the squashed branch", async () => {
+      commit(inner, "rendered");
+      assert.equal(await result(inner), "refused");
+      commit(inner);
+      assert.equal(await result(inner), "warned");
+    });
+
+    it("is refused if it has only fetched the merge", async () => {
+      git(site, "merge topic");
+      commit(inner.replace(site, stale));
+      git(stale, "fetch");
+      assert.equal(await result(inner.replace(site, stale)), "refused");
+    });
+
+    it("can squash it into another branch than the default", async () => {
+      git(site, "checkout -b develop");
+      commit(inner, "other");
+      for (const line of ["merge --squash topic", "commit --allow-empty-message --message="]) git(site, line);
+      assert.equal(await result(inner), "allowed");
+    });
+
+    it("can be the detached merge commit of its pull request", async () => {
+      commit(inner, "other");
+      for (const line of ["checkout --detach", "merge --no-edit topic"]) git(site, line);
+      assert.equal(await result(inner), "allowed");
+      await deploy(inner);
+      for (const line of ["checkout main", "merge --no-edit topic"]) git(site, line);
+      assert.equal(await result(inner), "allowed");
+    });
+  });
+
+  it("is refused after it has merged a younger repository", async () => {
+    git(stale, "switch --orphan subtree");
+    commit(stale, "other");
+    for (const line of ["switch main", "merge --no-edit --allow-unrelated-histories subtree"]) git(stale, line);
+    assert.equal(await result(stale), "refused");
+  });
+
+  it("keeps the deployed commit and names the cause if Git cannot read the repository", async () => {
+    appendFileSync(join(site, ".git/config"), "[broken");
+    const { own, warnings } = await compareCheckout("x", site, stored);
+    assert.match(warnings.join(), /Git cannot read this repository.*config/);
+    stored = own;
+    assert.equal(await result(stale), "refused");
+  });
 
   it("compares dates in a shallow clone", async () => {
     commit(site);
@@ -140,6 +200,8 @@ describe("a checkout, compared with the deployed one", () => {
     appendFileSync(join(site, "Pulumi.x.yaml"), "# more\n");
     await deploy(site);
     assert.match(describeCheckout(stored), /, commit \w{8} \("change", Test, 2026-.*\) with uncommitted changes$/);
+    git(stale, "pull");
+    assert.deepEqual([await result(site), await result(stale)], ["allowed", "warned"]);
   });
 
   it("stores the settings of guards so that Orrery 1.3 stops, unless the user returns to it", () => {
