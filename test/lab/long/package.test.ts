@@ -54,6 +54,8 @@ describe("the installed package", function () {
     before(() => {
       const readme = readFileSync(join(projectFolder, "README.md"), "utf8");
       const [lines] = /^mkdir -p ~\/clusters[^`]*npm install .*/m.exec(readme);
+      // By default, npm installs into the nearest folder with this file, which can be the home folder.
+      writeFileSync(join(root, "package.json"), "{}");
       // `npm ci` would delete the packages with which this test runs.
       const script = lines.replace("npm ci && ", "").replaceAll("~", root).replace("npm install", '"$@"');
       run(projectFolder, [
@@ -64,6 +66,7 @@ describe("the installed package", function () {
         ...npmLine(root, ["install", `@pulumi/pulumi@${pinnedPulumi()}`]),
       ]);
       rmSync(join(projectFolder, "dist"), { recursive: true });
+      rmSync(join(root, "package.json"));
       // A colleague has the site at another path.
       folder = site("home lab");
       renameSync(site("clusters"), folder);
