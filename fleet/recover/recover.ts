@@ -65,8 +65,6 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
     const opened = await openRecoveryFile(engine, source);
     const file = isRehearsal() ? forRehearsal(opened, request.clusters) : opened;
-    for (const [name, { state }] of Object.entries(file.stacks))
-      await requireCurrent({ name, engine, opened: state }, true);
     const saveCredentials = useCredentials(engine, file);
     return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
   });
@@ -139,6 +137,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
   const states = saved.map(([stack, { state }]) => ({ stack, action: stateStep(state, own[stack]) }));
   const written = writtenStates({ states });
   const stateOf = (name: string) => (written.includes(name) ? file.stacks[name]?.state : own[name]) ?? {};
+  for (const [name] of saved) await requireCurrent({ name, engine, opened: stateOf(name) }, true);
 
   const warnings = saved.flatMap(([name, { stackFile }]) => fileWarning(project, name, stackFile) ?? []);
   // The secrets of the lab are never in the stack files.
@@ -175,6 +174,9 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
       warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
     }
   }
+  // New keys for a running cluster follow no loss, and begin with an `up` of the stack `shared`.
+  for (const name of clusters.flatMap(({ cluster, newKeys }) => (newKeys === "verify" ? [sharedStack, cluster] : [])))
+    await requireCurrent({ name, engine, opened: stateOf(name) });
   const current = states.flatMap(({ stack, action }) => (action === "current" ? stack : []));
   if (isRehearsal()) {
     const unchanged = [...written, ...current];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Decrypter } from "age-encryption";
 import { planLines, type Recovery, resultLines } from "../../../fleet/recover/outcome.ts";
@@ -7,6 +7,7 @@ import { recover } from "../../../fleet/recover/recover.ts";
 import type { RecoverRequest } from "../../../fleet/recover/session.ts";
 import { timestamp } from "../../../lab/world/clock.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { git } from "../../support/dated-git.ts";
 import { byHand } from "../support/by-hand.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { deployShop, readShop, writeShop } from "../support/shop-site.ts";
@@ -42,6 +43,25 @@ describe("recover --new-keys", function () {
     first = await outputs();
   });
   after(() => site.remove());
+
+  it("does not deploy an older checkout, unless it only recovers", async () => {
+    for (const line of [
+      "init",
+      "add Pulumi.shared.yaml",
+      "commit -m first",
+      "add Pulumi.luna.yaml",
+      "commit -m second",
+    ])
+      git(site.folder, line);
+    try {
+      await site.succeed("up shared");
+      git(site.folder, "reset HEAD~1");
+      await assert.rejects(run({ discard }), /stack shared was deployed from .* behind it/);
+      assert.ok((await run({ newKeys: false })).ok);
+    } finally {
+      rmSync(join(site.folder, ".git"), { recursive: true });
+    }
+  });
 
   it("deletes nothing while data has no backup, or its backup fails", async () => {
     const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "cache", namespace: "shop" } };

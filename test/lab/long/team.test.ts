@@ -43,7 +43,7 @@ describe("a site that a team deploys from Git", () => {
     try {
       assert.match((await run("up luna --only")).refusals.join(), behind);
       assert.match((await run("destroy luna")).failure.causes[0].message, behind);
-      for (const command of ["reboot luna lunacp01", "defragment luna"])
+      for (const command of ["reboot luna lunacp01", "defragment luna", "rotate luna --talos --yes"])
         assert.match((await runCommand(site, 1, ...command.split(" "))).error, behind);
       assert.equal(cores(), 6);
     } finally {
@@ -103,7 +103,7 @@ describe("a site that a team deploys from Git", () => {
       const { stdout } = await stack.preview({ ...options, plan, expectNoChanges: true, diff: true });
       assert.doesNotMatch(stdout, /checkout/);
       inGit("commit --allow-empty -m merge");
-      await stack.up({ ...options, plan });
+      await stack.up({ ...options, plan, expectNoChanges: true });
     });
     assert.deepEqual(errors, []);
   });
