@@ -130,6 +130,9 @@ describe("examples/sveltos-flux, deployed by commits", function () {
     await site.merge();
     await site.wait("hub", 130, 1200);
     assert.deepEqual([vms("blog"), vms("shop")], [0, 3]);
+    // Flux keeps the namespace, whose credentials delete the machines. The manual tells the user to delete it.
+    await site.kubectl("hub", "delete namespaces blog --wait=false");
+    await site.wait("hub", 130);
     assert.deepEqual(
       Object.keys(site.cluster().objects).filter((key) => key.includes("blog")),
       [],
