@@ -113,8 +113,8 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     ORRERY_LAB: await tools.listen(folder),
     ORRERY_LAB_REPOSITORIES: join(folder, "repositories"),
     ORRERY_LAB_BUCKETS: buckets.url,
-    // Controllers of a real cluster need real time.
-    ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5" }),
+    // Timeouts count polls, and real controllers need real time: Flux retries after a minute.
+    ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "2000" : "5" }),
     PATH: [kubeconfig && realKubectl(folder), toolsFolder, process.env.PATH].filter(Boolean).join(delimiter),
     ORRERY_PROXMOX_MIRROR: rest.url,
     PROXMOX_VE_API_TOKEN: proxmox.apiToken,
