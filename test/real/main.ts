@@ -11,6 +11,8 @@
  * the output of all commands. Continue with `--site` and `--grep`, or create a new cluster before the next run.
  * Without the Internet, put the charts' archives and the Gateway API's `standard-install.yaml` into the folder
  * `ORRERY_TEST_SOURCES`.
+ *
+ * With `--gitops`, the test needs no cluster, but the programs that gitops.test.ts lists.
  */
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -19,16 +21,20 @@ import Mocha from "mocha";
 import { findHelm } from "../../machines/tools/helm.ts";
 
 const usage = `usage: npm run test:real -- --kubeconfig <file> [options]
+       npm run test:real -- --gitops [--previous <tarball of 1.3>] [--grep <pattern>]
   --previous <tarball>  starts with this release, and tests the update from it
   --site <folder>       keeps the site there, or continues with it
   --grep <pattern>      only runs the tests with such a title
-  --catalogue           deploys all add-ons and the examples instead`;
+  --catalogue           deploys all add-ons and the examples instead
+  --gitops              tests commits with Argo CD and Flux instead, and starts its own control planes`;
 
 const text = { type: "string" } as const;
-const { kubeconfig, previous, site, grep, catalogue } = parseArgs({
-  options: { kubeconfig: text, previous: text, site: text, grep: text, catalogue: { type: "boolean" } },
+const flag = { type: "boolean" } as const;
+const { kubeconfig, previous, site, grep, catalogue, gitops } = parseArgs({
+  options: { kubeconfig: text, previous: text, site: text, grep: text, catalogue: flag, gitops: flag },
 }).values;
-const { program, reason } = kubeconfig === undefined ? { program: undefined, reason: usage } : await findHelm();
+const { program, reason } =
+  kubeconfig === undefined && !gitops ? { program: undefined, reason: usage } : await findHelm();
 if (program === undefined) {
   console.error(reason);
   process.exit(2);
@@ -41,6 +47,7 @@ if (process.env.ORRERY_TEST_SITE) mkdirSync(process.env.ORRERY_TEST_SITE, { recu
 
 // Each test continues with the cluster of the previous one.
 const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
-mocha.addFile(join(import.meta.dirname, catalogue ? "catalogue.test.ts" : "charts.test.ts"));
+const withCluster = catalogue ? "catalogue.test.ts" : "charts.test.ts";
+mocha.addFile(join(import.meta.dirname, gitops ? "gitops.test.ts" : withCluster));
 await mocha.loadFilesAsync();
 mocha.run((failures) => process.exit(failures > 0 ? 1 : 0));

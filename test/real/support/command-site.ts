@@ -52,8 +52,8 @@ export class CommandSite extends TestSite {
     });
   }
 
-  /** Starts the stand-ins for kubelets and controllers. */
-  async start(): Promise<void> {
+  /** Starts the stand-ins for kubelets and controllers, except for those of some API groups. */
+  async start(realGroups: string[] = []): Promise<void> {
     await refuseUsedCluster(this.api);
     const { facts, addons } = planOf(this, "luna");
     const definitions = addons
@@ -61,7 +61,7 @@ export class CommandSite extends TestSite {
       .filter(({ apiVersion }) => apiVersion.startsWith("cilium.io/"))
       .map(({ apiVersion, kind }) => definitionOf(apiVersion, kind, "Cluster"));
     this.controllers = new Controllers(this.api, definitions);
-    await this.controllers.start(facts, () => apiServersOf(this));
+    await this.controllers.start(facts, () => apiServersOf(this), realGroups);
   }
 
   async stop(): Promise<void> {
@@ -107,7 +107,13 @@ export class CommandSite extends TestSite {
     await this.program(process.execPath, args, { env: { TMPDIR: join(folder, "tmp") } });
   }
 
-  /** Runs the real `kubectl` or `helm`, as a user does by hand. */
+  /** Runs a command of the release that {@link upWith} has installed. It cannot reach the cluster. */
+  previous(line: string): Promise<Output> {
+    const main = join(this.folder, "previous/node_modules/orrery/dist/fleet/main.js");
+    return this.program(process.execPath, [main, ...line.split(" "), "--folder", this.folder], {});
+  }
+
+  /** Runs the real `kubectl`, `helm` or `git`, as a user does by hand. */
   async tool(line: string, input = "", code = 0): Promise<string> {
     const [name = "", ...args] = line.split(" ");
     const program = name === "helm" ? (process.env.ORRERY_HELM ?? name) : name;

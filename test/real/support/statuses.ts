@@ -23,6 +23,8 @@ export const statuses: Readonly<Record<string, (object: ApiObject) => Status>> =
     health: { status: "Healthy" },
     sync: { status: "Synced", comparedTo: { source: spec.source, destination: spec.destination } },
   }),
+  "/apis/cert-manager.io/v1/certificates": installed,
+  "/apis/cert-manager.io/v1/clusterissuers": installed,
   "/apis/cluster.x-k8s.io/v1beta2/machinedeployments": (object) => ({
     observedGeneration: object.metadata.generation,
     conditions: [condition(object, "Available"), condition(object, "RollingOut", "False")],

@@ -1,0 +1,30 @@
+import { readFileSync } from "node:fs";
+import { stringify } from "yaml";
+import type { Servers } from "../../services/servers.ts";
+
+/** Starts a Kubernetes control plane without nodes. Returns the path of a kubeconfig in the format of Talos. */
+export async function startControlPlane(servers: Servers): Promise<string> {
+  const name = "orrery";
+  const { certificate, key } = servers.certificate(name);
+  await servers.startKubernetes([`--client-ca-file=${certificate}`]);
+  servers.kubectl(`create clusterrolebinding ${name} --clusterrole cluster-admin --user ${name}`);
+  const flags = [`--kubeconfig=${servers.env.KUBECONFIG}`, "--leader-elect=false", "--secure-port=0"];
+  servers.start(["kube-scheduler", ...flags]);
+  // On a busy machine, the simulated kubelets report late.
+  servers.start(["kube-controller-manager", ...flags, "--node-monitor-grace-period=1h"]);
+  // Talos installs its own DNS.
+  servers.kubectl("create deployment coredns --image coredns --namespace kube-system");
+  servers.kubectl("expose deployment coredns --name kube-dns --port 53 --namespace kube-system");
+  const encoded = (path: string): string => readFileSync(path, "base64");
+  const cluster = { server: servers.endpoint, "certificate-authority-data": encoded(servers.authority) };
+  const user = { "client-certificate-data": encoded(certificate), "client-key-data": encoded(key) };
+  const config = {
+    apiVersion: "v1",
+    kind: "Config",
+    clusters: [{ name, cluster }],
+    users: [{ name, user }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    "current-context": name,
+  };
+  return servers.file("kubeconfig", stringify(config));
+}
