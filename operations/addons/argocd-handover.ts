@@ -81,7 +81,10 @@ export async function narrowApplication(
     };
 
     await patch({ spec: { syncPolicy: { automated: { prune: false } } } });
-    await repeat(async (application) => (application.operation?.sync?.prune ? endSync(application, patch) : []));
+    await repeat(async (application) => {
+      if (application.operation?.sync?.prune) return endSync(application, patch);
+      return isNarrow(application.spec?.source) ? [] : objectsOfEmptyFolder(application, kubectl);
+    });
     await patch({ spec: { source } });
     // A sync with the old source would take the objects back.
     await repeat(async (application) =>
@@ -98,6 +101,31 @@ async function hasLeftObjects(name: string, kubectl: Kubectl): Promise<boolean> 
     if (objects.some(({ metadata }) => metadata.annotations?.[trackingId]?.startsWith(`${name}:`))) return true;
   }
   return false;
+}
+
+/** Argo CD prunes nothing if a folder has no manifests left. After the move, it would delete those objects. */
+async function objectsOfEmptyFolder(application: Application, kubectl: Kubectl): Promise<string[]> {
+  const { sync, resources = [] } = application.status ?? {};
+  if (sync?.status !== "OutOfSync" || !resources.every(({ requiresPruning }) => requiresPruning)) return [];
+  const names = (await prunedObjects(application, kubectl)).map(({ object }) => `${object.kind} ${placeOf(object)}`);
+  if (names.length === 0) return [];
+  return [`its folder in Git is empty, so these objects must get their files back or be deleted: ${names.join(", ")}`];
+}
+
+/** Returns the objects that an Application would prune, each with its arguments for kubectl. */
+async function prunedObjects(
+  { status }: Application,
+  kubectl: Kubectl,
+): Promise<{ object: KubernetesObject; place: string[] }[]> {
+  const found = [];
+  // The finished jobs of the user's hooks have the same flag, but are never pruned.
+  const extra = (status?.resources ?? []).filter(({ requiresPruning, hook }) => requiresPruning && !hook);
+  for (const { group, kind, name, namespace } of extra) {
+    const place = [group ? `${kind}.${group}` : kind, name, ...(namespace ? ["--namespace", namespace] : [])];
+    const object = await readObject<KubernetesObject>(kubectl, ...place);
+    if (object && !isPruneDisabled("argocd", object)) found.push({ object, place });
+  }
+  return found;
 }
 
 /** Terminates a sync, because it may retry without a limit. A running hook, such as a database migration, can finish. */
@@ -120,8 +148,9 @@ async function endSync(
  * Changes the tracking IDs of the objects that an Application would prune. The successor's own sync does the same, but
  * stops at the first wave that is not healthy.
  */
-async function handOver({ metadata, status }: Application, successor: string, kubectl: Kubectl): Promise<string[]> {
-  const { sync, conditions = [], resources = [] } = status ?? {};
+async function handOver(application: Application, successor: string, kubectl: Kubectl): Promise<string[]> {
+  const { metadata, status } = application;
+  const { sync, conditions = [] } = status ?? {};
   const errors = conditions.flatMap(({ type, message }) => (type.endsWith("Error") ? message : []));
   const unknown = [`Argo CD cannot compare it with Git: ${errors.join("; ")}`];
   const isCompared = sync?.status === "Synced" || sync?.status === "OutOfSync";
@@ -130,14 +159,9 @@ async function handOver({ metadata, status }: Application, successor: string, ku
     errors.length > 0 && errors.every((text) => /^Failed (to load target state|last sync)/.test(text));
   if (!isCompared && !lacksOnlyGit) return unknown;
   const left: string[] = [];
-  // The finished jobs of the user's hooks have the same flag, but are never pruned.
-  const extra = resources.filter(({ requiresPruning, hook }) => requiresPruning && !hook);
-  for (const { group, kind, name, namespace } of extra) {
-    const place = [group ? `${kind}.${group}` : kind, name, ...(namespace ? ["--namespace", namespace] : [])];
-    const object = await readObject<KubernetesObject>(kubectl, ...place);
-    if (!object || isPruneDisabled("argocd", object)) continue;
+  for (const { object, place } of await prunedObjects(application, kubectl)) {
     if (!isCompared) return unknown;
-    left.push(`it still tracks the ${kind} ${placeOf(object)}`);
+    left.push(`it still tracks the ${object.kind} ${placeOf(object)}`);
     const [owner, ...identity] = object.metadata.annotations?.[trackingId]?.split(":") ?? [];
     if (owner !== metadata.name) continue;
     await kubectl(

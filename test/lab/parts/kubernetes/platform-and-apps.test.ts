@@ -165,6 +165,21 @@ describe("the platform and the user's applications in one repository", () => {
       await finish();
     });
 
+    it("are not separated while only an empty folder keeps Argo CD from pruning", async () => {
+      const files = {
+        ...repositoryPart(facts, plan("argocd").addons).files,
+        [`${folders.argocd}/notes.yaml`]: manifestText([notes]),
+      };
+      const live = rig.api.live(apps);
+      rig.apply(mergeValues(live, { spec: { syncPolicy: { automated: { allowEmpty: false } } } }));
+      const deleted = Object.fromEntries(Object.keys(files).map((path) => [path, undefined]));
+      repository.push({ ...deleted, [`${folders.argocd}/README.md`]: "Empty" });
+      await rig.pass(180);
+      await assert.rejects(narrow(), /its folder in Git is empty.*ExternalSecret default\/notes/s);
+      repository.push(files);
+      await finish();
+    });
+
     it("leave the jobs of hooks with the user's Application", async () => {
       const job = JSON.stringify({ group: "batch", kind: "Job", name: "migrate", hook: true, requiresPruning: true });
       kubectl.respond = (...command) => respond(...command).replace('"resources":[', `$&${job},`);
