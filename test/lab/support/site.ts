@@ -65,7 +65,7 @@ export class TestSite {
   static onBareMetal(): TestSite {
     const site = new TestSite(["shared", "home"], "home").withoutBackups();
     site.edit("home", (config) => delete config.delivery);
-    site.edit("shared", (config) => delete config.releases.stable.charts);
+    site.edit("shared", (config) => delete (config.releases as { stable: { charts?: object } }).stable.charts);
     return site;
   }
 
