@@ -1,15 +1,24 @@
 /**
- * Checks `PlatformService` of a downstream cluster against the definitions of Crossplane and provider-helm. No controller
- * runs: the lab's Go program evaluates the templates of Sveltos and of the composition. Needs etcd, kube-apiserver and kubectl.
+ * Runs provider-helm with the account, the configuration and the releases of `PlatformService` in a downstream cluster.
+ * Crossplane only has its definitions: the lab's Go program evaluates the templates of Sveltos and of the composition.
+ * Needs etcd, kube-apiserver, kubectl, helm, provider-helm, socat, ip, and user namespaces.
+ * Not proved: the provider's package, and the real charts of applications.
  */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
 import type { Yaml } from "../../lab/talos/interface.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { plan } from "../unit/stacks/plan/downstream/tenant-plan.ts";
-import { objectOf } from "./example.ts";
+import { applyAll, objectOf } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { define } from "./support/controllers.ts";
+import { Pod } from "./support/pod.ts";
+import { PodNetwork } from "./support/private-network.ts";
+import { sourceOf } from "./support/sources.ts";
+import { serveFiles } from "./support/sveltos.ts";
+import { get } from "./support/tenants.ts";
 
 const definitions = {
   "crossplane/crossplane/v2.3.4/cluster/crds/apiextensions.crossplane.io": [
@@ -17,7 +26,6 @@ const definitions = {
     "compositions",
   ],
   "crossplane/crossplane/v2.3.4/cluster/crds/pkg.crossplane.io": ["providers", "deploymentruntimeconfigs"],
-  "crossplane-contrib/provider-helm/v1.4.0/package/crds/helm.m.crossplane.io": ["releases", "clusterproviderconfigs"],
 };
 
 function rendered(template: string, data: object): Yaml[] {
@@ -46,6 +54,9 @@ describe("PlatformService inside a downstream cluster", () => {
     for (const [path, plurals] of Object.entries(definitions)) {
       for (const plural of plurals) await define(servers, `https://raw.githubusercontent.com/${path}_${plural}.yaml`);
     }
+    const source = await sourceOf(servers, "crossplane-contrib/provider-helm", "v1.4.0");
+    servers.run(["kubectl", "create", "--validate=false", "-f", join(source, "package/crds")]);
+    await eventually(() => servers.kubectl("get clusterproviderconfigs"));
     const { platform } = plan({ domain: "example.net" });
     const data = objectOf(platform, "ConfigMap", "downstream-crossplane-helm-objects").data as Yaml;
     const objects = rendered(data["objects.yaml"], { Cluster: { metadata: { name: "lab" }, spec: {} } });
@@ -69,7 +80,7 @@ describe("PlatformService inside a downstream cluster", () => {
   it("becomes a release with the same chart and values, which cannot move", () => {
     const spec = { chart, namespace: "no", values: { text: "{{ .Release.Name }}\n---\n", size: 10_000_000 } };
     const [release, ...others] = releases("shop", spec);
-    assert.deepEqual([release?.spec.forProvider, others], [{ ...spec, wait: false }, []]);
+    assert.deepEqual([release?.spec.forProvider, others], [{ ...spec, wait: false, ssaForceConflicts: true }, []]);
     assert.equal(release?.metadata.annotations["crossplane.io/external-name"], "shop");
     releases("shop", { ...spec, values: {} });
     assert.throws(() => releases("shop", { ...spec, namespace: "other" }), /namespace cannot change/);
@@ -91,5 +102,133 @@ describe("PlatformService inside a downstream cluster", () => {
     const text = JSON.stringify(zitadel(operatorIs("deployed"))[1]);
     for (const part of ["auth.lab.example.net", "{{ randAlphaNum"]) assert.ok(text.includes(part), part);
     assert.equal(zitadel({ ...operatorIs("failed"), chart: {} }).length, 2);
+  });
+
+  it("keeps the provider's long interval for a failed release and for a range of versions", () => {
+    const interval = (state: string, version: string): string | undefined => {
+      const observed = { chart: { resource: { status: { atProvider: { state, version } } } } };
+      return releases("shop", { chart, namespace: "no" }, observed)[0]?.metadata.annotations[
+        "crossplane.io/poll-interval"
+      ];
+    };
+    assert.equal(interval("deployed", chart.version), "30s");
+    assert.equal(interval("failed", chart.version), undefined);
+    assert.equal(interval("deployed", `${chart.version}.3`), undefined);
+  });
+
+  describe("with provider-helm", () => {
+    const type = "releases.helm.m.crossplane.io";
+    const shopTemplate = `apiVersion: v1
+kind: ConfigMap
+metadata: { name: shop }
+data:
+  {{ .Values.key | default "values" }}: {{ toJson .Values | quote }}
+  version: {{ .Chart.Version }}`;
+    let network: PodNetwork;
+    let repository: { folder: string; address: string };
+
+    function publish({ name, version }: Yaml, text: string): void {
+      const folder = join(servers.folder, name);
+      writeAtomically(join(folder, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name, version }));
+      writeAtomically(join(folder, "templates/objects.yaml"), text);
+      servers.run(["helm", "package", folder, "--destination", repository.folder]);
+      servers.run(["helm", "repo", "index", repository.folder]);
+    }
+
+    /** Composes the service with the current status of its release, as Crossplane does after each change of either. */
+    function shop(version: string, values: object): void {
+      const [resource] = get(servers, type).items;
+      const spec = { chart: { ...chart, repository: repository.address, version }, namespace: "shop", values };
+      releases("store", spec, resource && { chart: { resource } });
+    }
+
+    function ready(name: string, compose?: () => void): Promise<Yaml> {
+      return eventually(() => {
+        compose?.();
+        const release = get(servers, `${type} ${name}`);
+        const isReady = release.status.conditions.some(({ reason }: Yaml) => reason === "Available");
+        assert.ok(isReady, JSON.stringify(release.status));
+        return release;
+      });
+    }
+
+    async function deploy(version: string, values: object): Promise<void> {
+      shop(version, values);
+      await eventually(() =>
+        assert.deepEqual(get(servers, "configmap shop -n shop").data, { version, values: JSON.stringify(values) }),
+      );
+      await ready("store.chart", () => shop(version, values));
+    }
+
+    before(async () => {
+      servers.kubectl(`delete ${type} --all`);
+      repository = await serveFiles(servers);
+      for (const version of ["1.0.0", "1.1.0"]) publish({ name: "shop", version }, shopTemplate);
+      // Crossplane's package manager would create the account and the Deployment.
+      const [{ spec: runtime }] = get(servers, "deploymentruntimeconfigs").items;
+      const metadata = { ...runtime.serviceAccountTemplate.metadata, namespace: "crossplane-system" };
+      applyAll(servers, [{ apiVersion: "v1", kind: "ServiceAccount", metadata }]);
+      const program = "provider-helm";
+      const spec = { serviceAccountName: metadata.name, containers: [{ name: program, image: program }] };
+      const deployment = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { template: { spec } } };
+      network = await PodNetwork.of(servers, Number(new URL(repository.address).port));
+      new Pod(network, deployment, { name: program, address: "127.0.0.1", program }).start();
+    });
+    after(() => network?.stop());
+
+    it("installs a chart in a new namespace, upgrades it, and removes values", async () => {
+      const values = { size: 10_000_000, text: "{{ .Release.Name }}" };
+      await deploy("1.0.0", values);
+      await deploy("1.1.0", {});
+    });
+
+    it("recovers from a failed upgrade when the values are corrected", async () => {
+      shop("1.1.0", { key: "not a key" });
+      await eventually(() => assert.ok(get(servers, `${type} store.chart`).status.failed));
+      await deploy("1.1.0", { size: 1 });
+    });
+
+    it("upgrades an object that was edited by hand", async () => {
+      servers.kubectl('patch configmap shop -n shop -p {"data":{"version":"edited"}}');
+      await deploy("1.1.0", { size: 2 });
+    });
+
+    it("installs Zitadel after its operator, and keeps the operator and the keys when it is deleted", async () => {
+      template = template.replaceAll(/"repository":"(https|oci):[^"]+"/g, `"repository":"${repository.address}"`);
+      const zitadel = { application: "zitadel" };
+      const [operator] = releases("auth", zitadel);
+      const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+      const definition = {
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: "clusters.postgresql.cnpg.io" },
+        spec: {
+          group: "postgresql.cnpg.io",
+          scope: "Namespaced",
+          names: { kind: "Cluster", plural: "clusters" },
+          versions: [{ name: "v1", served: true, storage: true, schema }],
+        },
+      };
+      publish(operator?.spec.forProvider.chart, JSON.stringify(definition));
+      const observed = { operator: { resource: await ready("auth.operator") } };
+      const [, release] = releases("auth", zitadel, observed);
+      publish(
+        release?.spec.forProvider.chart,
+        "{{ range .Values.extraManifests }}\n---\n{{ tpl (toYaml .) $ }}\n{{ end }}",
+      );
+      await ready("auth.chart");
+      const kept = (): Yaml[] => get(servers, "secrets,clusters -n zitadel -l owner!=helm").items;
+      const first = kept();
+      assert.deepEqual(
+        first.map(({ kind }) => kind),
+        ["Secret", "Secret", "Cluster"],
+      );
+
+      releases("auth", { ...zitadel, values: { replicaCount: 2 } }, observed);
+      await eventually(() => assert.equal(get(servers, `${type} auth.chart`).status.atProvider.revision, 2));
+      servers.kubectl(`delete ${type} --all`);
+      assert.equal(servers.run(["helm", "list", "--all-namespaces", "--short"]), "cloudnative-pg");
+      assert.deepEqual(kept(), first);
+    });
   });
 });

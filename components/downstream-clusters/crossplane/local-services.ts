@@ -34,7 +34,7 @@ export function withLocalServices(
       ...addon.objects,
       ...(hasProvider ? [providerAccess(namespace.name)] : []),
       localServiceDefinition(offered),
-      localComposition(offered, name),
+      localComposition(offered, name, hasProvider),
       // Must be last: it fails until the provider has defined its kind.
       {
         apiVersion,
@@ -59,17 +59,24 @@ function providerAccess(namespace: string): KubernetesObject {
   };
 }
 
-function localComposition(applications: Applications, cluster: string): KubernetesObject {
+function localComposition(applications: Applications, cluster: string, hasProvider: boolean): KubernetesObject {
   const json = rawJson(applications).replaceAll(tenantName, cluster).replaceAll(helmBraces, "{{");
-  return composition("PlatformService", `{{- $applications := fromJson ${json} -}}\n${releases}`);
+  return composition("PlatformService", `{{- $applications := fromJson ${json} -}}\n${releases(hasProvider)}`);
 }
 
 /**
  * An operator is never changed or deleted, because others can use it. The chart waits for it, but only once: Crossplane
  * deletes an object that the template no longer contains. Empty values are left out, because server-side apply turns an
  * object that loses its last key into null.
+ *
+ * After an upgrade, the provider only reports a release as ready at its next poll, by default ten minutes later. Two
+ * kinds of releases keep that interval: a failed one would use up its retries, and one with a range of versions is
+ * upgraded at every poll.
+ * @param forcesConflicts Helm 4 otherwise refuses to upgrade after someone has edited a field of the chart. The user's
+ * own provider can be older than 1.4, which added the option.
  */
-const releases = `{{- define "release" -}}
+const releases = (forcesConflicts: boolean): string => `{{- define "release" -}}
+{{- $installed := dig .key "resource" "status" "atProvider" dict .observed -}}
 ---
 apiVersion: ${apiVersion}
 kind: Release
@@ -79,6 +86,9 @@ metadata:
   annotations:
     gotemplating.fn.crossplane.io/composition-resource-name: {{ .key }}
     crossplane.io/external-name: {{ .release | quote }}
+{{- if and (eq (get $installed "state") "deployed") (eq (get $installed "version") .of.chart.version) }}
+    crossplane.io/poll-interval: 30s
+{{- end }}
 spec:
   providerConfigRef: { kind: ClusterProviderConfig, name: ${providerConfig} }
 {{- if eq .key "operator" }}
@@ -89,7 +99,7 @@ spec:
   forProvider:
     chart: {{ toRawJson .of.chart }}
     namespace: {{ .of.namespace | quote }}
-    wait: {{ eq .key "operator" }}
+    wait: {{ eq .key "operator" }}${forcesConflicts ? "\n    ssaForceConflicts: true" : ""}
 {{- with .of.values }}
     values: {{ toRawJson . }}
 {{- end }}
@@ -102,10 +112,10 @@ spec:
 {{- $observed := dig "resources" dict .observed -}}
 {{- $state := "deployed" -}}
 {{- with get $spec "operator" -}}
-{{- include "release" (dict "xr" $xr "key" "operator" "release" .name "of" .) -}}
+{{- include "release" (dict "xr" $xr "observed" $observed "key" "operator" "release" .name "of" .) -}}
 {{- $state = dig "operator" "resource" "status" "atProvider" "state" "" $observed -}}
 {{- end -}}
 {{- if or (eq $state "deployed") (hasKey $observed "chart") -}}
-{{- include "release" (dict "xr" $xr "key" "chart" "release" $xr.metadata.name "of" $spec) -}}
+{{- include "release" (dict "xr" $xr "observed" $observed "key" "chart" "release" $xr.metadata.name "of" $spec) -}}
 {{- end -}}
 `;

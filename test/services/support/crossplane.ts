@@ -2,22 +2,20 @@
  * Crossplane with its RBAC manager, its functions and provider-kubernetes. Its package manager installs the packages from
  * a local registry, and the test runs the Deployments that it creates.
  */
-import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Yaml } from "../../../lab/talos/interface.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
-import { download } from "../../../machines/tools/download.ts";
 import { objectOf } from "../example.ts";
 import { eventually, type Servers } from "../servers.ts";
-import { localSource } from "./controllers.ts";
 import { Pod } from "./pod.ts";
-import { PrivateServers, privateNetwork } from "./private-network.ts";
+import { PodNetwork } from "./private-network.ts";
+import { sourceOf } from "./sources.ts";
 import { get, prepareAddon, setStatus } from "./tenants.ts";
 
 const namespace = "crossplane-system";
@@ -29,7 +27,7 @@ const addresses = {
 
 export class Crossplane {
   private readonly servers: Servers;
-  private readonly networks = new Map<ChildProcess, Servers>();
+  private readonly networks: PodNetwork[] = [];
 
   constructor(servers: Servers) {
     this.servers = servers;
@@ -66,10 +64,7 @@ export class Crossplane {
   }
 
   async stop(): Promise<void> {
-    for (const [holder, servers] of this.networks) {
-      await servers.stop();
-      holder.kill();
-    }
+    for (const network of this.networks) await network.stop();
   }
 
   private async runPackage(network: Servers, program: string, args: string[] = []): Promise<void> {
@@ -85,19 +80,8 @@ export class Crossplane {
 
   /** Returns a network that only reaches the Kubernetes API and these ports. The programs have the same fixed ports. */
   private async network(...ports: number[]): Promise<Servers> {
-    const holder = await privateNetwork();
-    const inside = new PrivateServers(holder);
-    this.networks.set(holder, inside);
-    const { endpoint, authority, env } = this.servers;
-    for (const port of [new URL(endpoint).port, ...ports]) {
-      const socket = join(inside.folder, `${port}.socket`);
-      this.servers.start(["socat", `UNIX-LISTEN:${socket},fork,backlog=100`, `TCP:127.0.0.1:${port}`]);
-      inside.start(["socat", `TCP-LISTEN:${port},fork,backlog=100`, `UNIX-CONNECT:${socket}`]);
-    }
-    inside.endpoint = endpoint;
-    inside.env.KUBECONFIG = env.KUBECONFIG;
-    cpSync(authority, inside.authority);
-    await eventually(() => inside.kubectl("get --raw /readyz"));
+    const inside = await PodNetwork.of(this.servers, ...ports);
+    this.networks.push(inside);
     return inside;
   }
 }
@@ -121,18 +105,6 @@ async function initialize(network: Servers, deployment: KubernetesObject, source
   }
   // It fails if its definitions are not served yet, and a kubelet would restart it.
   await pod.complete().catch(() => pod.complete());
-}
-
-/** Returns the folder of a repository on GitHub: the local source `<name>-<tag>`, or a download. */
-async function sourceOf(servers: Servers, repository: string, tag: string): Promise<string> {
-  const name = `${basename(repository)}-${tag}`;
-  const local = localSource(name);
-  if (local) return local;
-  const folder = join(servers.folder, name);
-  mkdirSync(folder);
-  writeFileSync(`${folder}.tgz`, await download(`https://codeload.github.com/${repository}/tar.gz/refs/tags/${tag}`));
-  servers.run(["tar", "-xf", `${folder}.tgz`, "-C", folder, "--strip-components=1"]);
-  return folder;
 }
 
 /** Serves the packages of these objects as images without programs. Returns the port. */

@@ -5,7 +5,7 @@ set -eu
 
 root=$1
 shift
-for folder in /bin /dev /lib /lib64 /proc /usr; do
+for folder in /bin /dev /etc/alternatives /lib /lib64 /proc /usr; do
   [ -d "$folder" ] || continue
   mkdir -p "$root$folder"
   mount --rbind "$folder" "$root$folder"

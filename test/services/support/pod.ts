@@ -24,15 +24,21 @@ interface PodOptions {
 /** Returns the decoded keys of a Secret. */
 export function secretData(servers: Servers, namespace: string, name: string): Record<string, string> {
   const { data } = JSON.parse(servers.kubectl(`get secret ${name} --namespace ${namespace} --output json`));
+  return decoded(data);
+}
+
+function decoded(data: Yaml): Record<string, string> {
   return Object.fromEntries(Object.keys(data).map((key) => [key, Buffer.from(data[key], "base64").toString()]));
 }
 
 export class Pod {
   readonly options: PodOptions;
+  /** Folder with the files of the container, including its volumes. */
+  readonly root: string;
   private readonly servers: Servers;
   private readonly namespace: string;
   private readonly template: Yaml;
-  private readonly root: string;
+  private readonly sources = new Map<string, Record<string, string> | undefined>();
   private process: ChildProcess | undefined;
 
   constructor(servers: Servers, workload: KubernetesObject, options: PodOptions) {
@@ -72,18 +78,26 @@ export class Pod {
     const { servers, namespace, template, options } = this;
     const { name, program } = options;
     servers.apply({ apiVersion: "v1", kind: "Pod", ...template, metadata: { ...template.metadata, name, namespace } });
-    const [{ command = [program], args = [], env = [], volumeMounts = [] }] = template.spec.containers;
+    const [{ command = [program], args = [], env = [], envFrom = [], volumeMounts = [] }] = template.spec.containers;
+    this.sources.clear();
     for (const mount of volumeMounts) this.mount(mount);
     const account = "/var/run/secrets/kubernetes.io/serviceaccount";
-    this.write(`${account}/token`, servers.kubectl(`create token ${template.spec.serviceAccountName} -n ${namespace}`));
+    this.write(
+      `${account}/token`,
+      servers.kubectl(`create token ${template.spec.serviceAccountName ?? "default"} -n ${namespace}`),
+    );
     this.write(`${account}/ca.crt`, readFileSync(servers.authority, "utf8"));
     this.write(`${account}/namespace`, namespace);
 
     const { hostname, port } = new URL(servers.endpoint);
-    const variables: Record<string, string> = { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
+    const variables: Record<string, string | undefined> = {
+      KUBERNETES_SERVICE_HOST: hostname,
+      KUBERNETES_SERVICE_PORT: port,
+    };
     const expand = (text: string) =>
       text.replace(/\$\$|\$\(([^)]*)\)/g, (all, key) => (all === "$$" ? "$" : (variables[key] ?? all)));
-    for (const { name: key, value, valueFrom } of env) {
+    for (const { secretRef, configMapRef } of envFrom) Object.assign(variables, this.dataOf(secretRef, configMapRef));
+    for (const { name: key, value = "", valueFrom } of env) {
       // A process has no resource limits.
       if (!valueFrom?.resourceFieldRef) variables[key] = valueFrom ? this.read(valueFrom) : expand(value);
     }
@@ -114,12 +128,26 @@ export class Pod {
     mkdirSync(join(this.root, mountPath), { recursive: true });
     for (const { secret, configMap } of volume.projected?.sources ?? [volume]) {
       if (!secret && !configMap) continue;
-      const data = secret
-        ? secretData(this.servers, this.namespace, secret.secretName ?? secret.name)
-        : JSON.parse(this.servers.kubectl(`get configmap ${configMap.name} -n ${this.namespace} -o json`)).data;
+      const data = this.dataOf(secret, configMap);
+      if (!data) continue;
       const items = (secret ?? configMap).items ?? Object.keys(data).map((key) => ({ key, path: key }));
-      for (const { key, path } of items) this.write(join(mountPath, path), this.localized(data[key]));
+      for (const { key, path } of items)
+        this.write(join(mountPath, path), this.localized(data[key] ?? assert.fail(`no key ${key}`)));
     }
+  }
+
+  /** Returns the keys of a Secret or a ConfigMap; undefined if it is optional and missing. */
+  private dataOf(secret: Yaml | undefined, configMap: Yaml): Record<string, string> | undefined {
+    const { secretName, name = secretName, optional } = secret ?? configMap;
+    const source = `${secret ? "secret" : "configmap"} ${name}`;
+    if (!this.sources.has(source)) {
+      const text = this.servers.kubectl(`get ${source} -n ${this.namespace} -o json --ignore-not-found`);
+      const data = text ? (JSON.parse(text).data ?? {}) : undefined;
+      this.sources.set(source, data && secret ? decoded(data) : data);
+    }
+    const data = this.sources.get(source);
+    assert.ok(data || optional, `${this.options.name}: ${source} is missing`);
+    return data;
   }
 
   /** Pods share one network, in which the Kubernetes API has another port. */
@@ -130,7 +158,7 @@ export class Pod {
       .replaceAll(api, `${api}:${new URL(this.servers.endpoint).port}`);
   }
 
-  private read({ secretKeyRef, fieldRef }: Yaml): string {
+  private read({ secretKeyRef, configMapKeyRef, fieldRef }: Yaml): string | undefined {
     const { name, address } = this.options;
     const fields: Record<string, string> = {
       "metadata.name": name,
@@ -142,9 +170,9 @@ export class Pod {
     for (const [key, label] of Object.entries<string>(this.template.metadata?.labels ?? {})) {
       fields[`metadata.labels['${key}']`] = label;
     }
-    const value = secretKeyRef
-      ? secretData(this.servers, this.namespace, secretKeyRef.name)[secretKeyRef.key]
-      : fields[fieldRef.fieldPath];
-    return value ?? assert.fail(`${name}: no value for ${JSON.stringify(secretKeyRef ?? fieldRef)}`);
+    const keyRef = secretKeyRef ?? configMapKeyRef;
+    const value = keyRef ? this.dataOf(secretKeyRef, configMapKeyRef)?.[keyRef.key] : fields[fieldRef.fieldPath];
+    assert.ok(value !== undefined || keyRef?.optional, `${name}: no value for ${JSON.stringify(keyRef ?? fieldRef)}`);
+    return value;
   }
 }

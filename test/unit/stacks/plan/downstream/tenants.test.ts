@@ -65,6 +65,13 @@ describe("PlatformService inside a cluster", () => {
     assert.deepEqual(kinds({ "crossplane-helm": { settings: { provider: false } } }), api);
   });
 
+  it("only uses options of provider-helm 1.4 with its own provider", () => {
+    for (const provider of [true, false]) {
+      const { media } = withAddons({ crossplane: true, "crossplane-helm": { settings: { provider } } }).addons;
+      assert.equal(JSON.stringify(media).includes("ssaForceConflicts"), provider);
+    }
+  });
+
   it("needs Crossplane, and replaces no machine", () => {
     assert.match(
       problemLines(() => withAddons({ "crossplane-helm": true })).join(),
