@@ -28,7 +28,7 @@ const sharedClient = "argocd-agent-shared-client";
 
 export default defineAddon({
   description: "shows and manages the applications of other clusters that run argocd-agent",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/argoproj-labs/argocd-agent, acb60cd (chart 0.3.2, v0.8.1): install/helm-repo/argocd-agent-principal: values.yaml, templates/",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: docs/configuration/tls-certificates.md, docs/user-guide/self-registration.md, .github/workflows/release-principal-chart.yaml: chart in oci://ghcr.io/argoproj-labs/argocd-agent",
@@ -64,6 +64,8 @@ export default defineAddon({
         `--self-registration-client-cert-secret=${sharedClient}`,
         // Agents ping every 50 seconds. By default, gRPC disconnects idle clients that ping more often than every 5 minutes.
         "--keepalive-min-interval=30s",
+        // `redisProxy.enabled` only removes the Service. Any pod could still use the port, despite the network policy of Redis.
+        "--disable-redis-proxy",
       ],
     },
   }),

@@ -23,7 +23,7 @@ const clientSecret = "argocd-agent-client-tls";
 
 export default defineAddon({
   description: "connects this cluster's Argo CD to a principal in another cluster; needs outgoing connections only",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/argoproj-labs/argocd-agent, acb60cd (chart 0.2.6, v0.8.1): install/helm-repo/argocd-agent-agent: values.yaml, templates/",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: docs/configuration/tls-certificates.md, authentication.md, cmd/argocd-agent/agent.go",

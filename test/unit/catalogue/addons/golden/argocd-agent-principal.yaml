@@ -40,6 +40,7 @@ sol:
         - --enable-self-cluster-registration
         - --self-registration-client-cert-secret=argocd-agent-shared-client
         - --keepalive-min-interval=30s
+        - --disable-redis-proxy
   objectsBefore:
     - apiVersion: cert-manager.io/v1
       kind: Certificate
