@@ -11,7 +11,7 @@ const settings = z.strictObject({
 
 export default defineAddon({
   description: "Crossplane's provider for Helm charts, and in a downstream cluster the kind `PlatformService`",
-  tested: "objects",
+  tested: "process",
   sources: ["https://github.com/crossplane-contrib/provider-helm, v1.4.0: package/, examples/namespaced/"],
   namespace: { name: "crossplane-system" },
   namespaceReason: "its objects have no namespace",

@@ -29,7 +29,7 @@ const settings = z.strictObject({
  */
 export default defineAddon({
   description: "volume backups and replication with Kopia and all methods of volsync",
-  tested: "objects",
+  tested: "process",
   retired: "this fork of VolSync is no longer developed; use the add-on volsync with Restic for new backups",
   sources: [
     "https://github.com/perfectra1n/volsync, 75f02f1 (chart 0.18.5): helm/volsync/Chart.yaml, values.yaml, templates/; README.md: chart repository",
