@@ -13,7 +13,7 @@ const cordonTaint = "node.kubernetes.io/unschedulable";
 type Taint = { key: string; value?: string; effect: string };
 
 /** Returns the taints that the scheduler only tries to avoid. They are the only ones that clients can add in the lab. */
-export function softTaintsOf(node: KubernetesObject | undefined): Taint[] {
+function softTaintsOf(node: KubernetesObject | undefined): Taint[] {
   return (node?.spec?.taints ?? []).filter(({ effect }: Taint) => effect === "PreferNoSchedule");
 }
 

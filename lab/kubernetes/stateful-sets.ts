@@ -9,7 +9,6 @@ import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts"
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
 import { condition } from "./fields.ts";
-import { softTaintsOf } from "./nodes.ts";
 import { controlled, takeControl } from "./owners.ts";
 
 /** Time until a pod is ready after it was scheduled, or after its node has started. */
@@ -67,14 +66,13 @@ function update(api: ClusterApi, pod: KubernetesObject, running: RunningNode[]):
   return isReady;
 }
 
-/** Returns the schedulable worker with the fewest taints, and then with the fewest pods. */
+/** Returns the schedulable worker with the fewest pods. */
 function nodeFor(api: ClusterApi, running: RunningNode[]): string | undefined {
   const pods = api.all("pods");
   const load = ({ name }: RunningNode) => pods.filter(({ spec }) => spec?.nodeName === name).length;
-  const taints = ({ name }: RunningNode): number => softTaintsOf(api.get("v1", "Node", name)).length;
   return running
     .filter(({ name, role }) => role === "worker" && !api.state.unschedulable.includes(name))
-    .sort((a, b) => taints(a) - taints(b) || load(a) - load(b))[0]?.name;
+    .sort((a, b) => load(a) - load(b))[0]?.name;
 }
 
 /** Attaches the volumes of a pod to its node, and returns whether they are attached. */

@@ -18,7 +18,7 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
-  /** True if it has the taint of nodes that wait for their upgrade. @default false */
+  /** True if it has the taint that Orrery 1.3 set during upgrades. @default false */
   hasOutdatedTaint?: boolean;
   /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
   beforeOffline?: "cordoned" | "schedulable";

@@ -13,7 +13,7 @@ import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
 import { dueNodes } from "../offline/set-aside.ts";
-import { requireUntainted } from "../upgrade/outdated-taint.ts";
+import { requireUntainted } from "../upgrade/outdated-taint.compat.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
@@ -101,12 +101,11 @@ export class RolloutEnd {
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
   }
 
-  private async catchUp({ catchUp, rejoin, options }: NodeOperations): Promise<void> {
+  private async catchUp({ catchUp, rejoin }: NodeOperations): Promise<void> {
     const behind = await catchUp.find(rejoin.seen);
     if (behind.length === 0) return;
     await this.args.repairs.requireUpdate();
     await catchUp.run(behind);
-    await new ClusterTools(options.cluster).use(requireUntainted);
   }
 
   private async readmit({ readmission, rejoin }: NodeOperations): Promise<void> {
@@ -189,7 +188,7 @@ export class RolloutEnd {
     return vms.map(({ node }) => node);
   }
 
-  /** Removes the taint that an interrupted upgrade has left, and returns its nodes. A preview only reports them. */
+  /** Removes the taint that an upgrade by Orrery 1.3 has left, and returns its nodes. A preview only reports them. */
   private async removeTaints({ rejoin, options: { cluster, log } }: NodeOperations): Promise<string[]> {
     const names = rejoin.seen.flatMap(({ name, hasOutdatedTaint }) => (hasOutdatedTaint ? name : []));
     if (names.length === 0) return [];

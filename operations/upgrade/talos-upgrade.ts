@@ -21,7 +21,6 @@ import { runsSystem } from "../picture/configured-versions.ts";
 import { readRunning } from "../picture/running.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
-import { taintOnly } from "./outdated-taint.ts";
 import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 
 /** Number of nodes that pull the installer together, which spares the registry and the uplink. */
@@ -52,8 +51,6 @@ export class TalosUpgrade {
   private readonly writes = new Map<string, Promise<boolean>>();
   /** Nodes that have the new system on their disk and have not been asked to reboot. */
   private readonly waiting = new Set<string>();
-  /** While this is false, a taint can belong to another run that has the cluster's lock. */
-  private hasTainted = false;
 
   constructor(options: TalosUpgradeOptions, tools: Tools) {
     this.options = options;
@@ -61,19 +58,7 @@ export class TalosUpgrade {
   }
 
   async run(waves: UpgradeNode[][]): Promise<void> {
-    try {
-      await this.upgradeWaves(waves);
-    } finally {
-      if (this.hasTainted) await taintOnly([], this.tools, this.options.log);
-    }
-  }
-
-  private async upgradeWaves(waves: UpgradeNode[][]): Promise<void> {
     for (const [index, wave] of waves.entries()) {
-      const outdated = waves.slice(index).flatMap((each) => each.map(({ node }) => node.name));
-      // The gate takes the cluster's lock with the first wave, whose pods rarely have an upgraded node to go to.
-      this.hasTainted = index > 0;
-      if (this.hasTainted) await taintOnly(outdated, this.tools, this.options.log);
       // Once the new system has started on a node, the next workers write it while this wave reboots.
       const ahead = index > 0 ? (waves[index + 1] ?? []).filter(({ node }) => node.role === "worker") : [];
       const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);

@@ -4,7 +4,7 @@ import { callInFolder } from "../../../lab/tools/folder.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { silent, TestSite } from "../support/site.ts";
 
-describe("a taint that an upgrade has left, in the lab", () => {
+describe("a taint that an upgrade by Orrery 1.3 has left, in the lab", () => {
   const site = new TestSite();
   const patch = { provider: "kubectl", operation: "patch" };
   const up = (...faults: FaultRule[]) => site.run("up luna --only", silent, { skipUpToDate: true, faults });
@@ -16,12 +16,16 @@ describe("a taint that an upgrade has left, in the lab", () => {
     await site.succeed("up shared");
   }
 
-  async function isTainted(): Promise<boolean> {
+  async function kubectl(command: string): Promise<string> {
     const files = { kubeconfig: site.read(".orrery/lab/luna/kubeconfig") };
-    const call = { args: "--kubeconfig kubeconfig get nodes -o json".split(" "), files, env: {} };
+    const call = { args: `--kubeconfig kubeconfig ${command}`.split(" "), files, env: {} };
     const { code, stdout, stderr } = await callInFolder(join(site.folder, ".orrery/lab"), "kubectl", call);
     assert.equal(code, 0, stderr);
-    return stdout.includes("orrery/outdated");
+    return stdout;
+  }
+
+  async function isTainted(): Promise<boolean> {
+    return (await kubectl("get nodes -o json")).includes("orrery/outdated");
   }
 
   before(async () => {
@@ -32,16 +36,10 @@ describe("a taint that an upgrade has left, in the lab", () => {
   });
   after(() => site.remove());
 
-  it("is removed by the `up` after a killed one", async () => {
-    await publish("v1.13.9");
-    await up({ ...patch, argument: "orrery/outdated", kind: "kill" });
-    assert.ok(await isTainted());
-    assert.ok((await up()).ok);
-    assert.equal(await isTainted(), false);
-  });
-
   it("fails the run if it cannot be removed, so that the next `up` does not skip the stack", async () => {
-    await publish("v1.13.8");
+    const taints = [{ key: "orrery/outdated", effect: "PreferNoSchedule" }];
+    await kubectl(`patch node lunawk01 --type merge --patch ${JSON.stringify({ spec: { taints } })}`);
+    await publish("v1.13.9");
     const { stacks } = await up({ ...patch, argument: '"taints":[]', kind: "error" });
     assert.match(JSON.stringify(stacks.map(({ failure }) => failure)), /cannot remove the taint orrery\/outdated/);
     // A run that cannot read the nodes must not let the next one skip the stack.
