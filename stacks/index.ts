@@ -4,7 +4,7 @@ import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
-import { checkSdk } from "../operations/sdk-patches/supported-sdk.ts";
+import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/rehearsal.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
@@ -25,6 +25,7 @@ import { readSecrets } from "./read/read-secrets.ts";
  */
 export async function program(options: ProgramOptions): Promise<Outputs> {
   checkSdk();
+  for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
   const name = pulumi.getStack();
   return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () => runStack(name, options));

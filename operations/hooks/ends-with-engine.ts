@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
-import type { Client } from "@grpc/grpc-js";
-import * as pulumi from "@pulumi/pulumi";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { type EngineChannel, engineChannel } from "../sdk-patches/engine-channel.ts";
 import { exitIfInterrupted, interruptSignal, untilAborted } from "./interrupt.ts";
 
 /** State of a connection that was lost or closed: `connectivityState` of @grpc/grpc-js from `TRANSIENT_FAILURE`. */
@@ -17,17 +16,16 @@ const signals = new WeakMap<object, AbortSignal>();
 export function endsWithEngine<A extends unknown[], R>(
   work: (...args: A) => R | Promise<R>,
 ): (...args: A) => Promise<R> {
-  const engine = pulumi.runtime.getEngine() as unknown as Partial<Client> | undefined;
-  // Unit tests have no connection to an engine.
-  if (!engine?.getChannel) return async (...args) => work(...args);
-  const signal = signals.get(engine) ?? watchChannel(engine.getChannel());
-  signals.set(engine, signal);
+  const channel = engineChannel();
+  if (!channel) return async (...args) => work(...args);
+  const signal = signals.get(channel) ?? watchChannel(channel);
+  signals.set(channel, signal);
   const bound = async (...args: A) => stoppedBy(signal, () => work(...args));
   const interrupted = interruptSignal();
   return interrupted ? (...args) => untilAborted(interrupted, () => bound(...args)) : bound;
 }
 
-function watchChannel(channel: ReturnType<Client["getChannel"]>): AbortSignal {
+function watchChannel(channel: EngineChannel): AbortSignal {
   const controller = new AbortController();
   // All tools of a run wait for it.
   setMaxListeners(0, controller.signal);

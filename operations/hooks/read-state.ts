@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
+import { readStackResources, type StackResources } from "../sdk-patches/stack-resources.ts";
 
-/** Resources in the state of a stack, by URN. Outputs can contain secrets. */
-export type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
+export type State = StackResources;
 
 const readAttempts = 5;
 
@@ -16,17 +16,12 @@ export function fullStackName(stack: string): string {
   return `${organization}/${pulumi.getProject()}/${stack}`;
 }
 
-/**
- * Reads the resources of a stack in this project.
- * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`. It omits
- * resources that are about to be deleted.
- */
+/** Reads the resources of a stack in this project, except those that are about to be deleted. */
 export async function readState(stack: string): Promise<State> {
   const stackName = fullStackName(stack);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
-      return outputs ?? {};
+      return await readStackResources(stackName);
     } catch (error) {
       // The metadata of a state in a file backend is empty for a moment whenever the engine writes a checkpoint.
       if (attempt === readAttempts || !String(error).includes("failed to load checkpoint: EOF")) throw error;

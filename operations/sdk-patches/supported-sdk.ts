@@ -2,13 +2,16 @@
  * The files in this folder use private parts of Pulumi's SDK, because it otherwise reports success for a program that
  * has lost a call, and the engine then deletes resources. No other file may do so.
  */
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
 import semver from "semver";
 import { messageOf } from "../../facts/message.ts";
 
 /** Older versions log the results of functions in plain text, such as machine configurations with all keys. */
-const oldestSdk = "3.279.0";
+export const oldestSdk = "3.279.0";
+
+const remedy = `run: npm install --save-exact @pulumi/pulumi@${oldestSdk}`;
 
 const require = createRequire(import.meta.url);
 
@@ -45,6 +48,48 @@ const ofInlinePrograms: Reliance[] = [
   { file: "runtime/settings.js", name: "getMonitor", code: [/grpcClientOptions/] },
 ];
 
+/** Code that the other patches rely on. A change of it cannot delete anything, so it only causes a warning. */
+const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
+  {
+    // engine-transforms.ts
+    risk: "guards can misjudge resources that your transforms change",
+    code: { "runtime/callbacks.js": /transform failed.*\._callbacks\b/s, "runtime/settings.js": /\.callbacks\b/ },
+  },
+  {
+    // engine-channel.ts
+    risk: "hooks can continue after the engine was killed",
+    code: { "proto/engine_grpc_pb.js": /@grpc\/grpc-js/, "runtime/settings.js": /\bEngineClient\(/ },
+  },
+  {
+    // late-failure.ts
+    risk: "a refused preview can end with exit code 0",
+    code: { "automation/server.js": /\bhasErrors\b/, "cmd/run/index.js": /\bbeforeExit\b/ },
+  },
+  {
+    // mock-monitor.ts
+    risk: "tests with setMocks can fail",
+    code: { "runtime/mocks.js": /new MockMonitor\(/, "runtime/callbacks.js": /monitor\.registerResourceHook\(/ },
+  },
+];
+
+/** Returns a warning for each change of the SDK that affects a patch, but for which `checkSdk` does not refuse it. */
+export function sdkWarnings(read: (file: string) => string = sdkSource): string[] {
+  return ofOtherPatches.flatMap(({ risk, code }) => {
+    const changed = Object.entries(code).flatMap(([file, pattern]) => (pattern.test(read(file)) ? [] : file));
+    if (changed.length === 0) return [];
+    return `this version of @pulumi/pulumi has changed ${changed.join(" and ")}, so ${risk}; ${remedy}`;
+  });
+}
+
+/** Reads a file of the SDK without running it. A file that has moved counts as empty. */
+export function sdkSource(file: string): string {
+  try {
+    return readFileSync(require.resolve(`@pulumi/pulumi/${file}`), "utf8");
+  } catch {
+    return "";
+  }
+}
+
 /**
  * Checks that the installed SDK works as the patches expect.
  * @param isInline whether the program runs in the process of the Automation API
@@ -53,9 +98,7 @@ const ofInlinePrograms: Reliance[] = [
 export function checkSdk(isInline = false, load: LoadSdk = (file) => require(`@pulumi/pulumi/${file}`)): void {
   const version = String(load("package.json").version);
   const refuse = (reason: string) =>
-    new pulumi.RunError(
-      `@pulumi/pulumi ${version} is not supported, because ${reason}; run: npm install --save-exact @pulumi/pulumi@${oldestSdk}`,
-    );
+    new pulumi.RunError(`@pulumi/pulumi ${version} is not supported, because ${reason}; ${remedy}`);
   if (semver.lt(version, oldestSdk)) throw refuse("its debug logs contain secrets");
   const changed = [...ofEveryProgram, ...(isInline ? ofInlinePrograms : [])].filter((each) => !holds(each, load));
   if (changed.length === 0) return;

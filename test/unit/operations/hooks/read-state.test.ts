@@ -23,6 +23,10 @@ describe("readState", () => {
     assert.deepEqual(await readAfter([torn, torn]), outputs);
   });
 
+  it("names the version to install if the engine no longer has the function", async () => {
+    assert.match(String(await readAfter(["unrecognized function name: 'x'"])), /CLI is not supported.*version 3\./);
+  });
+
   it("reports a checkpoint that stays unreadable, and other errors immediately", async () => {
     assert.match(String(await readAfter(Array(5).fill(torn))), /failed to load checkpoint: EOF/);
     assert.match(String(await readAfter(["access denied"])), /access denied/);

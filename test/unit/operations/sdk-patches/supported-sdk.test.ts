@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { checkSdk, type LoadSdk } from "../../../../operations/sdk-patches/supported-sdk.ts";
+import { checkSdk, type LoadSdk, sdkSource, sdkWarnings } from "../../../../operations/sdk-patches/supported-sdk.ts";
 
 const require = createRequire(import.meta.url);
 const remedy = "run: npm install --save-exact @pulumi/pulumi@3.279.0";
@@ -40,12 +40,28 @@ describe("the check of Pulumi's SDK", () => {
     assert.throws(() => checkSdk(true, moved), /\(LanguageServer in automation\/server\.js\)/);
   });
 
+  it("only warns about changes that cannot delete anything", () => {
+    assert.deepEqual(sdkWarnings(), []);
+    const risks = {
+      "transform failed": /callbacks\.js, so guards can misjudge/,
+      EngineClient: /settings\.js, so hooks can continue/,
+      hasErrors: /server\.js, so a refused preview/,
+      MockMonitor: /mocks\.js, so tests with setMocks/,
+    };
+    for (const [code, risk] of Object.entries(risks)) {
+      const warnings = sdkWarnings((file) => sdkSource(file).replaceAll(code, "other"));
+      assert.equal(warnings.length, 1);
+      assert.match(warnings.join(), risk);
+    }
+    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 4);
+  });
+
   it("covers the only folder that uses private parts of the SDK", () => {
     const root = resolve(import.meta.dirname, "../../../..");
     const files = globSync("{stacks,components,catalogue,operations,machines,fleet,tools}/**/*.{ts,js}", { cwd: root });
-    const loading = files.filter((file) =>
-      /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)/.test(readFileSync(resolve(root, file), "utf8")),
-    );
+    const privateUse =
+      /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)|\.getEngine\(|pulumi:pulumi:[a-z]/;
+    const loading = files.filter((file) => privateUse.test(readFileSync(resolve(root, file), "utf8")));
     assert.deepEqual(
       loading.filter((file) => !file.startsWith("operations/sdk-patches/")),
       [],

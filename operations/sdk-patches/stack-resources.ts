@@ -1,0 +1,26 @@
+/**
+ * Reads a state through a function that is built into the engine, but that no SDK offers. It belongs to the Pulumi CLI,
+ * so only a call shows whether it still exists.
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { oldestSdk } from "./supported-sdk.ts";
+
+/** Resources in the state of a stack, by URN. Outputs can contain secrets. */
+export type StackResources = Record<string, { type: string; outputs: Record<string, unknown> }>;
+
+/**
+ * Returns the resources of a stack, except those that are about to be deleted.
+ * @throws pulumi.RunError if the engine does not have the function
+ */
+export async function readStackResources(stackName: string): Promise<StackResources> {
+  try {
+    const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
+    return outputs ?? {};
+  } catch (error) {
+    if (!String(error).includes("unrecognized function name")) throw error;
+    throw new pulumi.RunError(
+      `this Pulumi CLI is not supported, because it does not let Orrery's guards read the state; install version ${oldestSdk}`,
+    );
+  }
+}
