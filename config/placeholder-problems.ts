@@ -2,14 +2,17 @@
 import { leavesOf } from "./leaves.ts";
 import { type Problem, pathOf } from "./problems.ts";
 
-/** Talos, charts and add-ons can have templates of their own. */
-const freeText = /atches|annotations|addons/;
+/**
+ * Keys whose content is not checked: all kinds of patches, annotations and add-ons. Talos, charts and controllers have
+ * their own templates, so text such as `{{ name }}` can be intended there.
+ */
+const keyWithTemplates = /[pP]atches|annotations|addons/;
 
 const placeholder = /\$\{(?!\s*secrets?\s*[:.])[^}]{0,200}\}|\{\{.{0,200}\}\}|<%.{0,200}%>|^<[\w .-]+>$/;
 
 export function placeholderProblems(value: unknown): Problem[] {
   return leavesOf(value).flatMap(({ leaf, path }) => {
-    if (path.some((key) => freeText.test(String(key)))) return [];
+    if (path.some((key) => keyWithTemplates.test(String(key)))) return [];
     // YAML reads an unquoted `{{ domain }}` as two nested objects, whose only key is in braces.
     const [nested] = String(path.at(-1)).match(/^\{.*\}$/) ?? [];
     const [found] = String(nested ? `{${nested}}` : leaf).match(placeholder) ?? [];

@@ -65,7 +65,10 @@ export function reachableLocations(
   });
 }
 
-/** The name differs from that for a local storage of the host after which the group is named. */
+/**
+ * Names the location on a shared storage. A group of hosts is named after one of its hosts, and `<storage>-<host>`
+ * already stands for that host's local storage. The word "shared" keeps the two names apart.
+ */
 function sharedName(storage: string, host: string, groups: readonly GroupProvider[]): string {
   const suffix = groups.find(({ hosts }) => hosts.includes(host))?.suffix;
   return suffix ? `${storage}-shared${suffix}` : storage;

@@ -25,7 +25,8 @@ export function harmfulCommitProblems(
       path.includes("/downstream/") === isDownstream ? objectsIn(text) : [],
     );
   const hasExampleKey = (files: Files) => Object.values(files).some((text) => text.includes(exampleKey));
-  // Without earlier files, Git takes over clusters that run.
+  // The list is empty on the first render, although the clusters may already run. All their control planes would look
+  // new, so the check of their names is skipped in that case.
   const clusters = downstream?.delivery === "git" ? objects(true) : [];
   const problems = [
     ...(hasOtherCni(config) && !config.allowNetworkPluginChange

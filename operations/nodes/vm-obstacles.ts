@@ -1,4 +1,7 @@
-/** Finds what Proxmox VE has that an update of a VM would detach, or at which it would fail halfway. */
+/**
+ * Checks a VM in Proxmox VE before it is updated. The update would detach disks and network cards that someone else has
+ * added, and a lock, a snapshot or a leftover volume can make it fail halfway.
+ */
 import { cliWithoutStack, orrery, settingsPlace } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../machines/proxmox/leftover-volumes.ts";
