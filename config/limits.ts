@@ -12,16 +12,19 @@ export const limits = {
 };
 
 /** A problem at a position in the text of a file. */
-export interface Finding {
+export interface TextProblem {
   offset: number;
   message: string;
   allowed?: string;
   hint?: string;
 }
 
+/** @deprecated Use `TextProblem`. */
+export type Finding = TextProblem;
+
 /** Returns the first value that exceeds a limit. */
-export function exceededLimit(document: Document.Parsed): Finding | undefined {
-  let found: Finding | undefined;
+export function exceededLimit(document: Document.Parsed): TextProblem | undefined {
+  let found: TextProblem | undefined;
   visit(document, {
     Node(key, node, ancestors) {
       const report = (message: string, allowed: string) => {

@@ -4,7 +4,7 @@
  */
 import { CST, type Document, isCollection, isMap, isScalar, Lexer, type Node, visit } from "yaml";
 import { describeCharacter } from "./characters.ts";
-import type { Finding } from "./limits.ts";
+import type { TextProblem } from "./limits.ts";
 
 const cannot = "which the Pulumi CLI cannot read";
 
@@ -12,7 +12,7 @@ const cannot = "which the Pulumi CLI cannot read";
 const unreadable = /[^\t\n\r\x20-\x7e\xa0-\u2027\u202a-\ufffd\u{10000}-\u{10ffff}]/u;
 
 /** Returns the first place that the Pulumi CLI would fail on. */
-export function unreadableForPulumi(document: Document.Parsed, text: string): Finding | undefined {
+export function unreadableForPulumi(document: Document.Parsed, text: string): TextProblem | undefined {
   const character = text.match(unreadable);
   if (character) {
     const message = `contains ${describeCharacter(character[0])}, ${cannot}`;
@@ -21,7 +21,7 @@ export function unreadableForPulumi(document: Document.Parsed, text: string): Fi
   return tokenProblem(text) ?? nodeProblem(document, text);
 }
 
-function tokenProblem(text: string): Finding | undefined {
+function tokenProblem(text: string): TextProblem | undefined {
   let offset = 0;
   let flowLevel = 0;
   // A tab can follow a scalar on its line, but not an indicator of a block.
@@ -75,8 +75,8 @@ function tokenProblem(text: string): Finding | undefined {
   return undefined;
 }
 
-function nodeProblem(document: Document.Parsed, text: string): Finding | undefined {
-  let found: Finding | undefined;
+function nodeProblem(document: Document.Parsed, text: string): TextProblem | undefined {
+  let found: TextProblem | undefined;
   visit(document, {
     Node(key, node, ancestors) {
       const isInFlow = ancestors.some((ancestor) => isCollection(ancestor) && ancestor.flow);
@@ -89,7 +89,7 @@ function nodeProblem(document: Document.Parsed, text: string): Finding | undefin
   return found;
 }
 
-type Reason = Omit<Finding, "offset">;
+type Reason = Omit<TextProblem, "offset">;
 
 function keyProblem(node: Node): Reason | undefined {
   // An unquoted `{{ name }}` is reported as a placeholder.

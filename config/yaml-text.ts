@@ -1,6 +1,6 @@
 import { type Document, isMap, isScalar, type Node, parseAllDocuments, visit, type YAMLError } from "yaml";
 import { describeCharacter, oddCharacters } from "./characters.ts";
-import { exceededLimit, type Finding } from "./limits.ts";
+import { exceededLimit, type TextProblem } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
 import { withoutNamedSecret } from "./secret-text.ts";
@@ -31,7 +31,7 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
   const options = { merge: true, logLevel: "error", uniqueKeys: false } as const;
   const [document, second] = parseAllDocuments(text, options) as Document.Parsed[];
   if (!document) return { ...nothing, problems: [] };
-  const placed = ({ offset, ...rest }: Finding): Problem => ({ ...placeOf(text, offset), ...rest });
+  const placed = ({ offset, ...rest }: TextProblem): Problem => ({ ...placeOf(text, offset), ...rest });
   const exceeded = exceededLimit(document);
   if (exceeded) return { ...nothing, problems: [placed(exceeded)] };
   const problems = syntaxProblems(document, text);

@@ -1,6 +1,6 @@
 /** The effects of `up` that a reviewer must know. Each view of a preview is built from these values. */
 import { offlineHint } from "./offline.ts";
-import { type Finding, type Refused, refused, unknown } from "./verdict.ts";
+import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.ts";
 
 /**
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
@@ -72,7 +72,7 @@ export function effectsOfChange(node: string, change: PlannedChange): Effect[] {
 }
 
 /** Returns undefined if the change is allowed. */
-export function verdictOfChange(node: string, change: PlannedChange): Finding | undefined {
+export function verdictOfChange(node: string, change: PlannedChange): ReportedVerdict | undefined {
   const text = `${node}: ${describeChange(change)}`;
   if (change.impact === "unknown") return unknown(text);
   if (change.impact !== "refusal") return undefined;
@@ -122,7 +122,7 @@ export interface Meaning {
   /** They apply to each of `nodes`, or else to the stack. @default none */
   effects?: readonly EffectKind[];
   /** Set it with {@link meaningOf}, which adds its effects. @default the warning is not from a guard */
-  verdict?: Finding;
+  verdict?: ReportedVerdict;
   /**
    * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
    * `unchecked-nodes` needs a deployment even without changes. With `broken-node`, no wait makes `nodes` ready.
@@ -136,7 +136,7 @@ export interface Meaning {
   stableText?: string;
 }
 
-export function meaningOf(verdict: Finding): Meaning {
+export function meaningOf(verdict: ReportedVerdict): Meaning {
   if (verdict.kind === "refused") return { verdict, effects: ["refusal"] };
   return { verdict, effects: verdict.losesData ? ["data-loss"] : [] };
 }

@@ -1,9 +1,12 @@
 /** The decision of a guard about a step of `up`. The terminal, the comment, the JSON output and `up` all read this type. */
 
-export type Verdict = { kind: "allowed" } | Finding;
+export type Verdict = { kind: "allowed" } | ReportedVerdict;
 
 /** A verdict that people must see. */
-export type Finding = Refused | Unknown | Overridden;
+export type ReportedVerdict = Refused | Unknown | Overridden;
+
+/** @deprecated Use `ReportedVerdict`. */
+export type Finding = ReportedVerdict;
 
 interface Named {
   /** Name in guards.ts. @default the verdict is derived from a planned change or from an error */

@@ -6,7 +6,7 @@ import { run } from "../../machines/tools/run-tool.ts";
 import { failedWith } from "../../operations/clients/errors.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { error, type Finding, warning } from "./findings.ts";
+import { type Diagnosis, error, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";
 
 /** `refused` comes from a machine without Talos, or from a firewall. `silent` is what a free address does. */
@@ -47,7 +47,7 @@ export async function checkAddresses({ facts }: ClusterPlan, guests: Guest[] | u
     `this machine has no route to the nodes of cluster ${facts.name} in ${facts.addresses.nodeSubnets[0]?.cidr}`,
     "add a route or connect to their network; docs/networks.md shows how to use IPv4 only",
   );
-  const free = async (address: string, user: string, isPrimary: boolean): Promise<Finding[]> => {
+  const free = async (address: string, user: string, isPrimary: boolean): Promise<Diagnosis[]> => {
     const answer = await probe(address);
     const fix = "free the address, or choose other suffixes or another network in the stack file";
     if (answer === "no route") return isPrimary ? [inStep("machine", noRoute)] : [];
@@ -56,7 +56,7 @@ export async function checkAddresses({ facts }: ClusterPlan, guests: Guest[] | u
     if (answer === "silent") return [];
     return [warning(`${address} of ${user} is used by another machine, or a firewall rejects its port 50000`, fix)];
   };
-  const booted = async ({ name, metal, addresses: [address = ""] }: NodePlan): Promise<Finding[]> => {
+  const booted = async ({ name, metal, addresses: [address = ""] }: NodePlan): Promise<Diagnosis[]> => {
     if (!metal) return [];
     const found = await Promise.all([...new Set([metal.maintenanceAddress, address])].map((each) => probe(each)));
     if (found.includes("open")) return [];

@@ -10,8 +10,8 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { extensionHazards, repeatedDevices } from "../../stacks/shared/repeated-entries.ts";
 import {
   type CheckResult,
+  type Diagnosis,
   error,
-  type Finding,
   findingOf,
   type Get,
   type Planned,
@@ -41,7 +41,7 @@ export interface Access {
   secretOf(stack: string, key: string): Promise<string | undefined>;
 }
 
-type Check = (plan: ClusterPlan, stack: string) => Finding[] | Promise<Finding[]>;
+type Check = (plan: ClusterPlan, stack: string) => Diagnosis[] | Promise<Diagnosis[]>;
 
 export async function checkClusters(planned: Planned, { probes, api, secretOf }: Access): Promise<CheckResult[]> {
   const plans = Object.entries(planned.plans);

@@ -4,8 +4,8 @@ import { hasStatus } from "../../facts/request-error.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import {
   type CheckResult,
+  type Diagnosis,
   error,
-  type Finding,
   type Get,
   type Planned,
   plannedVms,
@@ -62,7 +62,7 @@ export async function checkDataCenter(
   const added = vms.filter(
     ({ vmId, node }) => !guests.some((guest) => guest.vmId === vmId && guest.name === node.name),
   );
-  const checks: (() => Promise<Finding[]>)[] = [
+  const checks: (() => Promise<Diagnosis[]>)[] = [
     () => checkPrivileges(planned, get, account, [major, minor], guests),
     async () => [...checkHosts(planned, hosts, added), ...(await checkPools(planned, get))],
     () => checkStorages(planned, get, online, added),
@@ -79,6 +79,6 @@ export async function checkDataCenter(
 }
 
 /** Returns the results for an API that cannot be used. */
-export function withoutApi(findings: Finding[]): CheckResult[] {
+export function withoutApi(findings: Diagnosis[]): CheckResult[] {
   return [resultOf("API", findings), ...dataCenterChecks.map((name) => skipped(name, "needs the API"))];
 }

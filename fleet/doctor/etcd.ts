@@ -6,11 +6,11 @@ import { splitOffline } from "../../facts/offline.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
-import { type CheckResult, error, type Finding, type Planned, resultOf, warning } from "./findings.ts";
+import { type CheckResult, type Diagnosis, error, type Planned, resultOf, warning } from "./findings.ts";
 
 /** Returns no result without a finding, because a cluster can be off or not deployed. */
 export async function checkEtcd(plans: Planned["plans"], folders: Folders): Promise<CheckResult[]> {
-  const reading = Object.entries(plans).map(async ([name, { facts }]): Promise<Finding[]> => {
+  const reading = Object.entries(plans).map(async ([name, { facts }]): Promise<Diagnosis[]> => {
     const file = clusterFiles(folders, name).talosconfig;
     if (!existsSync(file)) return [];
     const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({

@@ -2,7 +2,7 @@ import { describe, type Problem, type StackFiles } from "../../config/index.ts";
 import type { NodePlan, VmPlan } from "../../facts/facts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
-export interface Finding {
+export interface Diagnosis {
   /** An error makes `up` fail. A warning concerns later operations, or is not certain. */
   severity: "error" | "warning";
   message: string;
@@ -11,12 +11,15 @@ export interface Finding {
   step?: string;
 }
 
+/** @deprecated Use `Diagnosis`. */
+export type Finding = Diagnosis;
+
 export interface CheckResult {
   name: string;
   result: "passed" | "warned" | "failed" | "skipped";
   /** Why the check was skipped. */
   reason?: string;
-  findings: Finding[];
+  findings: Diagnosis[];
 }
 
 /** The stack files, and the plans of the clusters to check by stack name. */
@@ -28,20 +31,20 @@ export interface Planned {
 /** Reads from the API of Proxmox VE. @param path below `/api2/json` */
 export type Get = <T>(path: string) => Promise<T>;
 
-export function error(message: string, fix: string): Finding {
+export function error(message: string, fix: string): Diagnosis {
   return { severity: "error", message, fix };
 }
 
-export function warning(message: string, fix: string): Finding {
+export function warning(message: string, fix: string): Diagnosis {
   return { severity: "warning", message, fix };
 }
 
-export function findingOf({ hint, isCommand, allowed, ...problem }: Problem): Finding {
+export function findingOf({ hint, isCommand, allowed, ...problem }: Problem): Diagnosis {
   const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
   return error(describe(problem), fix ?? "");
 }
 
-export function resultOf(name: string, found: readonly Finding[]): CheckResult {
+export function resultOf(name: string, found: readonly Diagnosis[]): CheckResult {
   const findings = [...new Map(found.map((finding) => [finding.message, finding])).values()];
   const isFailed = findings.some(({ severity }) => severity === "error");
   return { name, result: isFailed ? "failed" : findings.length > 0 ? "warned" : "passed", findings };
@@ -72,7 +75,7 @@ export function renderResults(results: readonly CheckResult[]): string {
       ...(step ? [`    see: ${step}`] : []),
     ]),
   ]);
-  const count = (severity: Finding["severity"]) => {
+  const count = (severity: Diagnosis["severity"]) => {
     const { length } = results.flatMap(({ findings }) => findings).filter((each) => each.severity === severity);
     return `${length} ${severity}${length === 1 ? "" : "s"}`;
   };

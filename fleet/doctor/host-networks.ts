@@ -1,7 +1,7 @@
 /** The networks that a host has on its bridges, for `init` and `doctor`. */
 import { Address4 } from "ip-address";
 import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
-import { error, type Finding, warning } from "./findings.ts";
+import { type Diagnosis, error, warning } from "./findings.ts";
 
 /** A bridge, with the IPv4 network that its host has on it or on one of its VLANs. */
 export interface FoundNetwork {
@@ -75,7 +75,7 @@ export function checkVlan(
   host: string,
   networks: FoundNetwork[],
   { bridge, vlanId, nodeSubnets = [] }: VmLink,
-): Finding[] {
+): Diagnosis[] {
   const own = networks.filter((each) => each.bridge === bridge);
   if (vlanId && own.some((each) => each.vlanId === vlanId && !each.isVlanAware)) {
     return [error(`VMs in VLAN ${vlanId} would disconnect ${host} from it`, `make ${bridge} VLAN aware to use it`)];

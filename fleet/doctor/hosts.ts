@@ -11,7 +11,7 @@ import { bridgeOf } from "../../facts/addressing.ts";
 import { messageOf } from "../../facts/message.ts";
 import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
 import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
-import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
+import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
 import { inStep } from "./steps.ts";
 import { placeOf } from "./tokens.ts";
@@ -46,9 +46,9 @@ function correct(key: string, name: string, existing: string[]): string {
 }
 
 /** @param added VMs that do not exist yet */
-export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]): Finding[] {
+export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]): Diagnosis[] {
   const names = hosts.map(({ node }) => node).sort();
-  return Object.keys(files.shared.proxmox.hosts).flatMap((name): Finding | Finding[] => {
+  return Object.keys(files.shared.proxmox.hosts).flatMap((name): Diagnosis | Diagnosis[] => {
     if (files.shared.proxmox.hosts[name]?.offline) return [];
     const host = hosts.find(({ node }) => node === name);
     if (!host) return error(`host ${name} does not exist`, correct("proxmox.hosts in Pulumi.shared.yaml", name, names));
@@ -79,11 +79,11 @@ export function poolsOf({ files, plans }: Planned): string[] {
   return [...new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined))];
 }
 
-export async function checkPools(planned: Planned, get: Get): Promise<Finding[]> {
+export async function checkPools(planned: Planned, get: Get): Promise<Diagnosis[]> {
   return (await Promise.all(poolsOf(planned).map((pool) => checkPool(pool, get)))).flat();
 }
 
-async function checkPool(pool: string, get: Get): Promise<Finding[]> {
+async function checkPool(pool: string, get: Get): Promise<Diagnosis[]> {
   const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
   if (!proxmoxFailedWith(refusal, "missing-object")) return [];
   return [inStep("tokens", error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`))];
@@ -92,7 +92,7 @@ async function checkPool(pool: string, get: Get): Promise<Finding[]> {
 /** @param online hosts of the stack file that answer */
 export async function checkStorages({ files }: Planned, get: Get, online: string[], added: PlannedVm[]) {
   const { hosts, storages } = files.shared.proxmox;
-  const ofHost = async (host: string): Promise<Finding[]> => {
+  const ofHost = async (host: string): Promise<Diagnosis[]> => {
     const found = await get<Storage[]>(`/nodes/${host}/storage`);
     const names = found.map(({ storage }) => storage).sort();
     const disks = added.filter((vm) => vm.host === host).flatMap((vm) => vm.disks);
@@ -100,7 +100,7 @@ export async function checkStorages({ files }: Planned, get: Get, online: string
       { name: imageStorageOf(files.shared.proxmox, host), content: "iso" },
       ...disks.map(({ storage }) => ({ name: storage, content: "images" })),
     ];
-    return uses.flatMap(({ name, content }): Finding | [] => {
+    return uses.flatMap(({ name, content }): Diagnosis | [] => {
       const storage = found.find((each) => each.storage === name);
       if (!storage) {
         const fix = correct("proxmox.storages in Pulumi.shared.yaml", name, names);
@@ -140,8 +140,8 @@ export async function checkBridges(
   online: string[],
   vms: PlannedVm[],
   added: PlannedVm[],
-): Promise<Finding[]> {
-  const ofHost = async (host: string): Promise<Finding[]> => {
+): Promise<Diagnosis[]> {
+  const ofHost = async (host: string): Promise<Diagnosis[]> => {
     const cards: (VmLink & { mtu?: number })[] = vms
       .filter((vm) => vm.host === host)
       .flatMap(({ node, plan: { facts } }) => [
@@ -166,7 +166,7 @@ export async function checkBridges(
     const ofVlans = cards
       .flatMap((card) => checkVlan(host, networksOf(interfaces), card))
       .map((finding) => (isNew ? finding : warning(finding.message, finding.fix)));
-    const ofBridges = cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Finding | [] => {
+    const ofBridges = cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Diagnosis | [] => {
       const bridge = bridges.find(({ iface }) => iface === name);
       if (!bridge) {
         const fix = correct(setting, name, bridges.map(({ iface }) => iface).sort());

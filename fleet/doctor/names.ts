@@ -7,21 +7,21 @@ import { type Lookup, nodesUser } from "../../stacks/plan/dns/lookups.ts";
 import { checkedLookups, circularLookups } from "../../stacks/plan/dns/name-problems.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { type Finding, type Planned, warning } from "./findings.ts";
+import { type Diagnosis, type Planned, warning } from "./findings.ts";
 import type { Probes } from "./probes.ts";
 import { inStep } from "./steps.ts";
 
 type Ask = Probes["ask"];
 
 /** Checks the names that exist before the site is deployed, and the forwarding of the zones of PowerDNS. */
-export async function checkNames(plan: ClusterPlan, { files }: Planned, ask: Ask): Promise<Finding[]> {
+export async function checkNames(plan: ClusterPlan, { files }: Planned, ask: Ask): Promise<Diagnosis[]> {
   const later = Object.values(files.clusters).flatMap((config) =>
     Object.values(serviceNamesOf(offersOf(config), config.domain)),
   );
   const lookups = checkedLookups(plan).filter(({ name }) => !later.includes(name));
   const circular = circularLookups(lookups, plan).map(({ name }) => name);
   const fix = `paste the output of \`${orrery(`network ${plan.facts.name} dns`)}\` into the router, or correct dns.servers in Pulumi.shared.yaml`;
-  const lookUp = async ({ name, user }: Lookup, server: string): Promise<Finding[]> => {
+  const lookUp = async ({ name, user }: Lookup, server: string): Promise<Diagnosis[]> => {
     // Public servers have the public names that every node needs.
     if (user === nodesUser && !isPrivateRange(server)) return [];
     const reply = await ask(server, name, "A");
@@ -41,9 +41,9 @@ export async function checkNames(plan: ClusterPlan, { files }: Planned, ask: Ask
 }
 
 /** Works before PowerDNS runs: a server that forwards the zone fails, and any other server reports that it does not exist. */
-async function checkForwarding(plan: ClusterPlan, ask: Ask, fix: string): Promise<Finding[]> {
+async function checkForwarding(plan: ClusterPlan, ask: Ask, fix: string): Promise<Diagnosis[]> {
   const { zones, address, servers } = forwardingOf(plan);
-  const findings: Finding[] = [];
+  const findings: Diagnosis[] = [];
   for (const zone of address ? zones : []) {
     const replies = await Promise.all(servers.map((server) => ask(server, zone, "SOA")));
     for (const server of servers.filter((_, index) => replies[index] === "unknown")) {
@@ -60,7 +60,7 @@ async function checkForwarding(plan: ClusterPlan, ask: Ask, fix: string): Promis
 }
 
 /** Checks that the PowerDNS of a deployed cluster answers at its fixed address, and has the names of the services. */
-export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Finding[]> {
+export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Diagnosis[]> {
   const { zones, address } = forwardingOf(plan);
   const { name, domain, addresses } = plan.facts;
   const [zone] = zones;
@@ -72,7 +72,7 @@ export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Findin
     const script = `the hosts only learn this address with the script of \`${orrery(`network ${name} hosts`)}\``;
     return [inStep("hosts", warning(message, `${script}; if they have it, ${pods}`))];
   }
-  const findings: Finding[] = [];
+  const findings: Diagnosis[] = [];
   for (const host of Object.values(serviceNamesOf(offersOf(plan.config), domain))) {
     if (!host || !zones.some((each) => isInZone(host, each)) || (await ask(address, host, "A")) === "found") continue;
     const fix = `check \`${cli("kubectl", name)} get gateways,certificates -A\` and the log of external-dns`;

@@ -4,7 +4,7 @@
  * own. The value of a privilege only says whether it propagates. The privileges of a pool only apply to its members.
  */
 import type { Variables } from "../../machines/proxmox/credentials.ts";
-import { error, type Finding, type Get, warning } from "./findings.ts";
+import { type Diagnosis, error, type Get, warning } from "./findings.ts";
 import { type Grant, grantCommands, type Role } from "./roles.ts";
 import { inStep } from "./steps.ts";
 
@@ -46,8 +46,8 @@ export class Permissions {
   }
 
   /** @param isSeparated whether the token does not inherit the privileges of its user */
-  async check(needs: Need[], isSeparated = false): Promise<Finding[]> {
-    const findings: Finding[] = [];
+  async check(needs: Need[], isSeparated = false): Promise<Diagnosis[]> {
+    const findings: Diagnosis[] = [];
     let roles: Role[] | undefined;
     for (const { privileges, paths, purpose, grant, isLater } of needs) {
       const missing = await this.missing(privileges, ...paths);
@@ -70,7 +70,7 @@ export class Permissions {
   }
 
   /** Reports existing VMs that lack privileges which they would have in the pool. */
-  async checkMembers(pool: string | undefined, vmIds: number[], privileges: string[]): Promise<Finding[]> {
+  async checkMembers(pool: string | undefined, vmIds: number[], privileges: string[]): Promise<Diagnosis[]> {
     if (pool === undefined) return [];
     const notInPool = await this.missing(privileges, `/pool/${pool}`);
     const ofPool = privileges.filter((privilege) => !notInPool.includes(privilege));

@@ -9,7 +9,7 @@ import { serviceNamesOf } from "../../stacks/plan/dns/local-names.ts";
 import { appsOf } from "../../stacks/plan/downstream/implied-addons.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { error, type Finding, type Get, warning } from "./findings.ts";
+import { type Diagnosis, error, type Get, warning } from "./findings.ts";
 import { checkPowerdns } from "./names.ts";
 import type { Probes } from "./probes.ts";
 import { inStep } from "./steps.ts";
@@ -19,7 +19,7 @@ export function isDeployed({ facts }: ClusterPlan, guests: readonly Guest[]): bo
 }
 
 /** Let's Encrypt has no accounts and no certificates for the domains of examples. */
-export function checkDomain({ config }: ClusterPlan): Finding[] {
+export function checkDomain({ config }: ClusterPlan): Diagnosis[] {
   const { email = "", server = "" } = offersOf(config)["cert-manager"]?.acme ?? {};
   const names = [config.domain ?? "", email.split("@")[1] ?? ""];
   const zone = ["example.net", "example.com", "example.org"].find((each) => names.some((name) => isInZone(name, each)));
@@ -28,7 +28,7 @@ export function checkDomain({ config }: ClusterPlan): Finding[] {
 }
 
 /** Source: github.com/proxmox/pve-manager: PVE/API2/APT.pm (`versions` lists an optional package only if it is installed). */
-export async function checkFrr({ facts }: ClusterPlan, get: Get): Promise<Finding[]> {
+export async function checkFrr({ facts }: ClusterPlan, get: Get): Promise<Diagnosis[]> {
   const lacks = (host: string) =>
     get<{ Package: string; CurrentState: string }[]>(`/nodes/${host}/apt/versions`).then(
       (packages) => !packages.some((each) => each.Package === "frr-pythontools" && each.CurrentState === "Installed"),
@@ -44,7 +44,7 @@ export async function checkFrr({ facts }: ClusterPlan, get: Get): Promise<Findin
 }
 
 /** A router that `up` configures needs no preparation. */
-export async function checkGateway({ config, facts }: ClusterPlan, probe: Probes["port"]): Promise<Finding[]> {
+export async function checkGateway({ config, facts }: ClusterPlan, probe: Probes["port"]): Promise<Diagnosis[]> {
   const { gateway, router, announcements } = config.downstream?.network ?? {};
   if (!gateway || router || announcements !== "bgp" || (await probe(gateway, 179)) === "open") return [];
   const message = `the gateway ${gateway} of the downstream clusters does not accept BGP connections`;
@@ -52,7 +52,7 @@ export async function checkGateway({ config, facts }: ClusterPlan, probe: Probes
   return [inStep("router", warning(message, fix))];
 }
 
-export async function checkRepository({ config }: ClusterPlan, files: Probes["files"]): Promise<Finding[]> {
+export async function checkRepository({ config }: ClusterPlan, files: Probes["files"]): Promise<Diagnosis[]> {
   const { downstream } = config;
   const { repository } = offersOf(config).argocd ?? {};
   const folders = Object.entries(downstream?.clusters ?? {})
@@ -71,7 +71,7 @@ export async function checkRepository({ config }: ClusterPlan, files: Probes["fi
 }
 
 /** Checks that this machine reaches a deployed cluster and its name server. */
-export async function checkDeployed(plan: ClusterPlan, { port, ask }: Probes): Promise<Finding[]> {
+export async function checkDeployed(plan: ClusterPlan, { port, ask }: Probes): Promise<Diagnosis[]> {
   const { name, nodes } = plan.facts;
   const answers = await Promise.all(nodes.map(({ addresses: [address = ""] }) => port(address)));
   if (answers.includes("open")) return checkPowerdns(plan, ask);
@@ -80,7 +80,7 @@ export async function checkDeployed(plan: ClusterPlan, { port, ask }: Probes): P
 }
 
 /** The client IDs that Zitadel assigns begin with a number. */
-export function checkClients({ config }: ClusterPlan): Finding[] {
+export function checkClients({ config }: ClusterPlan): Diagnosis[] {
   const host = serviceNamesOf(offersOf(config), config.domain).zitadel;
   if (!host || config.machine.oidc?.issuerUrl !== `https://${host}`) return [];
   const { machine, addons } = config;

@@ -1,5 +1,5 @@
 /** Names the step of docs/platform.md that a finding belongs to. */
-import type { CheckResult, Finding } from "./findings.ts";
+import type { CheckResult, Diagnosis } from "./findings.ts";
 
 /** The headings of the page, in their order. */
 export const steps = {
@@ -30,7 +30,7 @@ export function titleOf(step: Step): string {
   return `step ${Object.keys(steps).indexOf(step) + 1} of docs/platform.md, "${steps[step]}"`;
 }
 
-export function inStep(step: Step, finding: Finding): Finding {
+export function inStep(step: Step, finding: Diagnosis): Diagnosis {
   return { ...finding, step: titleOf(step) };
 }
 

@@ -9,7 +9,7 @@ import { machineStorages } from "../../machines/proxmox/cluster-api-hosts.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
-import { error, type Finding, type Get, warning } from "./findings.ts";
+import { type Diagnosis, error, type Get, warning } from "./findings.ts";
 import { type Need, Permissions } from "./needs.ts";
 import type { Probes } from "./probes.ts";
 import { documentedRoles, volumePrivileges } from "./roles.ts";
@@ -35,8 +35,8 @@ export async function checkTokens(
   stack: string,
   secretOf: (key: string) => Promise<string | undefined>,
   login: Login,
-): Promise<Finding[]> {
-  const findings: Finding[] = [];
+): Promise<Diagnosis[]> {
+  const findings: Diagnosis[] = [];
   for (const { key, account, needs } of tokensOf(plan)) {
     const secret = await secretOf(key);
     if (!secret) continue;
@@ -63,7 +63,7 @@ export async function checkCertificates({ config, shared }: ClusterPlan, probe: 
     "addons.proxmox-csi.settings": offersOf(config)["proxmox-csi"],
     "downstream.proxmox": config.downstream && withAccess(config.downstream, shared).proxmox,
   };
-  const findings: Finding[] = [];
+  const findings: Diagnosis[] = [];
   for (const [path, server] of Object.entries(servers)) {
     const problem = server && !server.insecure && (await probe(server.url, server.authority));
     if (!problem) continue;

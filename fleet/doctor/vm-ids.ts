@@ -2,7 +2,7 @@
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { type Guest, takenVmProblems } from "../../stacks/checks/vm-id-conflicts.ts";
-import { error, type Finding, type Get, type Planned, plannedVms } from "./findings.ts";
+import { type Diagnosis, error, type Get, type Planned, plannedVms } from "./findings.ts";
 
 /**
  * Returns the VMs and containers that the credentials can see. Those of a host that sends no status have no name. Such a
@@ -20,7 +20,7 @@ export async function readGuests(planned: Planned, get: Get): Promise<Guest[]> {
   }));
 }
 
-export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): Promise<Finding[]> {
+export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): Promise<Diagnosis[]> {
   const otherId = "choose another id for the cluster, or other suffixes";
   const findings = Object.entries(planned.plans).flatMap(([stack, { facts, config, shared }]) =>
     locate(

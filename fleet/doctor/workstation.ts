@@ -11,9 +11,9 @@ import { kubectlOnPath } from "../../tools/setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
 import { localBackendProblem } from "../backend/local-backend.ts";
 import { localPackageProblem } from "../project/local-package.ts";
-import { error, type Finding, type Planned, warning } from "./findings.ts";
+import { type Diagnosis, error, type Planned, warning } from "./findings.ts";
 
-export function checkTools({ files, plans }: Planned, path = process.env.PATH ?? ""): Finding[] {
+export function checkTools({ files, plans }: Planned, path = process.env.PATH ?? ""): Diagnosis[] {
   const isBuilt = Object.values(files.shared.releases).some(({ image }) => image.source === "imager");
   const forImages = (tool: string) => ({ tool, purpose: "builds own images", fix: `install ${tool}` });
   const tools = [
@@ -32,7 +32,7 @@ export function checkTools({ files, plans }: Planned, path = process.env.PATH ??
 }
 
 /** Checks what set-up continues without if a download fails. The lab needs none of it. */
-export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = process.env): Promise<Finding[]> {
+export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = process.env): Promise<Diagnosis[]> {
   if (env.ORRERY_LAB) return [];
   const findings = missingPlugins(env).map((plugin) => {
     const { repository, name: file } = assetOf(plugin);
@@ -52,7 +52,7 @@ export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = pr
 }
 
 /** A missing Helm is only a problem if the first preview cannot install it. */
-export async function checkHelm(env: NodeJS.ProcessEnv): Promise<Finding[]> {
+export async function checkHelm(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   const { task, reason } = await planHelm(env);
   const effect = "previews do not look inside charts";
   if (reason && env.ORRERY_HELM && env.ORRERY_HELM !== "none") {
@@ -73,7 +73,7 @@ function isExecutable(file: string): boolean {
 }
 
 /** @param hasKeyService whether all stacks name a secrets provider, so that none needs a passphrase */
-export async function checkBackend(folder: string, hasKeyService: boolean): Promise<Finding[]> {
+export async function checkBackend(folder: string, hasKeyService: boolean): Promise<Diagnosis[]> {
   // The lab has a copy of the project file, but its own backend.
   const problem = process.env.ORRERY_LAB ? undefined : localBackendProblem(folder);
   if (problem) return [error(problem.message, problem.fix)];

@@ -5,7 +5,7 @@ import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { decided, type GuardName } from "../../facts/guards.ts";
-import { type Finding, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { type ReportedVerdict, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
 import { observe } from "../../operations/picture/observation.ts";
@@ -22,7 +22,7 @@ const waitingForGit: readonly string[] = [
   "downstream-namespace",
 ] satisfies GuardName[];
 
-export function waitsForGit(verdict: Finding): boolean {
+export function waitsForGit(verdict: ReportedVerdict): boolean {
   return stopsRun(verdict) && waitingForGit.includes(verdict.guard ?? "");
 }
 
@@ -34,12 +34,12 @@ const dataGuards: readonly string[] = [
 ] satisfies GuardName[];
 
 /** `up` asks such a guard again before its step, but an engine applies a commit without asking. */
-export function isUncheckedData(verdict: Finding): boolean {
+export function isUncheckedData(verdict: ReportedVerdict): boolean {
   return verdict.kind === "unknown" && !verdict.losesData && dataGuards.includes(verdict.guard ?? "");
 }
 
 /** Returns the refusals of a preview that no commit ends. */
-export function lastingRefusals(verdicts: readonly Finding[]): Finding[] {
+export function lastingRefusals(verdicts: readonly ReportedVerdict[]): ReportedVerdict[] {
   return verdicts.filter((each) => stopsRun(each) && !waitsForGit(each));
 }
 

@@ -8,7 +8,7 @@ import { badge, count, type Html, html, idOf, message } from "./html.ts";
 /** Number of findings that are shown without a click. */
 const shownFindings = 5;
 
-interface Finding extends Note {
+interface OverviewNote extends Note {
   subject: string;
   id: string;
 }
@@ -43,8 +43,8 @@ export function overviewSection(view: FleetView): Html {
 }
 
 /** Returns errors before warnings. */
-export function findingsOf(view: FleetView): Finding[] {
-  const ofHosts = view.hosts.flatMap((host): Finding[] => {
+export function findingsOf(view: FleetView): OverviewNote[] {
+  const ofHosts = view.hosts.flatMap((host): OverviewNote[] => {
     const { name, state } = host;
     const about = { subject: name, id: idOf("host", name) };
     const isMaintained = view.clusters.some(({ conditions }) => conditions.some(({ host }) => host === name));
@@ -56,7 +56,7 @@ export function findingsOf(view: FleetView): Finding[] {
     const text = `must not fail: ${atRisk.map(({ cluster }) => cluster).join(", ")} would lose etcd quorum`;
     return atRisk.length > 0 ? [{ ...about, level: "warn", text }] : [];
   });
-  const ofClusters = view.clusters.flatMap(({ name, health, nodes, notes, summary }): Finding[] => {
+  const ofClusters = view.clusters.flatMap(({ name, health, nodes, notes, summary }): OverviewNote[] => {
     const down = expectedNodes(nodes)
       .filter(({ isDown }) => isDown)
       .map((node) => node.name);

@@ -2,7 +2,7 @@
 import { verdictOfChange, verdictsOfUpgrade } from "../../facts/effects.ts";
 import { reasonsIn } from "../../facts/guards.ts";
 import { nameOf } from "../../facts/urn.ts";
-import { errorOf, type Finding, refused, stopsRun } from "../../facts/verdict.ts";
+import { errorOf, type ReportedVerdict, refused, stopsRun } from "../../facts/verdict.ts";
 import { labeled } from "../progress/labels.ts";
 import type { Reported } from "../progress/tracker.ts";
 import { type Cause, failureOf, remedyFor } from "../summary/failure.ts";
@@ -10,7 +10,7 @@ import type { StackOutcome } from "../summary/outcome.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** The result is sorted, because the order of the engine's events varies. */
-export function verdictsIn({ changes, upgrade, warnings }: Reported): Finding[] {
+export function verdictsIn({ changes, upgrade, warnings }: Reported): ReportedVerdict[] {
   return [
     ...[...changes].flatMap(([urn, change]) => verdictOfChange(nameOf(urn), change) ?? []),
     ...(upgrade ? verdictsOfUpgrade(upgrade) : []),

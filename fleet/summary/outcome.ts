@@ -2,7 +2,7 @@ import type { Override } from "../../config/overrides.ts";
 import type { ReleaseChanges } from "../../facts/chart-changes.ts";
 import type { Checkout } from "../../facts/checkout.ts";
 import type { Effect } from "../../facts/effects.ts";
-import type { Finding } from "../../facts/verdict.ts";
+import type { ReportedVerdict } from "../../facts/verdict.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { Verb } from "../command-line/arguments.ts";
 import type { Change, Reported } from "../progress/tracker.ts";
@@ -33,7 +33,7 @@ export interface StackOutcome {
   /** The data behind the texts of a preview. */
   [reported]?: Reported;
   /** All verdicts except "allowed"; only in a preview, and in an `up` that its plan has stopped. @default none */
-  verdicts?: Finding[];
+  verdicts?: ReportedVerdict[];
   /** Texts of the verdicts that make `up` fail. In a failed run, they include the causes. @default none */
   refusals?: string[];
   /** Settings that weaken a guard; only in a preview and a status. @default none */

@@ -2,7 +2,7 @@
 import { leavesOf } from "../../config/leaves.ts";
 import { joinPath, type Problem, pathOf } from "../../config/problems.ts";
 import { referenceTo } from "../../config/secret-text.ts";
-import type { Finding } from "./checks/subject.ts";
+import type { MachineConfigProblem } from "./checks/subject.ts";
 import type { Plain } from "./stack-patches.ts";
 
 const variable =
@@ -19,7 +19,7 @@ export function patchPlaceholderProblems(place: string, patch: Plain): Problem[]
   );
 }
 
-export function patchWarnings({ path: place, content }: { path: string; content: Plain }): Finding[] {
+export function patchWarnings({ path: place, content }: { path: string; content: Plain }): MachineConfigProblem[] {
   return variablesIn(place, content).flatMap(({ path, found, isFree }) =>
     isFree ? { path, message: `contains ${found}, which reaches the node as it is`, hint, isWarning: true } : [],
   );

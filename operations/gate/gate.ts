@@ -12,7 +12,7 @@ import { notHealthy, refusal } from "../health/gate-errors.ts";
 import { Leaders, waitForLeaders } from "../health/leaders.ts";
 import type { Before } from "../health/node-health.ts";
 import { type GateOptions, type Passage, Passages } from "../health/passages.ts";
-import type { Verdict } from "../health/tolerance.ts";
+import type { ToleranceResult } from "../health/tolerance.ts";
 import { uncordonAfter } from "./drain.ts";
 import { rebootNode, waitForBoot } from "./reboot-node.ts";
 import { WaveDrain } from "./wave-drain.ts";
@@ -173,7 +173,7 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
-  private async drain(node: GateNode, passage: Passage, { nodes }: Verdict, tools: Tools): Promise<void> {
+  private async drain(node: GateNode, passage: Passage, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
     const { formerName = node.name } = passage;
     const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
@@ -190,7 +190,7 @@ export class Gate extends Operation<GateOptions> {
   }
 }
 
-async function stateBefore(node: GateNode, { nodes, pods }: Verdict, { talosctl }: Tools): Promise<Before> {
+async function stateBefore(node: GateNode, { nodes, pods }: ToleranceResult, { talosctl }: Tools): Promise<Before> {
   return {
     bootedAt: (await talosctl.machineStatus(node)).bootedAt,
     bootId: nodes?.find(({ name }) => name === node.name)?.bootId,

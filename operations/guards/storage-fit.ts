@@ -50,7 +50,7 @@ export interface Shortage {
   after: string;
 }
 
-interface Finding extends Pick<Shortage, "before" | "after"> {
+interface StorageMisfit extends Pick<Shortage, "before" | "after"> {
   isRefused: boolean;
   volumes: string[];
 }
@@ -96,7 +96,7 @@ export function shortageOf(holding: Holding, nodes: readonly FitNode[], layout?:
 }
 
 /** Joins the volumes that have the same finding. */
-export function describeFindings(findings: readonly Omit<Finding, "isRefused">[]): string[] {
+export function describeFindings(findings: readonly Omit<StorageMisfit, "isRefused">[]): string[] {
   return [...Map.groupBy(findings, ({ before, after }) => before + after).values()].map((same) => {
     const all = [...new Set(same.flatMap(({ volumes }) => volumes))].sort();
     const volumes = all.length > named ? [...all.slice(0, named - 1), `${all.length - named + 1} more`] : all;
@@ -104,7 +104,7 @@ export function describeFindings(findings: readonly Omit<Finding, "isRefused">[]
   });
 }
 
-function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): Finding[] {
+function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): StorageMisfit[] {
   const { spread, volumes, driver } = holding;
   const holders = nodes.filter((node) => !node.isOffline && hasCopy(node, holding));
   if (!spread) return holders.flatMap((node) => pinnedFindings(node, volumes));
@@ -141,7 +141,7 @@ function tolerationsAfter(running: Spread, planned?: FitPlan["storages"][number]
 }
 
 /** The tolerations of the pods are unknown. */
-function pinnedFindings({ name, taints, currentTaints = [] }: FitNode, volumes: string[]): Finding[] {
+function pinnedFindings({ name, taints, currentTaints = [] }: FitNode, volumes: string[]): StorageMisfit[] {
   const added = taints.filter((key) => !currentTaints.includes(key)).join(", ");
   const after = "their pods cannot start again unless they tolerate it";
   return added

@@ -32,7 +32,7 @@ export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): s
     if (trusted.includes("*")) return undefined;
     return `its volumes are unknown (${seen.reason}): make the Kubernetes API available, or add "*" to ${setting()} if the node has no data that you need`;
   }
-  const certain: Finding[] = [];
+  const certain: EndangeredVolumes[] = [];
   const doubtful = seen.value.unlocated.map(({ label, driver }) => ({ label, driver }));
   const subject = keepsDataDisks ? "its system disk" : "it";
   for (const { driver, volumes, copies, harmOf } of seen.value.holdings) {
@@ -61,14 +61,14 @@ export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): s
   return describe([...certain, ...doubts]);
 }
 
-interface Finding {
+interface EndangeredVolumes {
   /** Text before the names of the volumes. */
   before: string;
   volumes: string[];
   remedy: string;
 }
 
-function describe(findings: Finding[]): string | undefined {
+function describe(findings: EndangeredVolumes[]): string | undefined {
   const groups = Map.groupBy(findings, ({ before, remedy }) => before + remedy).values();
   const texts = [...groups].map(
     (same) => `${same[0]?.before} ${listOf(same.flatMap(({ volumes }) => volumes))}: ${same[0]?.remedy}`,

@@ -4,7 +4,7 @@ import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-to
 import { reporting, unmetBy } from "../clients/progress.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
-import { Tolerance, type Verdict } from "./tolerance.ts";
+import { Tolerance, type ToleranceResult } from "./tolerance.ts";
 import { ofNodes, waitingFor, withCauses } from "./wait-causes.ts";
 
 export interface GateOptions extends Omit<OperationOptions, "machineConfiguration"> {
@@ -59,10 +59,10 @@ export class Passages {
     tools: Tools,
     asked?: EtcdHealth[],
     wave: string[] = [],
-  ): Promise<Verdict> {
+  ): Promise<ToleranceResult> {
     const { cluster, requireReady, healthTimeoutSeconds, progress } = this.options;
     let etcd = asked;
-    let verdict: Verdict = { reasons: [] };
+    let verdict: ToleranceResult = { reasons: [] };
     const isRepair = this.broken.has(node.name);
     const others = cluster.nodes.filter(({ name }) => name !== node.name);
     const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {

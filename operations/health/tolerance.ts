@@ -15,7 +15,7 @@ import { Recovery } from "./recovery.ts";
 const silentSeconds = 30;
 
 /** Result of a check, with what it has read. */
-export interface Verdict {
+export interface ToleranceResult {
   /** Why the cluster cannot lose the node now; empty if it can. */
   reasons: Unmet[];
   /** Nodes in Kubernetes; empty if no pod can move. @default not read */
@@ -25,6 +25,9 @@ export interface Verdict {
   /** The only reason, if etcd has an alarm. @default it has none */
   alarm?: AlarmError;
 }
+
+/** @deprecated Use `ToleranceResult`. */
+export type Verdict = ToleranceResult;
 
 export interface Change {
   node: GateNode;
@@ -51,7 +54,7 @@ export class Tolerance {
   }
 
   /** @throws Error if etcd or Kubernetes does not answer */
-  async check(change: Change, tools: Tools): Promise<Verdict> {
+  async check(change: Change, tools: Tools): Promise<ToleranceResult> {
     const { cluster } = this.options;
     const etcd = Promise.resolve(change.etcd ?? readEtcdHealth(cluster.nodes, tools.talosctl));
     const verdict = await this.checkNodes(change, etcd, tools);
@@ -63,7 +66,7 @@ export class Tolerance {
     { node, interrupts, changing, isRepair }: Change,
     etcd: Promise<EtcdHealth[]>,
     { talosctl, kubectl }: Tools,
-  ): Promise<Verdict> {
+  ): Promise<ToleranceResult> {
     const { cluster, requireReady } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);
     const isOnly = controlPlanes.every(({ name }) => name === node.name);

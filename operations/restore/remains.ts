@@ -50,7 +50,7 @@ export interface KnownVms {
   hosts: string[];
 }
 
-type Finding = Pick<NodeRemains, "state" | "reason" | "hasVm">;
+type ObservedNodeState = Pick<NodeRemains, "state" | "reason" | "hasVm">;
 
 export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Remains> {
   return new ClusterTools(cluster).use(async (tools) => {
@@ -68,7 +68,12 @@ export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Rem
   });
 }
 
-async function find(node: GateNode, cluster: RunningCluster, known: KnownVms, tools: Tools): Promise<Finding> {
+async function find(
+  node: GateNode,
+  cluster: RunningCluster,
+  known: KnownVms,
+  tools: Tools,
+): Promise<ObservedNodeState> {
   const answer = await answerOf(node, tools.talosctl);
   if (answer.kind === "running") return { state: answer.status.stage === "installing" ? "idle" : "alive" };
   if (isFaulty(answer)) {
@@ -92,7 +97,7 @@ async function find(node: GateNode, cluster: RunningCluster, known: KnownVms, to
 export async function findVm(
   vm: KnownVm & { name: string },
   { cluster, inventory, api, hosts }: KnownVms,
-): Promise<Finding> {
+): Promise<ObservedNodeState> {
   const silent = (detail: string) => unknown(`${vm.name} does not answer, and ${detail}`);
   const listed = await inventory();
   if (!listed.isKnown) return silent(`Proxmox VE cannot be read: ${listed.reason}`);
@@ -125,6 +130,6 @@ async function isIdle(node: GateNode, { talosctl }: Tools): Promise<boolean> {
   return !worker?.hasPods && folders.isKnown && folders.value.length === 0;
 }
 
-function unknown(reason: string): Finding {
+function unknown(reason: string): ObservedNodeState {
   return { state: "unknown", reason };
 }

@@ -8,7 +8,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { ChartObject, ReleaseChanges } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type Finding, refused, stopsRun, unknown } from "../../facts/verdict.ts";
+import { type ReportedVerdict, refused, stopsRun, unknown } from "../../facts/verdict.ts";
 import { findHelm } from "../../machines/tools/helm.ts";
 import { compareObjects, type Transition } from "../../operations/charts/compare.ts";
 import { deployedManifest } from "../../operations/charts/deployed-manifest.ts";
@@ -61,7 +61,7 @@ export interface ReleaseContext {
 export interface ReleaseCheck {
   /** Absent for a stand-in of the lab, and for a chart that is refused without a result. */
   changes?: ReleaseChanges;
-  findings: Finding[];
+  findings: ReportedVerdict[];
   /** Whether it is known which data the release loses. */
   isComplete: boolean;
 }

@@ -1,6 +1,6 @@
 /** Checks an upgrade that Argo CD, Flux or Sveltos applies later, without asking the cluster. */
 import type { KubernetesObject } from "../../facts/facts.ts";
-import { type Finding, refused } from "../../facts/verdict.ts";
+import { type ReportedVerdict, refused } from "../../facts/verdict.ts";
 import { findHelm } from "../../machines/tools/helm.ts";
 import { isKeptBy } from "../../operations/charts/kept-claims.ts";
 import { possibleLosses } from "../../operations/charts/losses.ts";
@@ -21,7 +21,7 @@ export async function checkOffline(
   before: RequestedChart,
   context: Pick<ReleaseContext, "stack" | "folder" | "allowDataLoss">,
   isLab?: boolean,
-): Promise<Finding[]> {
+): Promise<ReportedVerdict[]> {
   const versions: KubernetesObject[][] = [];
   for (const side of [{ version: release.chart.version, values: release.values }, before]) {
     const archive = await realArchiveOf({ ...release.chart, version: side.version }, context.folder, isLab);

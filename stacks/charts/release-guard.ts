@@ -6,7 +6,7 @@ import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
-import { allowed, type Finding, refused, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { allowed, type ReportedVerdict, refused, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
@@ -102,7 +102,7 @@ export class ReleaseGuard {
   }
 
   /** Sveltos upgrades a silent downstream cluster whenever it returns, so there is no later step to check. */
-  private async findingsWithoutAnswer({ release, changes, isComplete }: Checked): Promise<Finding[]> {
+  private async findingsWithoutAnswer({ release, changes, isComplete }: Checked): Promise<ReportedVerdict[]> {
     if (!release.cluster || release.isFresh || !changes || isComplete) return [];
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
@@ -175,9 +175,9 @@ async function checkAll(releases: readonly ChangedRelease[], context: ReleaseCon
   return checked;
 }
 
-export function verdictOf(findings: readonly Finding[]): Verdict {
+export function verdictOf(findings: readonly ReportedVerdict[]): Verdict {
   // Downstream clusters report the same mistake in their common settings.
-  const textOf = (some: readonly Finding[]): string => [...new Set(some.map(({ text }) => text))].join("\n");
+  const textOf = (some: readonly ReportedVerdict[]): string => [...new Set(some.map(({ text }) => text))].join("\n");
   const refusals = findings.filter(stopsRun);
   if (refusals.length > 0) return refused(textOf(refusals));
   return findings[0] ? { ...findings[0], text: textOf(findings) } : allowed;

@@ -5,7 +5,7 @@ import { chartData, describeLoss, describeObjects, partialDeletionHint } from ".
 import { cli } from "../../config/command-name.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { shellWord } from "../../facts/shell-word.ts";
-import { type Finding, type Refused, refused } from "../../facts/verdict.ts";
+import { type Refused, type ReportedVerdict, refused } from "../../facts/verdict.ts";
 import type { Rejection } from "../../operations/charts/compare.ts";
 import type { Loss } from "../../operations/charts/losses.ts";
 import { isBuiltIn, titleOf } from "../../operations/charts/manifest.ts";
@@ -17,7 +17,7 @@ export function lossFinding(
   release: PlannedRelease,
   { object, isDeleted, volumes, instances }: Loss,
   { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
-): Finding {
+): ReportedVerdict {
   const entry = chartData(release.name, object, release.cluster);
   const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
   const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";

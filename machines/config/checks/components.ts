@@ -2,7 +2,7 @@
 import { foldedPatch } from "../forms/fold.ts";
 import { legacyMaskFlag, managerFlags, maskFlagOf } from "../node-masks.ts";
 import { listAt, settingAt } from "../stack-patches.ts";
-import { type Check, entriesAt, type Finding, findingAt, isSetByOrrery, type Subject } from "./subject.ts";
+import { type Check, entriesAt, findingAt, isSetByOrrery, type MachineConfigProblem, type Subject } from "./subject.ts";
 
 /**
  * Flags that Talos sets itself. With one of them in `extraArgs`, it does not start the component.
@@ -117,7 +117,7 @@ const dependencies: Dependency[] = [
  * Warns about settings that need something that no add-on provides. Another tool can install it.
  * @param manifests of the control planes, and the entries of `provided`, as text
  */
-export function missingDependencies(subject: Subject, manifests: string): Finding[] {
+export function missingDependencies(subject: Subject, manifests: string): MachineConfigProblem[] {
   return dependencies.flatMap((dependency) => {
     const { key, value = "true", role = subject.role, message, hint, providedBy } = dependency;
     if (role !== subject.role || String(settingAt(subject.main, key)) !== value) return [];
@@ -156,7 +156,7 @@ const moduleExtensions = new Map([
 ]);
 
 /** Warns about kernel modules that no extension of the node provides. */
-export function missingModules(subject: Subject, extensions: readonly string[]): Finding[] {
+export function missingModules(subject: Subject, extensions: readonly string[]): MachineConfigProblem[] {
   return listAt(subject.main, "machine.kernel.modules").flatMap(({ name }) => {
     const extension = moduleExtensions.get(String(name));
     const part = String(name).replace(/_.*/, "");

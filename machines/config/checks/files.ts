@@ -6,7 +6,7 @@
 import { posix } from "node:path";
 import { containerdFile } from "../containerd.ts";
 import { isDeletion, isWritten, listAt } from "../stack-patches.ts";
-import type { Check, Finding, Subject } from "./subject.ts";
+import type { Check, MachineConfigProblem, Subject } from "./subject.ts";
 
 const filesOfTalos = [
   containerdFile,
@@ -27,10 +27,10 @@ export const missingFiles: Check = (subject) => {
     const at = entryPath(subject, "machine.files", (file) => file.path === path && file.op === op);
     if (/^\/(var|etc\/kubernetes\/manifests)\//.test(name)) {
       const message = "needs an existing file, so a new node would not boot";
-      return at.map((place): Finding => ({ path: `${place}.op`, value: op, message, allowed: "create" }));
+      return at.map((place): MachineConfigProblem => ({ path: `${place}.op`, value: op, message, allowed: "create" }));
     }
     const message = "is not a file of Talos; nodes only boot if an extension provides it";
-    return at.map((place): Finding => ({ path: `${place}.path`, value: path, message, isWarning: true }));
+    return at.map((place): MachineConfigProblem => ({ path: `${place}.path`, value: path, message, isWarning: true }));
   });
 };
 

@@ -5,7 +5,7 @@
 import type { NodePlan } from "../../../facts/facts.ts";
 import { contains, parseRange, type Range } from "../../../facts/ranges.ts";
 import { documentId, listAt, type Plain, settingAt } from "../stack-patches.ts";
-import { type Check, type Finding, findingAt, type Subject } from "./subject.ts";
+import { type Check, findingAt, type MachineConfigProblem, type Subject } from "./subject.ts";
 
 interface Port {
   number: number;
@@ -44,7 +44,7 @@ export const closedPorts: Check = (subject) => {
 };
 
 /** With `ingress: block`, a client needs one rule that allows it. */
-function closedByDefault(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): Finding[] {
+function closedByDefault(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): MachineConfigProblem[] {
   const closed = needed.filter((port) => {
     const own = rules.filter((rule) => selects(rule, port.number));
     return isClosed(subject, port, own, (client) => own.some((rule) => allows(rule, client)));
@@ -56,7 +56,7 @@ function closedByDefault(subject: Subject, rules: readonly Plain[], needed: read
 }
 
 /** Without a default action, each rule drops what does not come from its subnets, so all rules must allow a client. */
-function closedByRules(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): Finding[] {
+function closedByRules(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): MachineConfigProblem[] {
   const isClosedBy = (chosen: readonly Plain[], port: Port) => {
     const own = chosen.filter((rule) => selects(rule, port.number));
     return own.length > 0 && isClosed(subject, port, own, (client) => own.every((rule) => allows(rule, client)));
@@ -79,7 +79,11 @@ function hasRemoteSource(subject: Subject, rules: readonly Plain[], closed: read
 }
 
 /** Warns about a rule whose effect depends on addresses that the plan does not know. */
-function warningFor(subject: Subject, rule: Plain, needed: readonly Port[]): Omit<Finding, "path"> | undefined {
+function warningFor(
+  subject: Subject,
+  rule: Plain,
+  needed: readonly Port[],
+): Omit<MachineConfigProblem, "path"> | undefined {
   const subnet = nodeSubnetOf(subject);
   const sources = remoteSourcesOf(subject, [rule]);
   if (sources.every((source) => allows(rule, source))) return undefined;

@@ -29,7 +29,7 @@ import { vlanSelectors } from "./link-selectors.ts";
 import { nodeLink } from "./links.ts";
 import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
 import { proxiedCluster } from "./proxy.ts";
-import type { Check, Finding, Subject } from "./subject.ts";
+import type { Check, MachineConfigProblem, Subject } from "./subject.ts";
 import { partitionedDisks, systemDiskVolumes, unencryptedPartitions } from "./volumes.ts";
 
 const checks: Check[] = [
@@ -85,7 +85,7 @@ export function checkCandidates(
   merge: (patches: readonly PlacedPatch[], role: Subject["role"]) => readonly PlacedPatch[],
   provided: readonly string[] = [],
 ): CheckedConfigurations {
-  const findings: Finding[] = [];
+  const findings: MachineConfigProblem[] = [];
   const generated = new Map<string, Plain[] | undefined>();
   const subjects = candidates.flatMap((candidate) => {
     const { generation, patches } = candidate;

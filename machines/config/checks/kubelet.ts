@@ -8,7 +8,7 @@ import { suggestion } from "../../../config/suggest.ts";
 import { olderForm } from "../forms/versions.ts";
 import { settingAt } from "../stack-patches.ts";
 import { kubeletFields, secondsOf } from "./kubelet-fields.ts";
-import { type Check, entriesAt, type Finding, findingAt, type Subject } from "./subject.ts";
+import { type Check, entriesAt, findingAt, type MachineConfigProblem, type Subject } from "./subject.ts";
 
 const config = "machine.kubelet.extraConfig";
 const flags = "machine.kubelet.extraArgs";
@@ -64,9 +64,9 @@ function thresholds({ main }: Subject, key: string, flag: string) {
 export const kubeletConflicts: Check = (subject) => {
   const get = (key: string, flag: string) =>
     settingAt(subject.main, `${flags}.${flag}`) ?? settingAt(subject.main, `${config}.${key}`);
-  const conflict = (places: string[], reason: string, hint: string): Finding[] =>
+  const conflict = (places: string[], reason: string, hint: string): MachineConfigProblem[] =>
     places.flatMap((place) => findingAt(subject, place, { message: `${reason}, ${fails}`, hint })).slice(0, 1);
-  const findings: Finding[] = [];
+  const findings: MachineConfigProblem[] = [];
 
   const pulls = Number(settingAt(subject.main, `${config}.maxParallelImagePulls`) ?? 1);
   if (String(get("serializeImagePulls", "serialize-image-pulls")) === "true" && pulls > 1) {

@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../../config/problems.ts";
 import { isDeletion, isWritten, listAt, type PlacedPatch, type Plain } from "../stack-patches.ts";
-import { type Check, entriesAt, type Finding } from "./subject.ts";
+import { type Check, entriesAt, type MachineConfigProblem } from "./subject.ts";
 
 const interfaces = "machine.network.interfaces";
 const stacks = "also matches the VLANs that it adds, so Talos would stack more VLANs on them";
@@ -18,7 +18,7 @@ export const vlanSelectors: Check = ({ patches, documents, main }) => {
   const hasAnyVlan = listAt(main, interfaces).some(hasVlans) || documents.some(({ kind }) => kind === "VLANConfig");
   if (!hasAnyVlan) return [];
   return patches.filter(isWritten).flatMap(({ path, content }) =>
-    listAt(content, interfaces).flatMap((link, index): Finding[] => {
+    listAt(content, interfaces).flatMap((link, index): MachineConfigProblem[] => {
       if (isDeletion(link) || !matchesVlans(link)) return [];
       const message = hasVlans(link) ? stacks : "also matches any VLAN of its port, which would get the same settings";
       return [{ path: `${path}.${interfaces}[${index}].deviceSelector`, message, hint, isWarning: true }];

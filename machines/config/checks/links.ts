@@ -9,7 +9,7 @@ import { canonicalAddress, contains, parseRange } from "../../../facts/ranges.ts
 import { machinesOf } from "../../infrastructures.ts";
 import { linkName } from "../../nodes/metal-link.ts";
 import { isDeletion, isWritten, listAt, type Plain, settingAt } from "../stack-patches.ts";
-import type { Check, Finding, Subject } from "./subject.ts";
+import type { Check, MachineConfigProblem, Subject } from "./subject.ts";
 
 const configured = "the link that Orrery already configures";
 
@@ -33,7 +33,7 @@ export const nodeLink: Check = (subject) => {
   });
 };
 
-function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subject): Finding[] {
+function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subject): MachineConfigProblem[] {
   const { nodeSubnets } = subject.addresses;
   const addresses = listAt<unknown>(link, "addresses").flatMap((cidr, index) => {
     const address = addressIn(cidr);
@@ -41,7 +41,7 @@ function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subje
     const isInSubnet = isOther && nodeSubnets.some((subnet) => contains(parseRange(subnet.cidr), parseRange(address)));
     return isInSubnet ? [secondAddress(`${place}.addresses[${index}]`, node)] : [];
   });
-  const routes = listAt(link, "routes").flatMap(({ network, gateway, metric }, index): Finding[] => {
+  const routes = listAt(link, "routes").flatMap(({ network, gateway, metric }, index): MachineConfigProblem[] => {
     const address = addressIn(gateway);
     const own = nodeSubnets.find((subnet) => address && isIP(subnet.gateway) === isIP(address))?.gateway;
     const isDefault = [undefined, "", "0.0.0.0/0", "::/0"].includes(network as string);
@@ -58,7 +58,12 @@ function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subje
   ];
 }
 
-function documentFindings(path: string, document: Plain, isOwn: (link: Plain) => boolean, subject: Subject): Finding[] {
+function documentFindings(
+  path: string,
+  document: Plain,
+  isOwn: (link: Plain) => boolean,
+  subject: Subject,
+): MachineConfigProblem[] {
   const { kind, name, link } = document;
   const node = subject.node as NodePlan;
   if (isDeletion(document)) return [];
@@ -86,7 +91,13 @@ function aliased(name: string, { documents }: Subject): Plain {
 }
 
 /** Reports a bond or a bridge that contains the port with the node's addresses, or that can contain it. */
-function memberFindings(path: string, kind: string, parent: Plain, members: Plain[], subject: Subject): Finding[] {
+function memberFindings(
+  path: string,
+  kind: string,
+  parent: Plain,
+  members: Plain[],
+  subject: Subject,
+): MachineConfigProblem[] {
   const node = subject.node as NodePlan;
   const { metal, macAddress } = node;
   // A VLAN still works on the port of a bridge, but not on that of a bond.
@@ -107,14 +118,14 @@ function memberFindings(path: string, kind: string, parent: Plain, members: Plai
   return [{ path, message, hint: `to move the addresses, ${hint}`, isWarning: true }];
 }
 
-function vipFindings(path: string, vip: unknown, { addresses }: Subject): Finding[] {
+function vipFindings(path: string, vip: unknown, { addresses }: Subject): MachineConfigProblem[] {
   const address = addressIn(vip);
   if (address === undefined || address === addressIn(addresses.vip)) return [];
   const message = `competes with the address of the Kubernetes API on ${configured}`;
   return [{ path, value: vip, message, hint: "remove it from the patch and set network.vip" }];
 }
 
-function cutOff(path: string): Finding {
+function cutOff(path: string): MachineConfigProblem {
   return {
     path,
     message: "removes the node's addresses, so that it could not be reached",
@@ -122,17 +133,17 @@ function cutOff(path: string): Finding {
   };
 }
 
-function enslaved(path: string, { metal }: NodePlan): Finding {
+function enslaved(path: string, { metal }: NodePlan): MachineConfigProblem {
   const hint = metal ? "set its name as metal[].interface" : "use a link of networkDevices";
   return { path, message: "contains the link with the node's addresses, so that it could not be reached", hint };
 }
 
-function dhcp(path: string, node: NodePlan): Finding[] {
+function dhcp(path: string, node: NodePlan): MachineConfigProblem[] {
   if (node.metal?.dhcp) return [];
   return [{ ...secondAddress(path, node), message: `enables DHCP on ${configured} with static addresses` }];
 }
 
-function secondAddress(path: string, { metal }: NodePlan): Finding {
+function secondAddress(path: string, { metal }: NodePlan): MachineConfigProblem {
   const hint = `the kubelet and etcd can choose the wrong address; set ${metal ? "metal[]" : "overrides.<node>"}.addresses instead`;
   return { path, message: `adds another address of the node subnet to ${configured}`, hint, isWarning: true };
 }

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { contains, nthAddress, parseRange } from "../../../facts/ranges.ts";
 import { documentId, listAt, settingAt } from "../stack-patches.ts";
-import { type Check, entriesAt, type Finding, findingAt, type Subject } from "./subject.ts";
+import { type Check, entriesAt, findingAt, type MachineConfigProblem, type Subject } from "./subject.ts";
 
 const remove = "remove it from the patch";
 
@@ -83,7 +83,7 @@ export const unreachableEtcd: Check = (subject) => {
 };
 
 /** Warns about settings for the service of an extension that the node does not have. Talos ignores them. */
-export function unusedServices(subject: Subject, extensions: readonly string[]): Finding[] {
+export function unusedServices(subject: Subject, extensions: readonly string[]): MachineConfigProblem[] {
   return subject.documents.flatMap((document) => {
     const [start = ""] = String(document.name).split("-");
     if (document.kind !== "ExtensionServiceConfig" || extensions.some((name) => name.includes(start))) return [];

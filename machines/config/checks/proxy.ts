@@ -7,7 +7,7 @@
 import { isIP } from "node:net";
 import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import { contains, parseRange } from "../../../facts/ranges.ts";
-import { type Check, entriesAt, type Finding, findingAt, type Subject } from "./subject.ts";
+import { type Check, entriesAt, findingAt, type MachineConfigProblem, type Subject } from "./subject.ts";
 
 interface Variables {
   /** ID of the document; empty for the main one. */
@@ -37,7 +37,12 @@ export const proxiedCluster: Check = (subject) => {
  * @param sources of the variables of one program; a later one overrides
  * @param names that the hint also suggests
  */
-function proxyFindings(subject: Subject, sources: readonly Variables[], who: string, names: string[]): Finding[] {
+function proxyFindings(
+  subject: Subject,
+  sources: readonly Variables[],
+  who: string,
+  names: string[],
+): MachineConfigProblem[] {
   const values: Variables["values"] = Object.assign({}, ...sources.map((source) => source.values));
   const name = ["https_proxy", "HTTPS_PROXY"].find((each) => values[each]);
   const source = sources.findLast((each) => name !== undefined && name in each.values);

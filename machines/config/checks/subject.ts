@@ -23,12 +23,15 @@ export interface Subject {
   main: Plain;
 }
 
-export interface Finding extends Problem {
+export interface MachineConfigProblem extends Problem {
   /** True if the configuration can work with something that the plan does not know. @default false */
   isWarning?: true;
 }
 
-export type Check = (subject: Subject) => Finding[];
+/** @deprecated Use `MachineConfigProblem`. */
+export type Finding = MachineConfigProblem;
+
+export type Check = (subject: Subject) => MachineConfigProblem[];
 
 /**
  * Returns a finding at the last patch of the stack file that sets a key; none if no patch sets it.
@@ -37,9 +40,9 @@ export type Check = (subject: Subject) => Finding[];
 export function findingAt(
   { patches }: Pick<Subject, "patches">,
   key: string | readonly PropertyKey[],
-  finding: Omit<Finding, "path">,
+  finding: Omit<MachineConfigProblem, "path">,
   document = "",
-): Finding[] {
+): MachineConfigProblem[] {
   const keys = typeof key === "string" ? key.split(".") : key;
   const patch = patches.findLast(({ path, content }) => {
     const read = document === "" ? foldedPatch(content).older : content;

@@ -1,7 +1,7 @@
 /** Turns what was seen in a cluster into the states of its add-ons and the first causes. Pure functions. */
 
 import { lostDnsFinding } from "./cluster-dns.ts";
-import { absenceFindings, type Finding, memberFindings, nodeFindings, unpushed } from "./findings.ts";
+import { absenceFindings, memberFindings, nodeFindings, type PlatformFault, unpushed } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
 import { membersOf, versionOf } from "./members.ts";
 import type {
@@ -30,11 +30,11 @@ export function judgePlatform(
     ...members.flatMap((member) => memberFindings(member, expected, seen)),
     ...(expected.isInstalling ? [] : expected.addons.flatMap((each) => absenceFindings(each, objectsOf(each), seen))),
   ]
-    .map((each): Finding => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
+    .map((each): PlatformFault => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
     .sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
   // An error in the user's files concerns the platform as soon as add-ons wait for the same repository.
   const waitsForGit = all.some(isAwaitedFromGit);
-  const counts = ({ isApplication, layer, addon }: Finding): boolean =>
+  const counts = ({ isApplication, layer, addon }: PlatformFault): boolean =>
     !isApplication || (waitsForGit && layer === "git" && addon !== undefined);
   const own = all.filter(counts);
   const origins = [...own, ...all.filter(isUnpushed)];
@@ -58,12 +58,12 @@ export function stateOf(causes: readonly Cause[]): PlatformHealth["state"] {
   return causes.every(({ state }) => state === "unknown") ? "unknown" : "degraded";
 }
 
-function isAwaitedFromGit({ layer, addon, state }: Finding): boolean {
+function isAwaitedFromGit({ layer, addon, state }: PlatformFault): boolean {
   return layer === "missing" && addon?.fromGit === true && state === "pending";
 }
 
 /** Returns whether a finding is a consequence of another one. */
-function follows(finding: Finding, other: Finding, { addons }: ExpectedPlatform): boolean {
+function follows(finding: PlatformFault, other: PlatformFault, { addons }: ExpectedPlatform): boolean {
   const { layer, addon, reason } = finding;
   if (finding.isFirst) return false;
   if (layer === "node") return /NetworkPluginNotReady/.test(reason) && isBaseFault(other) && !isOfNode(other);
@@ -86,30 +86,30 @@ function follows(finding: Finding, other: Finding, { addons }: ExpectedPlatform)
   return !addon || addons.indexOf(addon) > addons.indexOf(other.addon);
 }
 
-function isBaseFault({ addon, state }: Finding): boolean {
+function isBaseFault({ addon, state }: PlatformFault): boolean {
   return addon?.isBase === true && state === "failed";
 }
 
 /** Newer schedulers do not name the taints. */
-function isOfNode({ reason }: Finding): boolean {
+function isOfNode({ reason }: PlatformFault): boolean {
   return /^its node |^Evicted|^Unschedulable.*untolerated taint( \{node\.kubernetes\.io\/|\(s\)$)/.test(reason);
 }
 
-function isUnpushed({ layer, reason }: Finding): boolean {
+function isUnpushed({ layer, reason }: PlatformFault): boolean {
   return layer === "git" && unpushed.test(reason);
 }
 
-function waitsForOther({ reason }: Finding): boolean {
+function waitsForOther({ reason }: PlatformFault): boolean {
   return /^DependencyNotReady|Source artifact not found/.test(reason);
 }
 
 /** Combines the findings that have the same reason and the same remedy. */
-function merged(findings: readonly Finding[]): Cause[] {
+function merged(findings: readonly PlatformFault[]): Cause[] {
   const groups = Map.groupBy(findings, ({ reason, next, layer, state }) =>
     layer === "node" || state === "pending" ? reason : `${reason} ${next}`,
   );
   return [...groups.values()].map((group) => {
-    const [{ object, reason, next, state, log = [] }, ...rest] = group as [Finding, ...Finding[]];
+    const [{ object, reason, next, state, log = [] }, ...rest] = group as [PlatformFault, ...PlatformFault[]];
     const addons = [...new Set(group.flatMap(({ addon }) => addon?.name ?? []))];
     const others = rest.map((each) => each.object);
     return {

@@ -6,7 +6,7 @@ import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
-import type { Finding } from "./findings.ts";
+import type { PlatformFault } from "./findings.ts";
 import { readPage } from "./lists.ts";
 import type { ExpectedPlatform, SeenObject } from "./types.ts";
 
@@ -26,7 +26,7 @@ export async function hasLostDns(
   return (await readPage(kubectl, `${path}/pods`, { labelSelector: "k8s-app=kube-dns" })).items.length === 0;
 }
 
-export function lostDnsFinding({ downstream }: ExpectedPlatform): Finding {
+export function lostDnsFinding({ downstream }: ExpectedPlatform): PlatformFault {
   const up = downstream ? "deploy its management cluster" : `run \`${orrery(`up ${hintedStack()}`)}\``;
   return {
     layer: "missing",

@@ -28,7 +28,7 @@ import type {
   SeenPlatform,
 } from "./types.ts";
 
-export interface Finding extends Omit<Cause, "addons"> {
+export interface PlatformFault extends Omit<Cause, "addons"> {
   /** `git` reads a repository, `engine` installs a chart, and `missing` also covers another version. */
   layer: "node" | "git" | "engine" | "workload" | "object" | "missing";
   addon?: ExpectedAddon;
@@ -41,21 +41,24 @@ export interface Finding extends Omit<Cause, "addons"> {
   node?: string;
 }
 
+/** @deprecated Use `PlatformFault`. */
+export type Finding = PlatformFault;
+
 /** The words of Argo CD and Flux for a repository that lacks the branch or the folder of the cluster. */
 export const unpushed =
   /repository is empty|unable to resolve '|couldn't find remote ref|path (does not exist|not found)/;
 
-export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }: SeenPlatform): Finding[] {
+export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }: SeenPlatform): PlatformFault[] {
   const nodes = objects.filter((each) => isNode(each) && !absentNodes.includes(each.metadata.name));
   return nodes.flatMap((node) =>
-    nodeProblems(node).map((reason): Finding => {
+    nodeProblems(node).map((reason): PlatformFault => {
       const next = remedyOf(reason, node) ?? lookAt(reason, node);
       return { layer: "node", object: labelOf(node), state: "failed", reason, next };
     }),
   );
 }
 
-export function memberFindings(member: Member, expected: ExpectedPlatform, seen: SeenPlatform): Finding[] {
+export function memberFindings(member: Member, expected: ExpectedPlatform, seen: SeenPlatform): PlatformFault[] {
   const { object, addon, isPlatform } = member;
   const evidence = seen.evidence[labelOf(object)] ?? {};
   const problem = problemOf(object, evidence, expected, seen);
@@ -66,7 +69,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   const [main] = addon?.workloads ?? [];
   const isOwnFolder = state === "failed" && addon?.optional?.some((each) => isSame(each, object));
   const isOfUser = readsOnlyApplications(object) && isAboutContent(object, reason) && !unpushed.test(reason);
-  const finding: Finding = {
+  const finding: PlatformFault = {
     layer,
     addon: isOfUser ? undefined : addon,
     object: labelOf(object),
@@ -108,7 +111,7 @@ function problemOf(
   return object.kind === "Job" && problem.state === "pending" && !isInstalling ? undefined : problem;
 }
 
-function layerOf(object: SeenObject): Finding["layer"] {
+function layerOf(object: SeenObject): PlatformFault["layer"] {
   if (!isOfEngine(object)) return isCustom(object) ? "object" : "workload";
   const readsGit = /^(GitRepository|Kustomization|Application(Set)?)$/.test(object.kind);
   return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
@@ -138,9 +141,9 @@ function isAboutContent({ kind }: SeenObject, reason: string): boolean {
 }
 
 /** Finds what an add-on lacks. @param present its objects */
-export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], seen: SeenPlatform): Finding[] {
+export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], seen: SeenPlatform): PlatformFault[] {
   const { name, chart, fromGit, progress, workloads: [main] = [] } = addon;
-  const lack = (object: string, reason: string, rest: Partial<Finding> = {}): Finding => {
+  const lack = (object: string, reason: string, rest: Partial<PlatformFault> = {}): PlatformFault => {
     const state = fromGit ? "pending" : "failed";
     return { layer: "missing", addon, object, state, reason, next: deployAgain(addon), ...rest };
   };
