@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { distance } from "fastest-levenshtein";
 import type { ChartReader } from "./addon-sources.ts";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
@@ -129,10 +130,17 @@ function checkYaml(yaml: YamlText, file: string, readPatch: PatchReader, readCha
     return { cluster, problems: [...problems, ...own] };
   } else if (problems.length === 0) {
     const missing = missingObject(content, config, file);
-    if (file !== sharedFile && !missing.hint && isOfPulumi(content)) return { problems, missingCluster: missing };
-    problems.push(missing);
+    const hinted = { ...missing, hint: missing.hint ?? typoHint(config, file === sharedFile ? sharedKey : clusterKey) };
+    if (file !== sharedFile && !missing.hint && isOfPulumi(content)) return { problems, missingCluster: hinted };
+    problems.push(hinted);
   }
   return { problems };
+}
+
+/** Names a key such as `orery:cluster`. It does not make the file invalid, because another program can own that key. */
+function typoHint(config: Record<string, unknown>, wanted: string): string | undefined {
+  const typo = Object.keys(config).find((key) => distance(key, wanted) <= 2);
+  return typo && `did you mean ${wanted} instead of ${typo}?`;
 }
 
 /** Returns whether `pulumi stack init` and `pulumi config set` can have written the content of a file. */

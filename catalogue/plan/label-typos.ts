@@ -1,5 +1,6 @@
 /** Finds labels that were meant to select an add-on, but do not. */
 import { distance } from "fastest-levenshtein";
+import type { ClusterConfig } from "../../config/cluster.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import type { Addon } from "../addon.ts";
 
@@ -12,7 +13,6 @@ export function labelTypos(
   catalogue: readonly Addon[],
   unselected: readonly Addon[],
 ): Problem[] {
-  const selectorsOf = ({ selectedBy = [] }: Addon) => selectedBy.flatMap((set) => Object.entries(set));
   const known = catalogue.flatMap(selectorsOf);
   return Object.entries(labels).flatMap(([key, value]): Problem[] => {
     if (known.some(([name, wanted]) => name === key && wanted === value)) return [];
@@ -28,6 +28,28 @@ export function labelTypos(
     const hint = `write ${instead}; to keep the label without the add-on, set addons.${addon.name} to false`;
     return [{ path: pathOf(["labels", key]), value, message: `does not select the add-on ${addon.name}`, hint }];
   });
+}
+
+/**
+ * Returns the misspelled labels that only cause a warning. `labelTypos` accepts them, for example because the add-on is
+ * also enabled by its name. A stack file that disables the add-on keeps the label on purpose.
+ */
+export function ineffectiveLabels(
+  { labels, addons }: Pick<ClusterConfig, "labels" | "addons">,
+  catalogue: readonly Addon[],
+): Problem[] {
+  const keysOf = (addon: Addon): string[] => selectorsOf(addon).map(([name]) => name);
+  const known = catalogue.flatMap(keysOf);
+  const declined = catalogue.filter(({ name }) => addons[name] === false).flatMap(keysOf);
+  return Object.keys(labels).flatMap((key): Problem[] => {
+    const meant = known.includes(key) ? undefined : known.find((name) => isTypo(key, name));
+    if (!meant || declined.includes(meant)) return [];
+    return [{ path: pathOf(["labels", key]), message: "selects no add-on", hint: `did you mean "${meant}"?` }];
+  });
+}
+
+function selectorsOf({ selectedBy = [] }: Addon): [string, string][] {
+  return selectedBy.flatMap((set) => Object.entries(set));
 }
 
 /** Accepts other case and separators, and in longer words one wrong letter or two swapped ones. */

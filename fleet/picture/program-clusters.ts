@@ -38,13 +38,13 @@ export async function readSettings(stack: EngineStack): Promise<ClusterConfig | 
 /** Adds the ways out to the problem of a file without a cluster, for a command that also accepts stored settings. */
 export function withoutSettings(missing: Problem, stack: string): Problem {
   const hint = `restore it; if your program defines the cluster, run ${cliWithoutStack("pulumi")} up -s ${stack}, which stores its arguments in the state`;
-  return { ...missing, hint };
+  return { ...missing, hint: missing.hint ?? hint };
 }
 
 /** The same for a command that plans a cluster or runs its program. */
 export function withoutPlan(missing: Problem): Problem {
   const hint = `restore it; if your program defines the cluster, only pulumi can plan and deploy it: ${programCommandsPage}`;
-  return { ...missing, hint };
+  return { ...missing, hint: missing.hint ?? hint };
 }
 
 /** Returns the problem of a stack file that leaves its cluster to a program; undefined for other files. */

@@ -75,7 +75,7 @@ export function select(project: string, request: SelectionRequest): Selection {
     const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
     if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
-    const skipped = request.readsStates ? [] : [...withoutCluster.keys()].map(skippedFile);
+    const skipped = request.readsStates ? [] : [...withoutCluster].map(([name, missing]) => skippedFile(name, missing));
     if (problems.length === 0) return { files, stacks, plans, texts, skipped, withoutCluster };
     problems.push(...problemsOfOthers(stacks, files));
   }
@@ -102,8 +102,9 @@ function stacksOf(project: string, request: SelectionRequest, clusters: string[]
   return [...new Set(withShared ? [sharedStack, ...request.stacks] : request.stacks)];
 }
 
-export function skippedFile(stack: string): string {
-  return `skipped stack ${stack}, because ${stackFileName(stack)} has no ${clusterKey}; restore it, or use pulumi for this stack if your program defines its cluster`;
+export function skippedFile(stack: string, missing: Problem): string {
+  const hint = missing.hint ?? "restore it, or use pulumi for this stack if your program defines its cluster";
+  return `skipped stack ${stack}, because ${stackFileName(stack)} has no ${clusterKey}; ${hint}`;
 }
 
 function textOf(project: string, stack: string): string {

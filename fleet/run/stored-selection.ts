@@ -17,7 +17,7 @@ export async function addStoredClusters(engine: Engine, selection: Selection, na
     if (!stack || !hasClusterComponent(stack.opened)) {
       if (named.includes(name)) throw new ConfigError([withoutSettings(missing, name)]);
       selection.stacks = selection.stacks.filter((each) => each !== name);
-      selection.skipped.push(skippedFile(name));
+      selection.skipped.push(skippedFile(name, missing));
       continue;
     }
     const config = await readSettings(stack).catch(() => undefined);

@@ -1,3 +1,5 @@
+import { catalogue } from "../../catalogue/addons/index.ts";
+import { ineffectiveLabels } from "../../catalogue/plan/label-typos.ts";
 import { describe } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
@@ -10,6 +12,7 @@ import { storedCharts } from "../charts/stored-charts.ts";
 import { fitWarnings } from "../checks/addon-fit.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { receiverWarnings } from "../checks/alert-receivers.ts";
+import { bucketRegionWarnings } from "../checks/bucket-region.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
 import { leavingPolicyWarnings } from "../checks/leaving-policy.ts";
@@ -47,6 +50,8 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
+    ...ineffectiveLabels(config, catalogue()).map(describe),
+    ...bucketRegionWarnings(config),
     ...addonWarnings(addons),
     ...receiverWarnings(addons, config.provided),
     ...fitWarnings(addons, facts),

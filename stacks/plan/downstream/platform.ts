@@ -15,6 +15,7 @@ import { mergeValues } from "../../../catalogue/merge.ts";
 import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import { downstreamKeyProblems } from "../../../catalogue/plan/downstream-keys.ts";
+import { ineffectiveLabels } from "../../../catalogue/plan/label-typos.ts";
 import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
 import { applicationsOf } from "../../../components/downstream-clusters/crossplane/applications.ts";
@@ -112,6 +113,7 @@ export function planPlatform(
     if (saved.backups) backups[target.name] = saved.backups;
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
+    warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
     const prefixed = withDeployedPrefix(saved.addons, ownConfig, delivered, { name: target.name, pathOfAddon });
     const addons = withSpegelMirrors(withServices(prefixed, facts, site), facts, () =>
       patchesByGroup(target.config).map((patches) => [

@@ -31,6 +31,22 @@ describe("fleet/selection", () => {
     assert.throws(() => stacksOf("up lunar"), /unknown stack "lunar".*did you mean "luna"/);
   });
 
+  it("names a misspelled orrery:cluster, and continues with the other stacks", () => {
+    const folder = mkdtempSync(join(tmpdir(), "orrery-selection-"));
+    try {
+      writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify({ config: { "orrery:shared": sharedValue() } }));
+      writeFileSync(join(folder, "Pulumi.luna.yaml"), stringify({ config: { "orery:cluster": { id: 102 } } }));
+      writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify({ config: { "shop:cluster": { id: 101 } } }));
+      const hint = /did you mean orrery:cluster instead of orery:cluster\?/;
+      const [luna = "", sol = ""] = select(folder, requestOf(["up", "--lab"])).skipped;
+      assert.match(luna, hint);
+      assert.match(sol, /restore it/);
+      assert.throws(() => select(folder, requestOf(["up", "luna", "--lab"])), hint);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+
   it("reports invalid settings, missing secrets and credentials, and problems of other stacks together", () => {
     const folder = mkdtempSync(join(tmpdir(), "orrery-selection-"));
     const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_API_TOKEN, PROXMOX_VE_USERNAME } = process.env;

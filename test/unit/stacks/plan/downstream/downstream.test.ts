@@ -28,6 +28,12 @@ function problemsOf(downstream: unknown, changes: Record<string, unknown> = {}):
 }
 
 describe("downstream clusters of a stack", () => {
+  it("have a warning for a misspelled label of an add-on that is enabled anyway", () => {
+    const media = { id: 1, labels: { "cert-manger": "true" }, addons: { "cert-manager": true } };
+    const { downstream } = planCluster("sol", filesOf({ proxmox, clusters: { media } }));
+    assert.match(String(downstream?.warnings), /downstream\.clusters\.media\.labels\.cert-manger: selects no add-on/);
+  });
+
   it("have the problems of their labels at their own path", () => {
     const withLabels = (labels: object, more = {}) =>
       problemsOf({ proxmox, clusters: { media: { id: 1, labels, ...more } } });
