@@ -16,6 +16,10 @@ describe("text in a terminal", () => {
     );
   });
 
+  it("counts two columns for a wide character", () => {
+    assert.equal(forScreen("in 写真 写真 写真 and more", terminal(13)), "in 写真 写真\n  写真 and\n  more");
+  });
+
   it("keeps commands and rows of tables in one line, at any width", () => {
     const lines = [
       [
