@@ -1,7 +1,6 @@
-import { createInterface } from "node:readline";
-import { Writable } from "node:stream";
 import { printable } from "../../config/printable.ts";
 import { UsageError } from "./arguments.ts";
+import { PromptSession } from "./prompt-session.ts";
 
 /** Asks one question, and returns the typed line. */
 export type Ask = (text: string, isSecret?: boolean) => Promise<string>;
@@ -16,41 +15,16 @@ export interface Dialog {
 export async function withDialog<T>(asks: boolean, work: (dialog: Dialog) => Promise<T>): Promise<T> {
   const tell = (line: string) => void process.stderr.write(`${printable(line)}\n`);
   if (!asks) return work({ tell });
-  // Hides secrets, and all lines that are typed before their question.
-  let isHidden = true;
-  const output = new Writable({
-    write(chunk, _encoding, done) {
-      if (!isHidden) process.stderr.write(chunk);
-      done();
-    },
-  });
-  Object.assign(output, { columns: process.stderr.columns });
-  const prompt = createInterface({ input: process.stdin, output, terminal: true, historySize: 0 });
-  // Unlike `question`, this keeps lines that were pasted before their question.
-  const lines = prompt[Symbol.asyncIterator]();
-  let isClosed = false;
-  prompt.on("close", () => (isClosed = true));
-  prompt.on("line", () => (isHidden = true));
-  let isAsking = false;
-  prompt.on("SIGINT", () => {
-    prompt.close();
-    if (!isAsking) process.exit(130);
-  });
-  const ask: Ask = async (text, isSecret = false) => {
-    [isAsking, isHidden] = [true, isSecret];
-    if (isSecret) process.stderr.write(printable(text));
-    prompt.setPrompt(printable(text));
-    if (!isClosed) prompt.prompt(true);
-    const { done, value } = await lines.next();
-    if (isSecret || !isHidden) process.stderr.write("\n");
-    [isAsking, isHidden] = [false, true];
-    if (done) throw new UsageError("init was cancelled; nothing was written");
-    return value;
+  const session = new PromptSession();
+  const ask: Ask = async (text, isSecret) => {
+    const answer = await session.ask(text, isSecret);
+    if (answer === undefined) throw new UsageError("init was cancelled; nothing was written");
+    return answer;
   };
   try {
     return await work({ ask, tell });
   } finally {
-    prompt.close();
+    session.close();
   }
 }
 

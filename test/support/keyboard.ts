@@ -14,7 +14,8 @@ export async function withKeyboard<T>(answers: Answer[], work: () => Promise<T>,
   let screen = "";
   const write = (text: string) => {
     screen += stripVTControlCharacters(text);
-    if (!text.endsWith(": ")) return true;
+    // Inquirer erases its line before it draws the same question again.
+    if (!/: $|^\? /.test(stripVTControlCharacters(text)) || text.includes("\x1b[2K")) return true;
     const answer = left.shift() ?? (() => input.end());
     setImmediate(() => (typeof answer === "string" ? input.write(answer) : answer(input)));
     return true;

@@ -13,12 +13,19 @@ export async function inTerminal(
 ): Promise<{ code: number; screen: string }> {
   const child = spawn("script", ["-qec", `stty cols 200 rows 50; ${line}`, "/dev/null"], options);
   let screen = "";
+  // A question is drawn again after each key, in the same line.
+  let answeredLine = 0;
   child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
     const text = stripVTControlCharacters(chunk).replaceAll("\r", "");
     screen += text;
     if (process.env.ORRERY_TEST_LOGS?.includes("fleet")) process.stderr.write(text);
     const last = screen.slice(screen.lastIndexOf("\n") + 1);
-    if (answer && text !== "" && /[\])]: $/.test(last)) child.stdin.write(`${answer(last)}\r`);
+    const isNew = screen.split("\n").length > answeredLine;
+    const question = /^\? (.*[\])]:)( \[input is masked\])?$/.exec(last)?.[1];
+    if (answer && question && isNew) {
+      answeredLine = screen.split("\n").length;
+      child.stdin.write(`${answer(`${question} `)}\r`);
+    } else if (answer && text !== "" && /^Continue\?.*: $/.test(last)) child.stdin.write(`${answer(last)}\r`);
   });
   const [code] = await once(child, "close");
   return { code, screen };

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { UsageError } from "../../../../fleet/command-line/arguments.ts";
+import { withDialog } from "../../../../fleet/command-line/dialog.ts";
 import { askToContinue } from "../../../../fleet/command-line/prompts.ts";
 import { plainDisplay } from "../../../../fleet/progress/display.ts";
 import { confirm, openTerminal } from "../../../../fleet/progress/terminal.ts";
@@ -33,6 +34,24 @@ describe("the typed confirmation", () => {
     const error = new UsageError("cannot ask for confirmation without a terminal; add --yes");
     for (const word of ["destroy", "data", "pve01"] as const) {
       await assert.rejects(withKeyboard([`${word}\n`], questions[word], false), error);
+    }
+  });
+});
+
+describe("the questions of init", () => {
+  const interview = () =>
+    withDialog(true, async ({ ask }) => [await ask?.("name: "), await ask?.("token: ", true), await ask?.("host: ")]);
+
+  it("keep answers that were pasted ahead, and hide the secret among them", async () => {
+    const { result, screen } = await withKeyboard([(input) => input.end("lunx\x7fa\r\ns3cret\npve01\r")], interview);
+    assert.deepEqual(result, ["luna", "s3cret", "pve01"]);
+    assert.match(screen, /host: pve01/);
+    assert.doesNotMatch(screen, /s3cret/);
+  });
+
+  it("are cancelled by Ctrl-C, Ctrl-D and a closed input", async () => {
+    for (const keys of [["lu\x03"], ["luna\r\x04"], []]) {
+      await assert.rejects(withKeyboard(keys, interview), new UsageError("init was cancelled; nothing was written"));
     }
   });
 });
