@@ -22,7 +22,7 @@ export default defineCommand({
   tools: "lab",
   async run({ names: [stack = ""], options: { "taken-back": takenBack, ...options } }) {
     const { renderedText } = await import("../render/render-stack.ts");
-    const { renderCommand } = await import("../render/render-command.ts");
+    const { renderCommand } = await import("../run/render-command.ts");
     const rendered = await renderCommand({ ...options, verb: "render", stack, takenBack }, projectFolder(options));
     process.stdout.write(`${options.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
     return exitCodes.ok;

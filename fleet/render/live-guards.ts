@@ -6,8 +6,7 @@ import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { decided, type GuardName } from "../../facts/guards.ts";
 import { type ReportedVerdict, stopsRun, type Verdict } from "../../facts/verdict.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
-import { readClusters } from "../../operations/downstream/pause.ts";
+import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -87,6 +86,6 @@ export async function unappliedFiles({ earlier, downstream }: RenderPlan, deploy
   );
   const kubeconfig = deployed.kubeconfig?.();
   if (unrecorded.length === 0 || kubeconfig === undefined) return [];
-  const running = await observe(() => withKubectl(kubeconfig, "cannot read the clusters", readClusters));
+  const running = await observe(() => readClustersWith(kubeconfig));
   return unrecorded.filter((path) => running.isKnown && !running.value.has(nameOf(path)));
 }

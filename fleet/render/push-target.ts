@@ -5,12 +5,13 @@ import { shortened } from "../../catalogue/plan/lost-volumes.ts";
 import type { StackFiles } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
+import { repositoryName } from "../../facts/repository-name.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { idOfObject, liveObjects, readersIn } from "../../operations/picture/git-readers.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
-import { type Remote, remoteIn, repositoryName } from "./repository.ts";
+import { type Remote, remoteIn } from "./repository.ts";
 
 type Plan = Pick<RenderPlan, "addons" | "part" | "earlier">;
 

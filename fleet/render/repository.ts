@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { repositoryName } from "../../facts/repository-name.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run } from "../../machines/tools/run-tool.ts";
 
@@ -19,15 +20,6 @@ const tokenVariable = "ORRERY_GIT_TOKEN";
 
 /** The clusters of a site can push to one branch at the same time. */
 const pushAttempts = 10;
-
-/** Returns host and path of a repository, which are the same for all protocols. */
-export function repositoryName(url: string): string {
-  const address = url.includes("://") ? url.replace(/^\w+:\/\//, "").replace(/:\d+\//, "/") : url.replace(":", "/");
-  return address
-    .replace(/^[^/]*@/, "")
-    .replace(/(\.git)?\/?$/, "")
-    .toLowerCase();
-}
 
 /**
  * Returns the repository of the add-on `argocd` or `flux`; undefined if neither has one.

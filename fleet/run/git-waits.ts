@@ -5,21 +5,16 @@ import { controlPlaneOf } from "../../components/downstream-clusters/misnamed-co
 import { orrery } from "../../config/command-name.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { tryUntil } from "../../machines/wait.ts";
-import { resourceTypes } from "../../operations/clients/custom-objects.ts";
-import { type Kubectl, listType, withKubectl } from "../../operations/clients/kubectl.ts";
-import { readWaits } from "../../operations/downstream/control-plane-waits.ts";
-import type { ControlPlaneObject } from "../../operations/downstream/control-planes.ts";
-import { parseMachines } from "../../operations/downstream/machines.ts";
-import { pauseOf, readClusters } from "../../operations/downstream/pause.ts";
+import type { SyncGoal } from "../../operations/addons/git-sync.ts";
+import { type GitRollout, type Pool, withGitRollout } from "../../operations/downstream/git-rollout.ts";
+import { pauseOf } from "../../operations/downstream/pause.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { foreignText } from "../../operations/picture/platform/foreign-text.ts";
-import { observePlatform } from "../../operations/picture/platform/read.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { addonOfFile } from "../render/push-order.ts";
 import type { RenderPlan } from "../render/render-stack.ts";
 import type { Clone } from "../render/repository.ts";
 import { readerOf } from "../render/staged-render.ts";
-import { requestSync, type SyncGoal, unsynced } from "../render/sync.ts";
 import { stateOf } from "../summary/downstream-states.ts";
 import { secretsOf } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";
@@ -43,10 +38,10 @@ export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): 
   const paths = [...goal.read, ...goal.applied];
   if (paths.length === 0) return;
   let isRequested = false;
-  await waitFor(run, "the sync", async (kubectl) => {
-    const missing = await unsynced(kubectl, clone, goal);
+  await waitFor(run, "the sync", async (rollout) => {
+    const missing = await rollout.unsynced(clone, goal);
     // After a failed request, the engines still poll.
-    if (missing.length > 0 && !isRequested) await observe(() => requestSync(kubectl, clone, paths));
+    if (missing.length > 0 && !isRequested) await observe(() => rollout.requestSync(clone, paths));
     isRequested = true;
     return missing;
   });
@@ -56,15 +51,8 @@ export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): 
 export async function waitForClusters(run: StackRun, { downstream }: RenderPlan): Promise<void> {
   const clusters = downstream?.delivery === "git" ? downstream.clusters.filter(({ isByTenant }) => !isByTenant) : [];
   if (clusters.length === 0) return;
-  await waitFor(run, "the downstream clusters", async (kubectl) => {
-    const waits = await readWaits(
-      kubectl,
-      clusters.map(({ name }) => name),
-    );
-    const objects = await readClusters(kubectl);
-    const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
-    const pools = await listType<Pool>(kubectl, "machinedeployments.cluster.x-k8s.io");
-    const machines = parseMachines(await kubectl("get", resourceTypes.machine, "--all-namespaces", "--output", "json"));
+  await waitFor(run, "the downstream clusters", async (rollout) => {
+    const { waits, objects, owners, pools, machines } = await rollout.downstream(clusters.map(({ name }) => name));
     return clusters.flatMap((plan) => {
       const { name } = plan;
       if (waits.some(({ cluster }) => cluster === name) || pauseOf(objects.get(name))) return [];
@@ -81,12 +69,6 @@ export async function waitForClusters(run: StackRun, { downstream }: RenderPlan)
   });
 }
 
-interface Pool {
-  metadata: { namespace: string; generation?: number };
-  spec: { replicas?: number };
-  status?: { observedGeneration?: number; upToDateReplicas?: number };
-}
-
 function isRollingOut({ metadata, spec, status }: Pool): boolean {
   return (
     Number(status?.observedGeneration) < Number(metadata.generation) ||
@@ -101,8 +83,8 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Ren
   const stopped = run.outcome.conditions?.flatMap((each) => each.stopped ?? []) ?? [];
   const absentNodes = [...stopped, ...plan.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []))];
   const expected = { addons: plan.addons.map(expectedAddon), absentNodes };
-  await waitFor(run, "the add-ons from Git", async (kubectl) => {
-    const health = await observePlatform(kubectl, expected, () => secretsOf(stack));
+  await waitFor(run, "the add-ons from Git", async (rollout) => {
+    const health = await rollout.platform(expected, () => secretsOf(stack));
     return health.addons
       .filter(({ name, state }) => state !== "ready" && addons.some((each) => each.name === name))
       .map(({ name, state, reason = state }) => `${name}: ${reason}`);
@@ -110,16 +92,16 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Ren
 }
 
 /** Waves of add-ons and machines come one after another, so the time begins again with each new state. */
-async function waitFor(run: StackRun, what: string, poll: (kubectl: Kubectl) => Promise<string[]>): Promise<void> {
+async function waitFor(run: StackRun, what: string, poll: (rollout: GitRollout) => Promise<string[]>): Promise<void> {
   run.begin(`waiting for ${what}`);
   const { engine } = run.fleet;
   const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;
   const kubeconfig = (await readerOf(engine)(run.stack)).kubeconfig?.() ?? "";
   const { line } = foreignText(await secretsOf(await engine.openOrCreate(run.stack)));
-  await withKubectl(kubeconfig, `stopped waiting for ${what}`, async (kubectl) => {
+  await withGitRollout(kubeconfig, `stopped waiting for ${what}`, async (rollout) => {
     const seen = new Set<string>();
     const ask = async (): Promise<string[]> => {
-      const missing = (await poll(kubectl)).map((text) => line(text));
+      const missing = (await poll(rollout)).map((text) => line(text));
       if (missing[0]) run.tracker.show(missing[0]);
       // Times and numbers of attempts do not count as progress.
       seen.add(missing.join().replace(/\d/g, ""));

@@ -7,7 +7,7 @@ import { orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { refusedIf, type Verdict } from "../../facts/verdict.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { fieldManager, type Kubectl, listType } from "../clients/kubectl.ts";
+import { fieldManager, type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
 
 export const pauseAnnotation = "orrery/paused-by";
@@ -28,6 +28,10 @@ export type ClusterObject = NamespacedObject & { spec: { paused?: boolean; infra
 export async function readClusters(management: Kubectl): Promise<Map<string, ClusterObject>> {
   const all = await listType<ClusterObject>(management, resourceTypes.cluster);
   return new Map(all.filter(isDownstream).map((each) => [each.metadata.name, each]));
+}
+
+export function readClustersWith(kubeconfig: string): Promise<Map<string, ClusterObject>> {
+  return withKubectl(kubeconfig, "cannot read the clusters", readClusters);
 }
 
 /** Each downstream cluster has a namespace with its name. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { findDrift } from "../../../fleet/drift/find-drift.ts";
-import { renderCommand } from "../../../fleet/render/render-command.ts";
+import { renderCommand } from "../../../fleet/run/render-command.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a cluster whose add-ons only Git manages", function () {

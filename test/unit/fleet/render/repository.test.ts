@@ -5,7 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Clone, repositoryName, tokenVariableFor, withClone } from "../../../../fleet/render/repository.ts";
+import { repositoryName } from "../../../../facts/repository-name.ts";
+import { type Clone, tokenVariableFor, withClone } from "../../../../fleet/render/repository.ts";
 
 describe("the clone of a cluster's repository", function () {
   this.timeout(120_000);

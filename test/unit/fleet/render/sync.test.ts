@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { unappliedFiles } from "../../../../fleet/render/live-guards.ts";
 import { changesBeforeUp } from "../../../../fleet/render/push-order.ts";
-import { unsynced } from "../../../../fleet/render/sync.ts";
+import { unsynced } from "../../../../operations/addons/git-sync.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { managementSite } from "../../guards/management-site.ts";

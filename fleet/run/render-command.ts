@@ -7,16 +7,16 @@ import { observe } from "../../operations/picture/observation.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
-import { filesToKeep } from "./removed-files.ts";
-import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render-stack.ts";
-import type { States } from "./staged-render.ts";
-import { changesIn, noLongerRendered } from "./write.ts";
+import { filesToKeep } from "../render/removed-files.ts";
+import { planStaged, type Rendered, type RenderPlan, renderChecked } from "../render/render-stack.ts";
+import type { States } from "../render/staged-render.ts";
+import { changesIn, noLongerRendered } from "../render/write.ts";
 
 /** Without access to the state, only the earlier files are compared, and a warning says so. */
 export async function renderCommand(request: RenderRequest, project: string): Promise<Rendered> {
   // Imported on demand, because it loads the engine.
   const states: States | undefined = hasState(request, project)
-    ? async (work) => (await import("./staged-render.ts")).statesOf(request, project)(work)
+    ? async (work) => (await import("../render/staged-render.ts")).statesOf(request, project)(work)
     : undefined;
   const { plan, warnings } = await planStaged(request, project, states);
   if (changesIn(request.to, plan.part).size === 0) return renderChecked(request, project, plan, warnings);
@@ -36,7 +36,7 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
 async function takenBackVerdict({ stack, to }: RenderRequest, plan: RenderPlan, states?: States): Promise<Verdict> {
   const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.downstream, false));
   if (files.length === 0) return allowed;
-  const { keptFilesVerdict, unchecked } = await import("./taken-back.ts");
+  const { keptFilesVerdict, unchecked } = await import("../render/taken-back.ts");
   if (!states) return unchecked(stack, "this checkout has no state");
   const seen = await states(async (read) => keptFilesVerdict(stack, files, await read(stack)));
   return seen.isKnown ? seen.value : unchecked(stack, seen.reason);
@@ -57,9 +57,9 @@ async function askCluster(
   const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
-  const { statesOf } = await import("./staged-render.ts");
-  const { lastingRefusals, prunedDataVerdicts, unappliedFiles } = await import("./live-guards.ts");
-  const { runFleet } = await import("../run/run.ts");
+  const { statesOf } = await import("../render/staged-render.ts");
+  const { lastingRefusals, prunedDataVerdicts, unappliedFiles } = await import("../render/live-guards.ts");
+  const { runFleet } = await import("./run.ts");
   const { openTerminal } = await import("../progress/terminal.ts");
   const { prepare } = await import("../context/prepare.ts");
   const seen = await statesOf(

@@ -5,12 +5,12 @@
  */
 import { posix } from "node:path";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
-import { engineTypes } from "../../operations/clients/custom-objects.ts";
-import { fieldManager, type Kubectl, listType } from "../../operations/clients/kubectl.ts";
-import { idOfObject, readersIn, readerWith } from "../../operations/picture/git-readers.ts";
-import { labelOf, unreadyOf } from "../../operations/picture/platform/readiness.ts";
-import type { SeenObject } from "../../operations/picture/platform/types.ts";
-import { type Clone, repositoryName } from "./repository.ts";
+import { repositoryName } from "../../facts/repository-name.ts";
+import { engineTypes } from "../clients/custom-objects.ts";
+import { fieldManager, type Kubectl, listType } from "../clients/kubectl.ts";
+import { idOfObject, readersIn, readerWith } from "../picture/git-readers.ts";
+import { labelOf, unreadyOf } from "../picture/platform/readiness.ts";
+import type { SeenObject } from "../picture/platform/types.ts";
 
 const sources = "gitrepositories.source.toolkit.fluxcd.io";
 
@@ -41,7 +41,12 @@ export interface SyncGoal {
   leaving: readonly { object: KubernetesObject; isPruned: boolean }[];
 }
 
-type Commit = Pick<Clone, "name" | "hasSameFiles">;
+export interface Commit {
+  /** Host and path of its repository. */
+  name: string;
+  /** Returns whether another commit has the same files in some folders. */
+  hasSameFiles(commit: string, folders: readonly string[]): Promise<boolean>;
+}
 
 /** Returns what is missing until the goal is reached. A later commit with the same rendered files counts too. */
 export async function unsynced(kubectl: Kubectl, clone: Commit, goal: SyncGoal): Promise<string[]> {
