@@ -5,7 +5,8 @@ import { uncheckedDeletionProblems } from "../../components/downstream-clusters/
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
-import { chartStepProblems, hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
+import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
+import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";

@@ -4,8 +4,8 @@ import { deployedDownstream } from "../../components/downstream-clusters/deploye
 import { readStackFiles } from "../../config/load.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
-import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
 import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
+import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { holdCharts, type StagedCharts, stagedChanges } from "../../stacks/charts/staged-charts.ts";
 import { storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.ts";
 import { holdRelease, isSameRelease, withCurrentRelease } from "../../stacks/checks/staging.ts";

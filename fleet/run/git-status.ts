@@ -3,7 +3,7 @@ import { shortened } from "../../catalogue/plan/lost-volumes.ts";
 import { orrery } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import { observe } from "../../operations/picture/observation.ts";
-import { hasRenderedAddons } from "../../stacks/charts/chart-steps.ts";
+import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import type { StagedPlan } from "../render/render-stack.ts";

@@ -21,8 +21,8 @@ import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { ReleaseOwner } from "../../operations/charts/kept-claims.ts";
-import { hasRenderedAddons } from "./chart-steps.ts";
 import { type ChartsPlan, chartKey } from "./planned-charts.ts";
+import { hasRenderedAddons } from "./rendered-addons.ts";
 import { valueDigests } from "./running-charts.ts";
 import { isSameVersion, storedCharts } from "./stored-charts.ts";
 

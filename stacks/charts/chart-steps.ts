@@ -14,6 +14,7 @@ import { inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { sharedStack } from "../names.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, type PlannedChart, plannedCharts } from "./planned-charts.ts";
+import { hasRenderedAddons } from "./rendered-addons.ts";
 import { type ChartsByCluster, isReconfigured, observeCharts, runningCharts, valueDigests } from "./running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./stored-charts.ts";
 
@@ -79,11 +80,6 @@ function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: Planne
       hint: `${way}: set it in ${setting}; if ${from} has never run, set ${clusterPath}.allowFrom to it`,
     });
   });
-}
-
-/** Returns whether the add-ons of downstream clusters come from Git. Only `render` then knows whether a version is new. */
-export function hasRenderedAddons({ config: { downstream } }: ChartsPlan): boolean {
-  return downstream?.delivery === "git" || downstream?.platform === "argocd";
 }
 
 /** Returns the versions that this `up` begins to install. A killed run does not store them in their resources. */
