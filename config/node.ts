@@ -228,7 +228,7 @@ export const nodeOverride = nodeSettings.extend({
    * `cores`, `sockets` and `memoryMiB` follow the stack file. @default false
    */
   imported: z.boolean().optional(),
-  /** Leaves the node out while it [waits for repair](offline-nodes.md). @default false */
+  /** Leaves the node out while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** Proxmox host of the VM. @default spread over the hosts of the pool */
   host: z.string().optional(),
@@ -299,7 +299,7 @@ export const metalNode = machineSettings.extend({
   role: z.enum(["controlplane", "worker"]),
   /** Suffix of the node: 11 to 20 for control planes, 21 to 253 for workers. */
   suffix: z.number().int(),
-  /** Leaves the node out while it [waits for repair](offline-nodes.md). @default false */
+  /** Leaves the node out while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** MAC address of the network interface. @default `interface`, or the only one of the machine */
   macAddress: macAddress.optional(),

@@ -10,7 +10,7 @@ export const rolloutSchema = z.strictObject({
   workersAtOnce: z.number().int().min(1).optional(),
   /**
    * Names of the nodes that get the Talos system of a new release. The rest of the release waits until you remove this
-   * setting: [staging.md](staging.md#canary-nodes). @default none
+   * setting: [rollouts.md](rollouts.md#canary-nodes). @default none
    */
   canaries: z.array(z.string()).optional(),
   /**

@@ -129,7 +129,7 @@ const hostSchema = z.strictObject({
   diskStorage: z.string().optional(),
   /** Storage for boot images. @default the shared `imageStorage` */
   imageStorage: z.string().optional(),
-  /** Gives the host no new boot images while it [waits for repair](offline-nodes.md). @default false */
+  /** Gives the host no new boot images while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** Addresses of the host, for EVPN peering and firewall rules. */
   addresses: z.array(ipAddress).default([]),

@@ -1,5 +1,5 @@
 # Clusters in an EVPN network of Proxmox VE. FRR runs on every node and announces the addresses of the cluster by BGP to the
-# host. docs/evpn.md describes what the hosts need.
+# host. docs/router.md describes what the hosts need.
 config:
   orrery:shared:
     proxmox:

@@ -33,7 +33,7 @@ config:
       - { name: k8s-7, role: worker, suffix: 27, installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
       - { name: k8s-8, role: worker, suffix: 28, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
       - { name: k8s-9, role: worker, suffix: 29, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
-      # These two wait for repair: docs/offline-nodes.md.
+      # These two wait for repair: docs/lost-nodes.md.
       - { name: k8s-4, role: worker, suffix: 24, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
       - { name: k8s-10, role: worker, suffix: 30, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
 

@@ -28,7 +28,7 @@ config:
         extensions:
           - name: siderolabs/qemu-guest-agent
           - name: siderolabs/bird2
-        # BIRD on every node announces the addresses of the cluster to its host. docs/evpn.md lists what the hosts need.
+        # BIRD on every node announces the addresses of the cluster to its host. docs/router.md lists what the hosts need.
         bgpSpeaker: bird
       # Downstream clusters peer with their router through Cilium. Without a configuration, BIRD would keep their nodes from booting.
       plain:

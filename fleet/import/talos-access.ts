@@ -55,7 +55,7 @@ function certificateProblem(crt: string, cluster: string): string | undefined {
     `talosctl: ${cliWithoutStack("talosctl")} gen config ${options}`,
     "talhelper: talhelper genconfig",
     "topf: topf talosconfig > new.talosconfig",
-    "Terraform, or only a machine configuration: docs/migrate.md#an-expired-talosconfig",
+    "Terraform, or only a machine configuration: docs/import.md#an-expired-talosconfig",
   ].join("\n  ");
 }
 

@@ -117,6 +117,6 @@ function describe(obstacle: ReturnObstacle, node: GateNode, next: Versions, { st
   const remedy =
     deployed.release && !deployed.upgradingTo && isOneUpgrade(running, deployed.release, node.role === "worker")
       ? "run `up` with the previous release first"
-      : `to install it again, ${replace}; to keep its system disk, see docs/offline-nodes.md#a-node-is-too-old`;
+      : `to install it again, ${replace}; to keep its system disk, see docs/lost-nodes.md#a-node-is-too-old`;
   return `it runs ${from}, and one upgrade cannot get to ${to}; ${remedy}`;
 }

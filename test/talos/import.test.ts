@@ -1,4 +1,4 @@
-/** The cluster is bare metal with one control plane. Not covered: Secure Boot, and the commands of docs/migrate.md. */
+/** The cluster is bare metal with one control plane. Not covered: Secure Boot, and the commands of docs/import.md. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -64,7 +64,7 @@ for (const talos of ["v1.14.1", "v1.13.9"]) {
       assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
     });
 
-    it("leaves Orrery as docs/import-details.md describes, and gets its lost state back", async () => {
+    it("leaves Orrery as docs/import.md describes, and gets its lost state back", async () => {
       const own = `--talosconfig .orrery/luna/talosconfig -n ${address}`;
       writeFileSync(join(folder, "node.yaml"), await talosctl(`${own} get machineconfig v1alpha1 -o jsonpath={.spec}`));
       await talosctl("gen secrets --from-controlplane-config node.yaml");

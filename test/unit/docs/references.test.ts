@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import { hasMoved, sidebarOf } from "../../../website/sidebar.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
@@ -64,11 +65,21 @@ describe("README.md and docs", () => {
     });
   }
 
-  it("README.md lists all pages", () => {
-    const index = readFileSync(join(root, "README.md"), "utf8");
-    assert.deepEqual(
-      pages.filter((page) => page !== "README.md" && !index.includes(`](${page})`)),
-      [],
-    );
+  it("docs/README.md, which is the sidebar of the website, lists each page once", () => {
+    const listed = sidebarOf(root).flatMap(({ entries }) => entries.map(({ file }) => file));
+    const wanted = pages.filter((page) => !page.endsWith("README.md") && !hasMoved(root, page));
+    assert.deepEqual(listed.filter((file) => file.startsWith("docs/")).sort(), wanted.sort());
+  });
+
+  it("keeps the pages and headings that messages and files of earlier releases name", () => {
+    const links = readFileSync(join(import.meta.dirname, "released-links.txt"), "utf8");
+    const broken = links
+      .trim()
+      .split("\n")
+      .filter((link) => {
+        const [page = "", anchor] = link.split("#");
+        return !existsSync(join(root, page)) || (anchor !== undefined && !anchors(join(root, page)).has(anchor));
+      });
+    assert.deepEqual(broken, []);
   });
 });

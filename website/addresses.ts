@@ -1,0 +1,28 @@
+/** Where the files of the repository are on the website. */
+import { resolve } from "node:path";
+import { indexFile } from "./sidebar.ts";
+
+export const root: string = resolve(import.meta.dirname, "..");
+
+const configured = process.env.WEBSITE_URL;
+if (configured && !URL.canParse(configured)) {
+  console.error(`error: WEBSITE_URL is "${configured}"; use a whole address, such as https://example.com/orrery`);
+  process.exit(2);
+}
+export const publicUrl: URL | undefined = configured ? new URL(configured) : undefined;
+export const base: string = (publicUrl?.pathname ?? "").replace(/\/?$/, "/");
+
+export const isImage = (file: string): boolean => /\.(png|svg)$/.test(file);
+
+export function slugOf(file: string): string {
+  if (file === indexFile) return "index";
+  if (file === "README.md") return "overview";
+  // Without dots, because web servers hide names such as .github, and take others for files.
+  if (!file.endsWith(".md")) return `files/${file.replaceAll(".", "-").toLowerCase()}`;
+  return file.replace(/^docs\/|(\/README)?\.md$/g, "").toLowerCase();
+}
+
+export function addressOf(file: string): string {
+  if (file === indexFile) return base;
+  return isImage(file) ? `${base}${file}` : `${base}${slugOf(file)}/`;
+}

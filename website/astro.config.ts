@@ -1,0 +1,28 @@
+import { satteri } from "@astrojs/markdown-satteri";
+import starlight from "@astrojs/starlight";
+import { defineConfig, passthroughImageService } from "astro/config";
+import { base, publicUrl, root, slugOf } from "./addresses.ts";
+import { sidebarOf } from "./sidebar.ts";
+
+export default defineConfig({
+  site: publicUrl?.origin,
+  base,
+  image: { service: passthroughImageService() },
+  // Smart punctuation would turn the two hyphens of an option into a dash.
+  markdown: { processor: satteri({ features: { smartPunctuation: false } }) },
+  integrations: [
+    starlight({
+      title: "Orrery",
+      customCss: ["./src/style.css"],
+      expressiveCode: { defaultProps: { frame: "none" } },
+      sidebar: [
+        { label: "What is Orrery?", slug: slugOf("README.md") },
+        ...sidebarOf(root).map(({ label, entries }, index) => ({
+          label,
+          collapsed: index > 0,
+          items: entries.map(({ label, file }) => ({ label, slug: slugOf(file) })),
+        })),
+      ],
+    }),
+  ],
+});

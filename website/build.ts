@@ -1,0 +1,23 @@
+/** `npm run website`: builds the manual into website/dist, and checks its links. With `--serve`, it then serves it. */
+import { base } from "./addresses.ts";
+import { deadLinks } from "./dead-links.ts";
+import { writePages } from "./pages.ts";
+
+const unknown = process.argv.slice(2).find((argument) => argument !== "--serve");
+if (unknown) {
+  console.error(`error: unknown argument "${unknown}"; the only option is --serve`);
+  process.exit(2);
+}
+
+process.chdir(import.meta.dirname);
+process.env.ASTRO_TELEMETRY_DISABLED = "1";
+const { build, preview } = await import("astro");
+
+writePages();
+await build({ logLevel: "warn" });
+const dead = deadLinks("dist", base);
+for (const link of dead) console.error(`error: dead link in ${link}`);
+if (dead.length > 0) process.exit(1);
+
+console.log("The website is in website/dist.");
+if (process.argv.includes("--serve")) await preview({});
