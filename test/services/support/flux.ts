@@ -1,3 +1,4 @@
+import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
@@ -28,13 +29,24 @@ export async function runFlux(servers: Servers, objects: KubernetesObject[], nam
     const pod = (objectOf(objects, "Deployment", name).spec as Open).template.spec;
     // These need a pod, or the Services of the chart.
     const args = pod.containers[0].args.filter((arg: string) => !/leader-election|events-addr|storage-/.test(arg));
-    servers.start(
-      [name, ...args, "--metrics-addr=0", "--health-addr=0", ...(name === "source-controller" ? storage : [])],
-      {
-        KUBECONFIG: accountKubeconfig(servers, namespace, pod.serviceAccountName),
-        RUNTIME_NAMESPACE: namespace,
-        TMPDIR: servers.folder,
-      },
+    keepRunning(name, () =>
+      servers.start(
+        [name, ...args, "--metrics-addr=0", "--health-addr=0", ...(name === "source-controller" ? storage : [])],
+        {
+          KUBECONFIG: accountKubeconfig(servers, namespace, pod.serviceAccountName),
+          RUNTIME_NAMESPACE: namespace,
+          TMPDIR: servers.folder,
+        },
+      ),
     );
   }
+}
+
+/** Starts a program again after an error, as a kubelet does. */
+function keepRunning(name: string, start: () => ChildProcess, restarts = 5): void {
+  start().once("exit", (code) => {
+    if (!code) return;
+    console.error(`      ${name} exited with ${code}; ORRERY_TEST_LOGS=${name} shows its log`);
+    if (restarts > 0) keepRunning(name, start, restarts - 1);
+  });
 }
