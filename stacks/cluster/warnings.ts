@@ -17,6 +17,7 @@ import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
 import { leavingPolicyWarnings } from "../checks/leaving-policy.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
+import { partialLabelWarnings } from "../checks/partial-labels.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { unstagedWarnings } from "../checks/unstaged-downstream.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
@@ -53,6 +54,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...ineffectiveLabels(config, catalogue()).map(describe),
     ...bucketRegionWarnings(config),
     ...addonWarnings(addons),
+    ...partialLabelWarnings(config),
     ...receiverWarnings(addons, config.provided),
     ...fitWarnings(addons, facts),
     ...leavingPolicyWarnings(addons, deployed),
