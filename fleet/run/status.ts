@@ -28,6 +28,7 @@ import { addOverrides } from "./overrides.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";
+import { reportTenantIds } from "./tenant-ids.ts";
 import { undeployedWarnings } from "./undeployed.ts";
 import { unusedImageNotices } from "./unused-images.ts";
 
@@ -108,6 +109,7 @@ export async function status(run: StackRun): Promise<void> {
   if (summary && conditions.length === 0 && behind.length === 0) await reportGit(run);
   await reportPausedApplications(run);
   if (stack) await reportDownstreamAddons(run, stack);
+  await reportTenantIds(run);
   if (summary?.kind === "cluster") await addDownstreamNodes(run, summary, picture, store);
   if (stack && summary?.kind === "cluster") await addDownstreamPlatforms(run, stack, summary);
   if (run.stack === sharedStack) {

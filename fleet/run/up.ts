@@ -44,6 +44,7 @@ import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts
 import { withRestoredCharts } from "./restore-charts.ts";
 import { runningRelease } from "./running-versions.ts";
 import type { StackRun } from "./stack-run.ts";
+import { reportTenantIds } from "./tenant-ids.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
 import { stopIfRefused } from "./verdicts.ts";
 
@@ -100,6 +101,7 @@ export async function up(run: StackRun): Promise<void> {
   warnings.push(...(await settleKeptMachines(run.stack, summary, plan.config)));
   if (run.touched) for (const wait of (await waitsOf(run, stack)) ?? []) warnings.push(describeWait(run.stack, wait));
   await reportDownstreamAddons(run, stack);
+  await reportTenantIds(run);
   const { kubeconfig } = clusterFiles(folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
 }
