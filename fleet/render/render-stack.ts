@@ -12,6 +12,7 @@ import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
+import { disabledAddonWarnings } from "../../stacks/checks/disabled-downstream-addons.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
@@ -181,6 +182,8 @@ export function renderStack(
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
   warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
+  if (downstream?.delivery === "git")
+    warnings.push(...disabledAddonWarnings(downstream, Object.values(plan.earlier).flatMap(objectsIn)));
   warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));
   return {
     stack,

@@ -5,6 +5,7 @@ import type { Warning } from "../../facts/effects.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import type { Observed } from "../../facts/observed.ts";
 import { onlineNodes } from "../../facts/offline.ts";
+import { types } from "../../facts/resource-types.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -13,7 +14,9 @@ import { fitWarnings } from "../checks/addon-fit.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { receiverWarnings } from "../checks/alert-receivers.ts";
 import { bucketRegionWarnings } from "../checks/bucket-region.ts";
+import { disabledAddonWarnings } from "../checks/disabled-downstream-addons.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
+import { storedObjects } from "../checks/foreign-objects.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
 import { leavingPolicyWarnings } from "../checks/leaving-policy.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
@@ -71,6 +74,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
       ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
     ),
     ...(downstream ? unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)) : []),
+    ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
     ...(downstream?.warnings ?? []),
   ];
 }

@@ -333,6 +333,18 @@ describe("fleet render", () => {
     assert.doesNotMatch(warningsWith(true), /applies/);
   });
 
+  it("warns once that a disabled add-on stays in a downstream cluster", () => {
+    const stack = parse(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8"));
+    const { downstream } = stack.config["orrery:cluster"];
+    const warns = (reloader: boolean): boolean => {
+      Object.assign(downstream, { delivery: "git", addons: { ...downstream.addons, reloader } });
+      writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));
+      const { warnings } = renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder);
+      return String(warnings).includes("the disabled add-on reloader stays installed");
+    };
+    assert.deepEqual([true, false, false].map(warns), [false, true, false]);
+  });
+
   it("writes one file per downstream cluster if Git applies them", async () => {
     cpSync(join(fleet, "Pulumi.sol.yaml"), join(folder, "Pulumi.sol.yaml"));
     const file = join(folder, "Pulumi.sol.yaml");
