@@ -42,7 +42,7 @@ describe("the questions of init", () => {
   const interview = () =>
     withDialog(true, async ({ ask }) => [await ask?.("name: "), await ask?.("token: ", true), await ask?.("host: ")]);
 
-  it("keep answers that were pasted ahead, and hide the secret among them", async () => {
+  it("keep lines that were pasted ahead, and hide the secret among them", async () => {
     const { result, screen } = await withKeyboard([(input) => input.end("lunx\x7fa\r\ns3cret\npve01\r")], interview);
     assert.deepEqual(result, ["luna", "s3cret", "pve01"]);
     assert.match(screen, /host: pve01/);
