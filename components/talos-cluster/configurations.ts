@@ -55,21 +55,21 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
   const configurations = facts.nodes.map((node) => {
     const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
     const installer = pulumi.output(own ?? image.installer);
-    const [current, second, first] = forms.map(
+    const [current, third, second, first] = forms.map(
       (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
-    ) as [() => Patches, () => Patches, () => Patches];
+    ) as [() => Patches, () => Patches, () => Patches, () => Patches];
     const before = deployed?.nodes.get(node.name);
     // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
     if (!hasDocuments(facts.release.talos)) {
       const generate = (patches: Patches) => withProvider(facts, node, patches, cluster);
-      const earlier = [second, first].map((patches) => () => generate(patches()));
+      const earlier = [third, second, first].map((patches) => () => generate(patches()));
       return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
     }
     const ofProvider = (facts.configurationVersion ? [second, first] : []).map(
       (patches) => () => formerText(facts, node, patches(), cluster),
     );
     const generate = (patches: Patches) => withTalosctl(facts, node, patches, cluster, similar);
-    const earlier = [() => generate(second()), ...ofProvider];
+    const earlier = [() => generate(third()), () => generate(second()), ...ofProvider];
     return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
   });
   return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));

@@ -2,6 +2,7 @@ import type { PatchForm } from "./types.ts";
 
 /** The patches of earlier versions of Orrery, the newest first. Installed nodes keep them until they change. */
 export const earlierForms: readonly PatchForm[] = [
-  { acceptsAdvertisements: true },
-  { acceptsAdvertisements: true, isFirstForm: true },
+  { waitsForTime: true },
+  { waitsForTime: true, acceptsAdvertisements: true },
+  { waitsForTime: true, acceptsAdvertisements: true, isFirstForm: true },
 ];

@@ -21,7 +21,7 @@ import { withoutIdleDeletions, withoutRepeats } from "./repeated-settings.ts";
 import { advertisementsPatch, withoutAutomaticAddresses } from "./router-advertisements.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
-import { timeServersOf } from "./time-servers.ts";
+import { bootTimeoutPatch, timeServersOf } from "./time-servers.ts";
 import { tokenIssuerPatches } from "./token-issuer.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
@@ -161,6 +161,7 @@ export function nodePatches(context: PatchContext, node: NodePlan, installer: st
     context.acceptsAdvertisements ? undefined : advertisementsPatch(context, node, machine),
     sysctls && { machine: { sysctls } },
     ...userVolumePatches(context, node),
+    bootTimeoutPatch(context, node),
     watchdogPatch(node),
     bgpDocument(context.facts, node, machine),
   ]);

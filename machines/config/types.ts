@@ -39,7 +39,7 @@ export interface MachinePatch {
       config?: Record<string, { auth: { username?: string; password?: string } }>;
     };
     sysctls?: Record<string, string>;
-    time?: { servers: string[] };
+    time?: { servers?: string[]; bootTimeout?: string };
   };
   cluster?: {
     allowSchedulingOnControlPlanes?: boolean;
@@ -98,9 +98,11 @@ export interface PatchContext {
   isFirstForm?: boolean;
   /** Whether links accept router advertisements, and etcd can use automatic addresses, as up to Orrery 1.0. @default false */
   acceptsAdvertisements?: boolean;
+  /** Whether a boot waits for a time server without a limit, as up to Orrery 1.3. @default false */
+  waitsForTime?: boolean;
 }
 
-export type PatchForm = Pick<PatchContext, "isFirstForm" | "acceptsAdvertisements">;
+export type PatchForm = Pick<PatchContext, "isFirstForm" | "acceptsAdvertisements" | "waitsForTime">;
 
 /** Facts for the configuration of a BGP daemon. */
 export interface SpeakerFacts {

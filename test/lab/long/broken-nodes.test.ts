@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { TalosPart } from "../../../lab/talos/state.ts";
 import { byHand } from "../support/by-hand.ts";
+import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -32,10 +33,18 @@ describe("`up` with a change that breaks nodes, or with broken nodes", () => {
     setGateway("192.168.7.1");
   });
 
+  it("is not needed after a power failure during which no time server answers", async () => {
+    change((talos) => Object.assign(talos, { deadServers: ["time.cloudflare.com"] }));
+    await withLab(site, ({ env }) => stopVms(env, ["xcp01", "xwk01"]));
+    await withLab(site, ({ env }) => startVms(env, ["xcp01", "xwk01"]));
+    await site.pass(600);
+    const summary = (await site.run("status x")).stacks.at(-1)?.summary;
+    assert.deepEqual(summary?.kind === "cluster" && summary.nodes.map(({ state }) => state), ["ready", "ready"]);
+  });
+
   it("gives `ntpServers` to a worker without time before the control plane", async () => {
-    change((talos) => {
-      talos.deadServers = ["time.cloudflare.com"];
-    });
+    set({ machine: { patches: [{ machine: { time: { bootTimeout: "1h" } } }] } });
+    await site.succeed("up x --only");
     await byHand(site, "x", ({ shell }) =>
       shell(`talosctl --talosconfig ${site.folder}/.orrery/lab/x/talosconfig -n 192.168.7.21 -e 192.168.7.21 reboot`),
     );

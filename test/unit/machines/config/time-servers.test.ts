@@ -4,6 +4,8 @@ import { nodeRecords } from "../../../../components/talos-cluster/node-records.t
 import { sharedSchema } from "../../../../config/index.ts";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { timeRecordOf } from "../../../../fleet/import/planned-configuration.ts";
+import { earlierForms } from "../../../../machines/config/earlier-forms.compat.ts";
+import { clusterPatches } from "../../../../machines/config/patches.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { planCase } from "../../stacks/plan/cases.ts";
 import { document, generated, generatedDocuments, planned } from "./planned.ts";
@@ -11,9 +13,9 @@ import { document, generated, generatedDocuments, planned } from "./planned.ts";
 describe("Talos' default time server", () => {
   for (const release of ["old", "next"]) {
     it(`is only in the configuration of a new node if the stack file names it, in the release ${release}`, () => {
-      assert.equal(generated({ release }).machine.time, undefined);
+      assert.equal(generated({ release }).machine.time.servers, undefined);
       for (const ntpServers of [["time.cloudflare.com"], ["192.168.1.1"]]) {
-        assert.deepEqual(generated({ release, machine: { ntpServers } }).machine.time, { servers: ntpServers });
+        assert.deepEqual(generated({ release, machine: { ntpServers } }).machine.time.servers, ntpServers);
       }
     });
   }
@@ -73,6 +75,31 @@ describe("Talos' default time server", () => {
     assert.deepEqual(runs({ address: "192.168.1.11" }), [true, true]);
     assert.deepEqual(runs(imported({})), [false, false]);
     assert.deepEqual(runs(imported({ time: { servers: ["time.cloudflare.com"] } })), [true, true]);
+  });
+});
+
+describe("the wait for a time server", () => {
+  const timeoutWith = (release: string, ...patches: object[]) =>
+    generated({ release, machine: { patches } }).machine.time?.bootTimeout;
+
+  it("ends after two minutes, also with other time settings in a patch", () => {
+    assert.equal(timeoutWith("old"), "2m0s");
+    assert.equal(timeoutWith("next"), "2m0s");
+    assert.equal(timeoutWith("next", document("TimeSyncConfig", { ntp: { useNTS: false } })), "2m0s");
+    assert.equal(timeoutWith("stable", document("TimeSyncConfig", { ntp: { servers: ["192.168.1.1"] } })), "2m0s");
+  });
+
+  it("has the limit of a patch, where zero means none", () => {
+    assert.equal(timeoutWith("next", document("TimeSyncConfig", { bootTimeout: "10m" })), "10m0s");
+    assert.equal(timeoutWith("next", { machine: { time: { bootTimeout: "0s" } } }), undefined);
+  });
+
+  it("has no limit in the configurations that installed nodes keep", () => {
+    const { plan } = planned({});
+    const node = plan?.facts.nodes[0];
+    assert.ok(plan && node);
+    for (const form of earlierForms)
+      assert.doesNotMatch(clusterPatches({ ...plan, requirements: [], ...form })(node, "i:v1").join(), /bootTimeout/);
   });
 });
 

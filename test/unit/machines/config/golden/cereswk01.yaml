@@ -157,6 +157,10 @@ encryption:
     - slot: 0
       nodeID: {}
 ---
+machine:
+  time:
+    bootTimeout: 2m0s
+---
 apiVersion: v1alpha1
 kind: WatchdogTimerConfig
 device: /dev/watchdog0

@@ -85,6 +85,10 @@ machine:
     net.core.wmem_max: "7500000"
 ---
 machine:
+  time:
+    bootTimeout: 2m0s
+---
+machine:
   kubelet:
     extraArgs:
       rotate-server-certificates: "true"

@@ -128,6 +128,10 @@ machine:
   sysctls:
     net.ipv6.conf.eth0.accept_ra: "0"
 ---
+machine:
+  time:
+    bootTimeout: 2m0s
+---
 apiVersion: v1alpha1
 kind: ExtensionServiceConfig
 name: frr
