@@ -22,9 +22,9 @@ const expected = Object.values({
     "update sol-cert-manager: chart, version",
     "update sol-cluster-api-operator-coreprovider-cluster-api: spec",
     "update sol-openbao: chart, version",
-    "update sol-sveltos: chart, version",
     "update sol-clusterprofile-downstream-cert-manager: spec",
   ],
+  "Sveltos gets a new version, and a token that does not expire": ["update sol-sveltos: chart, values, version"],
   "databases use the Barman Cloud plugin": [
     "create sol-cloudnative-pg-barman",
     "update sol-backups-schedule: environment",

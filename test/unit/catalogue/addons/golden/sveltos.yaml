@@ -11,6 +11,11 @@ sol:
       managementCluster: false
     telemetry:
       disabled: true
+    registerMgmtClusterJob:
+      registerMgmtCluster:
+        args:
+          - --labels=
+          - --service-account-token=true
     shardController:
       enabled: false
     techsupportController:
