@@ -4,13 +4,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { readCredentialsWith } from "../../operations/downstream/running-cluster.ts";
+import { isExpired } from "../../operations/rotation/valid-credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { isExpired } from "../picture/expired.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
 
 /**

@@ -9,12 +9,13 @@ import { storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { locatedCluster } from "../../operations/picture/addresses.ts";
 import { clusterResources, type StoredCluster, storedCluster } from "../../operations/picture/stored.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
+import type { Api } from "../../operations/rotation/record.ts";
+import { validCredentials } from "../../operations/rotation/valid-credentials.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
 import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
-import { isExpired, validTalosconfig } from "./expired.ts";
 import { settingsIn } from "./program-clusters.ts";
 
 /** Time for the control planes to issue a kubeconfig. */
@@ -28,7 +29,7 @@ export class ClusterPicture {
   readonly deployed: Deployed;
   /** Undefined if the state has no cluster. */
   readonly stored: StoredCluster | undefined;
-  private talosAccess?: Promise<string | undefined>;
+  private talosAccess?: string;
 
   /** @param state with encrypted secrets, the picture has neither credentials nor settings */
   constructor(stack: EngineStack, state: ExportedState) {
@@ -108,16 +109,21 @@ export class ClusterPicture {
   }
 
   /** Returns valid credentials for Talos. It needs no node. */
-  talosconfig(): Promise<string | undefined> {
-    this.talosAccess ??= validTalosconfig(this.outputs.talosconfig, this.state);
+  async talosconfig(): Promise<string | undefined> {
+    this.talosAccess ??= this.valid(this.outputs.talosconfig, "talos");
     return this.talosAccess;
   }
 
-  /** Asks the control planes if the state has no valid kubeconfig. Without an answer, returns what the state has. */
+  /** Asks the control planes if the state has no kubeconfig. */
   async kubeconfig(): Promise<string | undefined> {
-    const stored = this.outputs.kubeconfig as string | undefined;
-    if (!this.stored || (stored && !isExpired(stored))) return stored;
+    const stored = this.valid(this.outputs.kubeconfig, "kubernetes");
+    if (!this.stored || this.outputs.kubeconfig) return stored;
     return fetchKubeconfig(await this.running(), AbortSignal.timeout(answerMs)).catch(() => stored);
+  }
+
+  private valid(config: unknown, api: Api): string | undefined {
+    if (typeof config !== "string") return undefined;
+    return validCredentials(config, api, clusterResources(this.deployed, types.secrets).at(-1)?.outputs);
   }
 
   /** Writes the credentials to `.orrery`, because another machine can have deployed the cluster. */

@@ -12,6 +12,7 @@ import { earlierKeysIn } from "../../operations/backup/earlier-keys.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
+import { validCredentials } from "../../operations/rotation/valid-credentials.ts";
 import { clusterOutputsIn } from "./cluster-outputs.ts";
 
 export type { State };
@@ -87,6 +88,8 @@ export function deployedIn(state: State): Deployed {
   const reverts = Number(variable(revertsKey) ?? 0);
   // Pods can have tokens although the first `up` has failed.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
+  const storedKubeconfig = (): string =>
+    withEndpoint(String(access?.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined);
   const optional: Partial<Deployed> = {
     firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
     isBootstrapped: bootstrap && true,
@@ -114,9 +117,8 @@ export function deployedIn(state: State): Deployed {
     resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in stack ? () => stack : undefined,
     namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
-    talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
-    kubeconfig:
-      access && (() => withEndpoint(String(access.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined)),
+    talosconfig: typeof talosconfig === "string" ? () => validCredentials(talosconfig, "talos", keys) : undefined,
+    kubeconfig: access && (() => validCredentials(storedKubeconfig(), "kubernetes", keys)),
   };
   const clusterNames = [...new Set(ofType(types.talosCluster).map(({ name }) => name))];
   const known = Object.entries(optional).filter(([, value]) => value !== undefined);

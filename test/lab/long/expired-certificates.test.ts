@@ -59,6 +59,10 @@ describe("a cluster that was left alone for 13 months", () => {
       const addons = { cilium: { values: { debug: { enabled: true } } }, reloader: true };
       Object.assign(config, { addons, machine: { patches: [{ machine: { sysctls: { "vm.swappiness": "1" } } }] } });
     });
+    const { code, text } = await runCommand(site, "preview luna --only");
+    assert.equal(code, 0, text);
+    assert.match(text, /machine\.sysctls/);
+    assert.doesNotMatch(text, /expired certificate|Unauthorized|may reboot/);
     const mark = site.mark();
     const { luna } = await site.succeed("up luna --only", undefined, true);
     assert.deepEqual(

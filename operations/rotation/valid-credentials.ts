@@ -1,0 +1,32 @@
+/** Only an `up` renews the client certificates in a state. Once they have expired, each run issues its own. */
+import { X509Certificate } from "node:crypto";
+import { valueAt } from "../../config/schema-tree.ts";
+import { bundleKeys, credentialsIn, pemOf, withCredentials } from "./certificates.ts";
+import { issueCertificate, validFor } from "./client-certificate.ts";
+import type { Api } from "./record.ts";
+
+const adminGroups: Record<Api, string> = { talos: "os:admin", kubernetes: "system:masters" };
+
+export function isExpired(config: unknown): boolean {
+  try {
+    return new X509Certificate(pemOf(credentialsIn(String(config)).crt)).validToDate.getTime() < Date.now();
+  } catch {
+    // The stack `shared` has no credentials.
+    return false;
+  }
+}
+
+/**
+ * Returns a talosconfig or a kubeconfig, with a new certificate if its own has expired. A valid one stays, because another
+ * kubeconfig is a change of the Kubernetes provider.
+ * @param secrets outputs of the resource with the cluster's authorities
+ */
+export function validCredentials(config: string, api: Api, secrets: unknown): string {
+  if (!isExpired(config)) return config;
+  // In the program, the value still has one of its two marks as a secret.
+  const bundle = valueAt(secrets, ["machineSecrets", "value"]) ?? valueAt(secrets, ["machineSecrets"]);
+  const [crt, key] = ["cert", "key"].map((part) => valueAt(bundle, ["certs", bundleKeys[api], part]));
+  if (typeof crt !== "string" || typeof key !== "string") return config;
+  const client = issueCertificate({ crt, key }, { user: "admin", group: adminGroups[api], ...validFor(365) });
+  return withCredentials(config, { ...credentialsIn(config), ...client });
+}
