@@ -117,6 +117,7 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
     // Each announced service has a lease that is renewed through the API.
     k8sClientRateLimit: announcesOnLink(facts, chosen) ? { qps: 32, burst: 64 } : undefined,
     hubble: chosen.hubble ? hubble : { enabled: false },
+    ...(chosen.hubble ? { tls: { ca: { certValidityDuration: certificateDays } } } : {}),
     // No limits: if the agent runs out of memory, the node loses its network.
     resources: { requests: { cpu: "100m", memory: "384Mi" } },
     envoy: { resources: { requests: { cpu: "50m", memory: "96Mi" } } },
@@ -158,6 +159,9 @@ const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_R
   SETUID`.split(/\s+/);
 const cleanCapabilities = ["NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"];
 
+/** The chart reuses its CA and Hubble's certificates in every upgrade, so they must last as long as the cluster's CAs. */
+const certificateDays = 3650;
+
 const hubble = {
   enabled: true,
   relay: {
@@ -171,8 +175,6 @@ const hubble = {
     frontend: { resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } } },
     backend: { resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } } },
   },
-  // Helm creates new certificates with every change of the release. They are valid for three years, because the chart's
-  // default of one year can pass without a change. The alternative, a job after the installation, never runs if Helm
-  // waits.
-  tls: { auto: { method: "helm", certValidityDuration: 1095 } },
+  // The alternative, a job after the installation, never runs if Helm waits.
+  tls: { auto: { method: "helm", certValidityDuration: certificateDays } },
 };

@@ -244,7 +244,7 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
 }
 
 /** Argo CD renders charts repeatedly, and certificates that Helm generates would differ each time. */
-const stableCertificates = { hubble: { tls: { auto: { method: "cronJob" } } } };
+const stableCertificates = { hubble: { tls: { auto: { method: "cronJob", certValidityDuration: 1095 } } } };
 
 export function annotationsOf(
   addresses: DownstreamAddresses,

@@ -37,6 +37,11 @@ const expected = Object.values({
     "create sol-argocd-application-orrery-platform",
     "update sol-argocd-application-apps: spec",
   ],
+  "new certificates of Hubble last ten years": [
+    "update sol-cilium: values",
+    "update sol-clusterprofile-downstream-cilium: spec",
+    "update sol-configmap-downstream-cilium-values: data",
+  ],
   "stale locks of Restic are deleted": ["update sol-talos-backup-cronjob-talos-backup: spec"],
   "alerts for the plugin, Ceph and downstream backups": ["update sol-kube-prometheus-stack: values"],
   "etcd and the keys of downstream clusters have backups": ofDownstream((name) => [

@@ -87,7 +87,10 @@ sol:
       tls:
         auto:
           method: helm
-          certValidityDuration: 1095
+          certValidityDuration: 3650
+    tls:
+      ca:
+        certValidityDuration: 3650
     resources:
       requests:
         cpu: 100m
