@@ -15,6 +15,8 @@ export default defineConfig({
       title: "Orrery",
       customCss: ["./src/style.css"],
       expressiveCode: { defaultProps: { frame: "none" } },
+      // With the default, a search for a symptom lists short pages above the long page on troubleshooting.
+      pagefind: { ranking: { termFrequency: 1 } },
       sidebar: [
         { label: "What is Orrery?", slug: slugOf("README.md") },
         ...sidebarOf(root).map(({ label, entries }, index) => ({

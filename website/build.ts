@@ -1,7 +1,7 @@
 /** `npm run website`: builds the manual into website/dist, and checks its links. With `--serve`, it then serves it. */
+import { spawnSync } from "node:child_process";
 import { base } from "./addresses.ts";
 import { deadLinks } from "./dead-links.ts";
-import { writePages } from "./pages.ts";
 
 const unknown = process.argv.slice(2).find((argument) => argument !== "--serve");
 if (unknown) {
@@ -10,8 +10,16 @@ if (unknown) {
 }
 
 process.chdir(import.meta.dirname);
+// npm must run with this Node.js, because it skips the optional packages that an older one does not support.
+const options = ["--prefix=.", "--prefer-offline", "--no-audit", "--no-fund"];
+if (spawnSync("npm", ["ci", ...options], { stdio: "inherit" }).status !== 0) {
+  console.error("error: npm could not install the packages in website/package-lock.json");
+  process.exit(1);
+}
+
 process.env.ASTRO_TELEMETRY_DISABLED = "1";
 const { build, preview } = await import("astro");
+const { writePages } = await import("./pages.ts");
 
 writePages();
 await build({ logLevel: "warn" });

@@ -25,7 +25,6 @@ jobs:
           node-version-file: .nvmrc
           cache: npm
           cache-dependency-path: website/package-lock.json
-      - run: npm ci --prefix website --no-audit --no-fund
       - run: node website/build.ts
         env:
           WEBSITE_URL: ${{ vars.WEBSITE_URL }}

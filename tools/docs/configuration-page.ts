@@ -142,7 +142,9 @@ function table(rows: Row[], link?: Link): string {
 }
 
 function line(row: Row, link?: Link): string {
-  const type = row.object && link ? row.type.replace(/\bobject\b/, `[object](${link(row.object)})`) : row.type;
+  // Outside of code, Markdown takes a placeholder such as <name> for HTML, and hides it.
+  const text = row.type.replace(/`[^`]*`|</g, (match) => (match === "<" ? "\\<" : match));
+  const type = row.object && link ? text.replace(/\bobject\b/, `[object](${link(row.object)})`) : text;
   const fallback = row.required ? "required" : (row.defaultText ?? "none");
   const cells = [
     `\`${row.key}\``,
