@@ -218,7 +218,8 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   /** @param after resources after which the cluster's API starts, or after which another tool creates the cluster */
   private createDataSteps(plan: DownstreamPlan, after: pulumi.Resource[]): DataSteps | undefined {
     const args = this.args.dataOf?.(plan);
-    return args && new DataSteps(this.name, plan, args, { parent: this, delivery: this.args.delivery, after });
+    const { delivery, wait } = this.args;
+    return args && new DataSteps(this.name, plan, args, { parent: this, delivery, wait, after });
   }
 
   /** Creates the backups of a cluster whose machines are created without Pulumi's order. */

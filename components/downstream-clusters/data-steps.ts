@@ -15,6 +15,8 @@ export interface DataStepsArgs extends BackupStepsArgs {
 interface Place {
   parent: pulumi.Resource;
   delivery: "direct" | "git";
+  /** Whether `up` waits for the machines. */
+  wait?: boolean;
   /** Resources after which the cluster's API starts, or after which another tool creates the cluster. */
   after: pulumi.Resource[];
 }
@@ -29,6 +31,7 @@ export class DataSteps {
     this.steps = new BackupSteps(`${name}-${plan.name}`, args, {
       parent: place.parent,
       isParked: plan.isParked,
+      awaitsItems: place.wait && place.delivery === "direct" && !plan.isByTenant,
       clusterUid: clusterUid(plan, args, place),
       resourcesOf: () => this.workers,
       contentsOf: () => place.after,

@@ -14,14 +14,14 @@ import {
 import { orrery } from "../../config/command-name.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
-import { presentItems } from "../../operations/backup/data/presence.ts";
+import { awaitedItems, presentItems } from "../../operations/backup/data/presence.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
-import { whenRegistered } from "../../operations/hooks/hooks.ts";
+import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks, warningLog } from "./backup-hooks.ts";
 import { failingRestores } from "./backup-probe.ts";
@@ -40,6 +40,8 @@ export interface StepPlatform {
   clusterUid: pulumi.Output<string>;
   /** Whether the cluster is off, so that deployed steps must not run again. @default false */
   isParked?: boolean;
+  /** Whether the first schedule waits for its items, because another tool is still installing them. @default false */
+  awaitsItems?: boolean;
   resourcesOf(addons: string[]): pulumi.Resource[];
   /** Returns a namespace and its Secrets, if Pulumi has registered them. */
   contentsOf(namespace: string): pulumi.Resource[];
@@ -156,14 +158,17 @@ export class BackupSteps {
     } = this.args;
     const warn = warningLog(downstream);
     const command = orrery(`up ${pulumi.getStack()}`);
-    const ask = endsWithEngine(async (config: string, known: Record<string, string>) => {
+    const ask = endsWithEngine(async (config: string, uid: string) => {
+      const waits = this.platform.awaitsItems && uid !== scheduled?.clusterUid && !pulumi.runtime.isDryRun();
       const found = await observe(async () => {
         const own = downstream ? await readKubeconfig(config, downstream.name) : config;
-        return withClusterAccess(own, {}, ({ kubectl }) => presentItems(items, kubectl));
+        return withClusterAccess(own, {}, ({ kubectl }) =>
+          waits ? awaitedItems(items, kubectl, hookLog("info")) : presentItems(items, kubectl),
+        );
       });
       if (!found.isKnown) {
         warn(`cannot list the data to back up: ${found.reason}`);
-        return known;
+        return knownIn(uid);
       }
       for (const item of missingItems({ items, present: found.value })) {
         const needs = item.kind === "volume" ? "it is bound and VolSync is installed" : "it exists";
@@ -176,7 +181,7 @@ export class BackupSteps {
     const stored = scheduled?.present ?? {};
     const knownIn = (uid: string): Record<string, string> => (uid === scheduled?.clusterUid ? stored : {});
     const live = (): pulumi.Output<Record<string, string>> =>
-      pulumi.unsecret(pulumi.all([clusterUid, kubeconfig, ids]).apply(([uid, config]) => ask(config, knownIn(uid))));
+      pulumi.unsecret(pulumi.all([clusterUid, kubeconfig, ids]).apply(([uid, config]) => ask(config, uid)));
     if (deployed.isDestroyed) return clusterUid.apply(knownIn);
     const isComplete =
       missingItems({ items, present: stored }).length === 0 && Object.keys(stored).length === items.length;

@@ -1,6 +1,6 @@
 /** Finds out which items exist in a cluster, and whether the operators that restore them run. */
 import { valueAt } from "../../../config/schema-tree.ts";
-import { requireWithin } from "../../../machines/wait.ts";
+import { requireWithin, waitUntil } from "../../../machines/wait.ts";
 import { failedWith } from "../../clients/errors.ts";
 import { type Kubectl, listType, readObject } from "../../clients/kubectl.ts";
 import { restoredAnnotation } from "./folders.ts";
@@ -41,6 +41,26 @@ export async function presentItems(items: readonly BackupItem[], kubectl: Kubect
     });
   });
   return Object.fromEntries((await Promise.all(entries)).flat());
+}
+
+/** Time for Sveltos or Argo CD to create the data of a new downstream cluster, in seconds. */
+const itemSeconds = 600;
+
+/** Like {@link presentItems}, but waits for missing items. It omits those that do not come in time. */
+export async function awaitedItems(
+  items: readonly BackupItem[],
+  kubectl: Kubectl,
+  log: (text: string) => void,
+): Promise<Record<string, string>> {
+  let present: Record<string, string> | undefined;
+  await waitUntil(async () => {
+    const found = await presentItems(items, kubectl);
+    const missing = items.map(itemId).filter((id) => !(id in found));
+    if (!present && missing.length > 0) log(`waiting up to ${itemSeconds} seconds for ${missing.join(", ")}`);
+    present = found;
+    return missing;
+  }, itemSeconds);
+  return present ?? {};
 }
 
 /** Returns whether a restore has left a volume alone, because it had files. */
