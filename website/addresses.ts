@@ -1,4 +1,4 @@
-/** Where the files of the repository are on the website. */
+/** Maps the files of the repository to their addresses on the website. */
 import { resolve } from "node:path";
 import { indexFile } from "./sidebar.ts";
 
