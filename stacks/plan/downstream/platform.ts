@@ -243,8 +243,12 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
   };
 }
 
-/** Argo CD renders charts repeatedly, and certificates that Helm generates would differ each time. */
-const stableCertificates = { hubble: { tls: { auto: { method: "cronJob", certValidityDuration: 1095 } } } };
+/**
+ * Argo CD renders charts repeatedly, and certificates that Helm generates would differ each time. The job's CA always lasts
+ * three years, and from Cilium 1.20 on, the job fails if a certificate would outlast it.
+ * Source: github.com/cilium/certgen, v0.4.6: `ValidateExpiry`, and internal/defaults/defaults.go.
+ */
+const stableCertificates = { hubble: { tls: { auto: { method: "cronJob", certValidityDuration: 365 } } } };
 
 export function annotationsOf(
   addresses: DownstreamAddresses,

@@ -788,6 +788,11 @@ describe("downstream clusters of a stack", () => {
     const planned = (downstream: unknown = configured) =>
       planCluster("sol", filesOf(downstream, { addons: argo })).downstream ?? assert.fail();
 
+    it("ask for certificates of Hubble that end well before the three years of the job's CA", () => {
+      const cilium = planned().platform.find(({ metadata }) => metadata.name === "downstream-cilium");
+      assert.match(JSON.stringify(cilium), /certValidityDuration: 365\\n +method: cronJob/);
+    });
+
     it("get them by the same labels, and are registered with them", () => {
       const { platform, clusters } = planned();
       const sets = platform.filter(({ kind }) => kind === "ApplicationSet");
