@@ -8,6 +8,7 @@ import { earlierForms } from "../../../../machines/config/earlier-forms.compat.t
 import { clusterPatches } from "../../../../machines/config/patches.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { planCase } from "../../stacks/plan/cases.ts";
+import { machine } from "../../stacks/plan/images/site.ts";
 import { document, generated, generatedDocuments, planned } from "./planned.ts";
 
 describe("Talos' default time server", () => {
@@ -92,6 +93,20 @@ describe("the wait for a time server", () => {
   it("has the limit of a patch, where zero means none", () => {
     assert.equal(timeoutWith("next", document("TimeSyncConfig", { bootTimeout: "10m" })), "10m0s");
     assert.equal(timeoutWith("next", { machine: { time: { bootTimeout: "0s" } } }), undefined);
+  });
+
+  it("has no limit on bare metal with arm64, whose clock may have no battery", () => {
+    const { plan, problems } = planned({ metal: [machine] });
+    assert.ok(plan, problems.join());
+    const limited = (architecture: "amd64" | "arm64"): string[] => {
+      const facts = { ...plan.facts, release: { ...plan.facts.release, architecture } };
+      const patchesOf = clusterPatches({ ...plan, facts, requirements: [] });
+      return facts.nodes
+        .filter((node) => patchesOf(node, "i:v1").join().includes("bootTimeout"))
+        .map(({ metal }) => (metal ? "metal" : "VM"));
+    };
+    assert.deepEqual(limited("amd64"), ["VM", "metal"]);
+    assert.deepEqual(limited("arm64"), ["VM"]);
   });
 
   it("has no limit in the configurations that installed nodes keep", () => {
