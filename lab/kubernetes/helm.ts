@@ -13,6 +13,7 @@ import { documentsIn, placed } from "./documents.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
 import { noteProvider, providerManager } from "./managers.ts";
+import { mountedSecrets } from "./mounted-secrets.ts";
 import { renderChart } from "./rendered-chart.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { immutableProblem } from "./validation.ts";
@@ -284,7 +285,19 @@ export function applyChart(
   if (chart.name === "zitadel") setUpZitadel(api, namespace);
   if (chart.name === "gateway-api") api.apply(owner.mark(gatewayDefinition));
   api.world.touch();
-  return keys;
+  return keys.length > 0 ? keys : startRendered(api, rendered, values);
+}
+
+/** Simulates the pods that need a Secret, for a chart whose add-on lists no workloads. Returns their workloads' keys. */
+function startRendered(api: ClusterApi, rendered: KubernetesObject[], values: Values): string[] {
+  const { workloads } = api.state;
+  return rendered.flatMap((object) => {
+    const [key, needsSecrets] = [api.keyFor(object), mountedSecrets(object, values)];
+    if (needsSecrets.length === 0 && !workloads[key]) return [];
+    const hostNetwork = object.spec?.template?.spec?.hostNetwork === true;
+    workloads[key] = { hostNetwork, needsLevel: "restricted", needsSecrets, readyAtMs: workloads[key]?.readyAtMs };
+    return key;
+  });
 }
 
 /** Waits until all pods are ready. Returns why they are not. */

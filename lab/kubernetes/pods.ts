@@ -23,7 +23,7 @@ export function podsOf(api: ClusterApi, running: RunningNode[]): KubernetesObjec
     for (const node of owner === "DaemonSet" ? running : running.slice(-1)) {
       const suffix = owner === "StatefulSet" ? "0" : sha256(`${key}@${node.name}`).slice(0, 5);
       const made = pod(`${name}-${suffix}`, namespace, node.name, blocker, controller, created);
-      made.metadata.labels = podLabels(name);
+      made.metadata.labels = { ...api.state.objects[key]?.spec?.template?.metadata?.labels, ...podLabels(name) };
       pods.push(made);
     }
   }

@@ -16,7 +16,7 @@ export function withPodCounts(api: ClusterApi, object: KubernetesObject, running
       ? { desiredNumberScheduled: wanted, updatedNumberScheduled: wanted, numberReady: ready }
       : { replicas: wanted, updatedReplicas: wanted, ...(ready > 0 && { readyReplicas: ready }) };
   if (!isOfChart) return { ...object, status: { ...counts, ...status } };
-  return { ...object, spec: { ...spec, selector: { matchLabels: podLabels(metadata.name) } }, status: counts };
+  return { ...object, spec: { selector: { matchLabels: podLabels(metadata.name) }, ...spec }, status: counts };
 }
 
 const eventReasons: [RegExp, string][] = [

@@ -116,6 +116,24 @@ describe("a chart with real files in the lab", () => {
     assert.deepEqual([byHand(service).spec.type, byHand(key)], ["ClusterIP", generated]);
   });
 
+  it("does not start without the Secret that it mounts, and starts with it", async () => {
+    const labels = { app: "web" };
+    const volumes = [{ name: "login", secret: { secretName: "{{ .Values.existingSecret }}" } }];
+    const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web:1" }], volumes } };
+    const spec = { selector: { matchLabels: labels }, template };
+    const web = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "web" }, spec };
+    writeFileSync(join(site.folder, "shop/templates/web.yaml"), JSON.stringify(web));
+    site.edit("luna", ({ addons }) => Object.assign(addons.shop, { values: { existingSecret: "login" } }));
+    const { stacks } = await site.run("up luna --only");
+    assert.match(stacks[0].failure.causes[0].message, /Deployment shop\/web: FailedMount: .*secret "login" not found/);
+
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" } };
+    const stringData = { password: `\${secret:shopPassword}` };
+    site.edit("luna", ({ addons }) => addons.shop.manifests.push({ ...secret, stringData }));
+    await site.succeed("up luna --only");
+    assert.ok(byHand((api) => api.runs("Deployment.apps/shop/web")));
+  });
+
   it("has no drift afterwards, but `--strict` fails while pods do not run", async () => {
     byHand((api) => api.state.workloads["Deployment.apps/kube-system/coredns"]?.needsSecrets.push("absent"));
     const { drift, failures, health } = await runCommand(site, 1, "drift", "luna", "--strict");
