@@ -1,6 +1,6 @@
 /** Finds out which items exist in a cluster, and whether the operators that restore them run. */
 import { valueAt } from "../../../config/schema-tree.ts";
-import { requireWithin, waitUntil } from "../../../machines/wait.ts";
+import { requireWithin, tryUntil } from "../../../machines/wait.ts";
 import { failedWith } from "../../clients/errors.ts";
 import { type Kubectl, listType, readObject } from "../../clients/kubectl.ts";
 import { restoredAnnotation } from "./folders.ts";
@@ -53,14 +53,15 @@ export async function awaitedItems(
   log: (text: string) => void,
 ): Promise<Record<string, string>> {
   let present: Record<string, string> | undefined;
-  await waitUntil(async () => {
+  const unmet = await tryUntil(async () => {
     const found = await presentItems(items, kubectl);
     const missing = items.map(itemId).filter((id) => !(id in found));
     if (!present && missing.length > 0) log(`waiting up to ${itemSeconds} seconds for ${missing.join(", ")}`);
     present = found;
     return missing;
   }, itemSeconds);
-  return present ?? {};
+  if (!present) throw new Error(unmet.join("; "));
+  return present;
 }
 
 /** Returns whether a restore has left a volume alone, because it had files. */

@@ -3,10 +3,10 @@ import { awaitedItems } from "../../../../operations/backup/data/presence.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
 
 describe("the first backup schedule of a downstream cluster", () => {
-  it("waits for a database that is installed late, and says so once", async () => {
+  it("waits for a database that is installed late, also after a failed request, and says so once", async () => {
     const place = { namespace: "shop", name: "orders" };
-    const answers = [[], [], [{ metadata: { ...place, uid: "one" } }]];
-    const kubectl = async (): Promise<string> => JSON.stringify({ items: answers.shift() });
+    const answers = [[], undefined, [{ metadata: { ...place, uid: "one" } }]];
+    const kubectl = async (): Promise<string> => JSON.stringify({ items: answers.shift() ?? assert.fail("EOF") });
     const lines: string[] = [];
     const item = { kind: "database", ...place } as BackupItem;
     assert.deepEqual(Object.values(await awaitedItems([item], kubectl, (text) => lines.push(text))), ["one"]);
