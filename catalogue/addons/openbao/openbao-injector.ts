@@ -16,7 +16,7 @@ type Settings = z.output<typeof settings>;
 const name = "openbao-injector";
 const metadata = { name, namespace: name };
 const labels = { "app.kubernetes.io/name": name };
-const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: "quay.io/openbao/openbao:2.6.2" };
+const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: "quay.io/openbao/openbao:2.6.3" };
 
 export default defineAddon({
   description: "injects secrets and dynamic credentials from an OpenBAO or Vault outside the cluster into pods",

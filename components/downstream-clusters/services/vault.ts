@@ -13,7 +13,7 @@ import type { KubernetesObject } from "../../../facts/facts.ts";
 import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
-const image = "quay.io/openbao/openbao:2.6.2";
+const image = "quay.io/openbao/openbao:2.6.3";
 const script = shellScript(new URL("vault.sh", import.meta.url));
 
 /** Name of the job's service account, and of its role and policy on the server. */

@@ -119,7 +119,7 @@ sol:
                   - name: AGENT_INJECT_VAULT_AUTH_PATH
                     value: auth/downstream-sol
                   - name: AGENT_INJECT_VAULT_IMAGE
-                    value: quay.io/openbao/openbao:2.6.2
+                    value: quay.io/openbao/openbao:2.6.3
                   - name: AGENT_INJECT_TLS_AUTO
                     value: openbao-injector
                   - name: AGENT_INJECT_TLS_AUTO_HOSTS
