@@ -1,5 +1,7 @@
 /** Derives the keys of a stack file from running nodes, without patches. Pure functions. */
+
 import { clusterSchema } from "../../config/cluster.ts";
+import { minorsAhead } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Problem, type StackFiles, stackFileName } from "../../config/index.ts";
 import { clusterName } from "../../config/values.ts";
 import { dnsService } from "../../machines/config/checks/components.ts";
@@ -133,7 +135,8 @@ function releaseFor(nodes: [FoundNode, ...FoundNode[]], { shared }: StackFiles, 
   const file = stackFileName("shared");
   if (candidates[0]) throw new Error(`release "${candidates[0][0]}" in ${file} does not fit: ${problems[0]}`);
   const isMixed = nodes.some((node) => node.talos !== talos || node.kubernetes !== kubernetes);
+  const override = minorsAhead(talos) > 0 ? ", `allowNewerTalos: true`" : "";
   throw new Error(
-    `${file} has no release${wanted ? ` "${wanted}"` : ""} with the ${isMixed ? "newest " : ""}versions that the cluster runs; add one with \`talos: ${talos}\` and \`kubernetes: ${kubernetes}\`, and deploy it`,
+    `${file} has no release${wanted ? ` "${wanted}"` : ""} with the ${isMixed ? "newest " : ""}versions that the cluster runs; add one with \`talos: ${talos}\`${override} and \`kubernetes: ${kubernetes}\`, and deploy it`,
   );
 }

@@ -1,9 +1,9 @@
 /** Kinds of documents that a version of Talos reads. */
-import { minorNumber } from "../../config/compatibility.ts";
+import { minorNumber, minorOf } from "../../config/compatibility.ts";
 import type { Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { addedKinds, kindOf, sections } from "./forms/sections.ts";
-import { documentForm, hasDocuments } from "./forms/versions.ts";
+import { addedKinds, kindOf, sectionOf, sections } from "./forms/sections.ts";
+import { documentForm } from "./forms/versions.ts";
 
 /** Source: `registry.Register` in pkg/machinery/config/types of siderolabs/talos, v1.13.0. */
 const olderKinds = `BlackholeRouteConfig BondConfig BridgeConfig DHCPv4Config DHCPv6Config DummyLinkConfig
@@ -43,10 +43,11 @@ export function documentKindProblems(place: string, kind: unknown, talos?: strin
     const hint = suggestion(kind, [...olderKinds, ...newerKinds]);
     return [{ ...at, message: "is not a configuration document of Talos", ...(hint ? { hint } : {}) }];
   }
-  if (talos && hasDocuments(talos)) return [];
+  const since = sectionOf(kind)?.since ?? documentForm;
+  if (talos && minorNumber(talos) >= minorNumber(since)) return [];
   const older = olderKeyOf(kind);
   const message = talos
-    ? `needs Talos 1.14, but the release has ${talos}`
+    ? `needs Talos ${minorOf(since)}, but the release has ${talos}`
     : "is not supported: the Talos provider of Cluster API only reads documents of Talos 1.13 and earlier";
   return [{ ...at, message, ...(older ? { hint: `set ${older} in a patch instead` } : {}) }];
 }

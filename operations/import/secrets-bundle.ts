@@ -1,6 +1,7 @@
 /** Reads the secrets of a cluster from the machine configuration of a control plane. */
 import { stringify } from "yaml";
-import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
+import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
+import { etcdSection, sectionOf } from "../../machines/config/forms/sections.ts";
 import { settingAt } from "../../machines/config/stack-patches.ts";
 import { writtenDocuments } from "./differences.ts";
 import type { RunningNode } from "./running-node.ts";
@@ -30,6 +31,7 @@ export function secretsBundleOf(configuration: string, node: string): string {
         "make secretbox with the key `key2` the first provider for `secrets`, write all encrypted objects again, then remove the other providers, keys and resources",
     );
   }
+  requireOlderEtcdKeys(configuration, node);
   const at = (path: string) => {
     const value = settingAt(main, path);
     if (typeof value === "string" && value !== "") return value;
@@ -52,6 +54,22 @@ export function secretsBundleOf(configuration: string, node: string): string {
     },
   };
   return stringify(bundle, { lineWidth: 0 });
+}
+
+/** @throws Error if the etcd documents of Talos 1.15 say something that `cluster.etcd`, which Orrery writes, cannot say */
+function requireOlderEtcdKeys(configuration: string, node: string): void {
+  const kinds = documentsOf(configuration).map(({ kind }) => kind);
+  if (kinds.includes("EtcdCAConfig") && !kinds.includes("EtcdMemberConfig")) {
+    throw new Error(`cannot import ${node}: it has no EtcdMemberConfig, but Orrery runs etcd on every control plane`);
+  }
+  const lost = writtenDocuments(configuration)
+    .filter(({ kind }) => sectionOf(kind) === etcdSection)
+    .flatMap(({ apiVersion, kind, ...settings }) => Object.keys(settings).map((key) => `${kind}.${key}`));
+  if (lost.length === 0) return;
+  throw new Error(
+    `cannot import ${node}: Orrery cannot keep ${lost.join(" and ")}; ` +
+      "finish any change of etcd's CA or members, then remove what is named here from the configurations of all control planes",
+  );
 }
 
 /** @throws Error if the secrets of a control plane cannot be used */

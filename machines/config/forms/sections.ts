@@ -21,6 +21,8 @@ export interface Kind {
 export interface Section {
   olderKeys: readonly string[];
   kinds: Record<string, Kind>;
+  /** First version of Talos that reads the documents. @default v1.14 */
+  since?: string;
   /** Whether a cluster of the newer form has the documents without a patch. @default true */
   isDefault?: boolean;
   /** Whether Talos rejects the documents on workers. @default false */
@@ -52,6 +54,21 @@ function ofFields(kind: string, fields: Field[], rest: Partial<Section> = {}): S
 }
 
 export const nodeKind = "KubeNodeConfig";
+
+/**
+ * Talos 1.15 generates these documents instead of `cluster.etcd`, which it still accepts. Orrery reads them, and always
+ * writes the older keys. Source: github.com/siderolabs/talos, 987903dc (before v1.15.0): pkg/machinery/config/types/etcd.
+ */
+export const etcdSection: Section = {
+  olderKeys: ["cluster.etcd"],
+  since: "v1.15",
+  isDefault: false,
+  isFixed: true,
+  kinds: {
+    EtcdCAConfig: { fields: [["issuingCA", "cluster.etcd.ca", codecs.authority]] },
+    EtcdMemberConfig: { fields: below("cluster.etcd", "image extraArgs advertisedSubnets listenSubnets") },
+  },
+};
 
 export const sections: readonly Section[] = [
   // Before the kubelet, which has some of its older keys.
@@ -189,6 +206,7 @@ export const sections: readonly Section[] = [
     KubeServiceAccountConfig: [["issuer.privateKey", "cluster.serviceAccount.key", codecs.privateKey]],
     KubeEtcdEncryptionConfig: [["config", "cluster.secretboxEncryptionSecret", codecs.secretboxKey]],
   }).map(([kind, fields]) => ofFields(kind, fields, { isFixed: true })),
+  etcdSection,
 ];
 
 /** Documents that Talos accepts together with their older keys. They are read in the same way, but never translated. */
