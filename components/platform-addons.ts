@@ -232,7 +232,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return handed ? this.createHanded(addon, handed, dependsOn) : [this.createRelease(addon, addon.chart, dependsOn)];
   }
 
-  /** Returns the Secrets of all `manifests` if the add-on can start GitOps: it is a delivery, or the user's own. */
+  /**
+   * Returns the Secrets from the `manifests` of all add-ons, if this add-on must wait for them. That applies to Argo
+   * CD, Flux, Sveltos and the user's own add-ons, because they can start GitOps, which may need those Secrets.
+   */
   private firstSecrets({ name, provides }: AddonPlan): Secret[] {
     if (entryOf(name) && !provides.some((capability) => capability.startsWith("delivery:"))) return [];
     return this.args.addons.flatMap((addon) =>
@@ -319,7 +322,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const { name, namespace = addon.namespace.name } = metadata;
     const resource = objectResourceName(this.name, addon, object);
     const { addons, storedInputs: stored = new Map() } = this.args;
-    // Without an alias, Pulumi would delete a Secret that has lost its last reference to a secret key.
+    // A Secret's resource gets another name when its last reference to a secret key is removed. Without an alias,
+    // Pulumi would then delete the Secret.
     const secret = secretResourceName(this.name, { name, namespace });
     const wasFirstSecret =
       kind === "Secret" &&

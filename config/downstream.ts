@@ -303,14 +303,16 @@ export const downstreamSchema = z.strictObject({
    */
   takesOver: z.boolean().default(false),
   /**
-   * What [replaces control planes](downstream-machines.md#control-planes-by-git-or-tenants) after a change by Git or a
-   * tenant: the next `up` with its health gate, or their provider at once and without one.
+   * Selects what [replaces control planes](downstream-machines.md#control-planes-by-git-or-tenants) after a change by
+   * Git or a tenant. With `up`, the next `up` replaces them and checks their health. With `provider`, the Cluster API
+   * provider replaces them immediately, without a health check.
    * @default up; provider for clusters that were deployed with it
    */
   controlPlaneUpdates: z.enum(["up", "provider"]).optional(),
   /**
-   * Form of the machine configurations with Talos 1.14 or later. Orrery 1.2 and 1.3 asked for that of the `release`, which
-   * only works with the bootstrap provider up to 0.6.12. A change replaces the machines.
+   * Form of the machine configurations with Talos 1.14 or later. `v1.13` is the form of Talos 1.13. `release` requests
+   * the form of the cluster's Talos version, as Orrery 1.2 and 1.3 did, and only works with the bootstrap provider up
+   * to 0.6.12. A change replaces the machines.
    * @default v1.13, but a deployed Talos version keeps its form
    */
   talosForm: z.enum(["v1.13", "release"]).optional(),

@@ -3,7 +3,7 @@ import { types } from "./resource-types.ts";
 
 export interface Commit {
   id: string;
-  /** ID of its files, which a squashed branch can keep. */
+  /** ID of its Git tree. A squash merge changes the commit's ID, but can keep this one. */
   tree: string;
   author: string;
   subject: string;
@@ -35,8 +35,9 @@ export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
 }
 
 /**
- * Returns the checkout of the last `up`; undefined before Orrery 1.4. Components record it, because an output of the
- * stack would make each commit a change. The cluster has it from the start of an `up`, and the deletion guard from its end.
+ * Returns the checkout of the last `up`; undefined before Orrery 1.4. It is stored in the outputs of components,
+ * because a stack output would make each commit show up as a change. `TalosCluster` records it at the start of an `up`,
+ * and the deletion guard at the end.
  */
 export function storedCheckout(
   resources: readonly { type: string; outputs?: Record<string, unknown> }[],

@@ -23,7 +23,10 @@ export interface DownstreamCluster {
   release: Release;
   /** Name of the release in `orrery:shared`. */
   releaseName: string;
-  /** Talos versions for which the bootstrap provider is still asked for their own form. @default none */
+  /**
+   * Talos versions that still request the newer form of machine configuration; see talos-form.compat.ts.
+   * @default none
+   */
   keptForms?: string[];
   /** Installer with the release's extensions. */
   installer: string;

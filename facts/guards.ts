@@ -1,13 +1,14 @@
-/** The list of all guards. A guard reads, and returns a verdict on a change. */
+/** The list of all guards. A guard only reads the state and the running systems, and allows or refuses a change. */
 import { channel } from "node:diagnostics_channel";
 import { errorOf, refusedIf, type Verdict } from "./verdict.ts";
 
 export interface GuardEntry {
-  /** What the guard refuses, for docs/guards.md. */
+  /** The change that the guard refuses, for docs/guards.md. */
   refuses: string;
   /**
-   * What a refusal does to a preview. Scripts depend on the exit code, so do not change between `warns` and the others.
-   * With `warns`, the preview succeeds. With `fails`, it shows the plan and then fails. With `ends`, it fails without a plan.
+   * Effect of a refusal on a preview. With `warns`, the preview succeeds. With `fails`, it shows the plan and then
+   * fails. With `ends`, it fails without a plan. Scripts depend on the exit code, so do not change a guard between
+   * `warns` and the others.
    * @default the guard belongs to a command without a preview
    */
   preview?: "warns" | "fails" | "ends";
@@ -157,14 +158,14 @@ export const guards: Record<GuardName, GuardEntry> = Object.assign({}, ...Object
 /** Receives `{ guard, verdict }` for each decision. The tests use it to confirm that a guard has run. */
 export const decisions = channel("orrery:guard");
 
-/** Returns a verdict with the name of the guard that has decided it first. */
+/** Publishes a guard's verdict on {@link decisions}, and adds the guard's name unless the verdict already has one. */
 export function decided(guard: GuardName, verdict: Verdict): Verdict {
   decisions.publish({ guard, verdict });
   return verdict.kind === "allowed" ? verdict : { guard, ...verdict };
 }
 
 /**
- * Decides for a guard after whose refusal no other one can run.
+ * Publishes a guard's verdict, and throws immediately if it refuses. Use it if no other guard can run after a refusal.
  * @param problem undefined or empty if there is none
  * @throws Failure with the problem
  */
@@ -177,7 +178,7 @@ export function enforceGuard(
   if (verdict.kind === "refused") throw new Failure(verdict.text);
 }
 
-/** Decides for a guard of the health, and returns its reasons for the caller's wait. */
+/** Publishes the verdict of a health guard, and returns its reasons unchanged, so that the caller can keep waiting. */
 export function waitReasons<Reason extends string | { text: string }>(
   guard: GuardName<"health">,
   reasons: Reason[],
@@ -200,7 +201,9 @@ export function reasonsIn(verdicts: readonly Verdict[]): string {
   return [...new Set(reasons)].join("\n");
 }
 
-/** Begins the name of a resource that only a refused preview has. No cluster can have a name with this character. */
+/**
+ * Name prefix of the probe resource in a refused preview. The underscore prevents a collision with a cluster's name.
+ */
 export const probePrefix = "refused_";
 
 /** If this variable is set, each refusal fails a preview. */

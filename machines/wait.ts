@@ -31,7 +31,10 @@ export type Unmet =
   | string
   | {
       text: string;
-      /** Words for a condition that every healthy node passes through, which must not name a fault. They can be empty. */
+      /**
+       * Progress text if the condition is a normal phase of a healthy node. It must not sound like a fault, and can be
+       * empty.
+       */
       phase: string | undefined;
       /** The node that is in the phase, which is then a word such as `installing`. @default the phase is a sentence */
       node?: string;

@@ -1,6 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Stops the cluster of a stack, by the stack's root resource. Mocks only have a monitor at first. */
+/**
+ * Controller that aborts the cluster of each stack. The key is the stack's root resource, or the resource monitor under
+ * mocks, which have no root resource at first.
+ */
 const claims = new WeakMap<object, AbortController>();
 
 /**

@@ -34,7 +34,8 @@ export default defineAddon({
   values: (_, { telemetry, agentless }) => ({
     agent: { managementCluster: agentless },
     telemetry: { disabled: !telemetry },
-    // The default token lasts five hours and is renewed with itself, so it would not survive an outage or a restore of etcd.
+    // The default token lasts five hours, and can only be renewed while it is valid. It would not survive a longer
+    // outage or a restore of etcd.
     registerMgmtClusterJob: { registerMgmtCluster: { args: ["--labels=", "--service-account-token=true"] } },
     // These controllers are for hundreds of clusters, support bundles and language models.
     shardController: { enabled: false },

@@ -29,7 +29,10 @@ export function usesRevision(templates: Templates): boolean {
   return calls(templates.values(), /\.Release\.Revision/);
 }
 
-/** Returns what the templates that an error of Helm names, and those that they include, read from the cluster. */
+/**
+ * Returns whether a Helm error can depend on the cluster's objects or APIs. Searches the templates that the error
+ * names, and the templates that they include.
+ */
 export function dependenciesOf(error: string, templates: Templates): { onObjects: boolean; onApis: boolean } {
   const isOfRun = /execution error at|executing "|YAML parse error/.test(error);
   const texts = new Set(isOfRun ? [...templates].map(([path, text]) => partBefore(error, path, text)) : []);

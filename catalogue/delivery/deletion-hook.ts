@@ -56,7 +56,7 @@ export function isAddonResource({ urn, type, name }: Step): boolean {
     /-(helmrepository|ocirepository|configmap)$/.test(name) ||
     /-cilium-cilium/.test(name) ||
     isKeptNamespaceResource(name);
-  // The name of a Helm release is that of its add-on, which can contain these words.
+  // A Helm release always has hooks. It is named after its add-on, which can match the patterns above by chance.
   const hasHooks = type === types.helmRelease || !isWithoutHooks;
   return isPartOf(urn, types.platformAddons) && isOfFamily(type, "kubernetes") && hasHooks;
 }

@@ -1,4 +1,4 @@
-/** Describes add-ons for the reader of a cluster: the objects by which each delivery shows them. */
+/** Lists the objects that the health check expects in a cluster for each add-on, depending on its delivery. */
 import { isDeepStrictEqual } from "node:util";
 import type { ExpectedAddon, ObjectName } from "../../operations/picture/platform/types.ts";
 import { type AddonPlan, deployments, type Workload } from "../addon.ts";
@@ -25,7 +25,10 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
   };
 }
 
-/** The engine of a downstream cluster runs in the management cluster, and reports there which objects it has applied. */
+/**
+ * Like {@link expectedAddon}, but all objects are optional. Sveltos or Argo CD runs in the management cluster, and
+ * reports there whether it has applied them.
+ */
 export function expectedDownstreamAddon(plan: AddonPlan, engine: string): ExpectedAddon {
   const optional = [...plan.objectsBefore, ...plan.objects];
   return { ...expectedAddon(plan), delivery: engine, fromGit: false, objects: [], optional };
@@ -40,7 +43,10 @@ export function engineReports(addon: string, delivery: string): ObjectName[] {
   return [objectName("config.projectsveltos.io/v1beta1", "ClusterSummary", `${addon}-sveltos-${name}`, namespace)];
 }
 
-/** The file of a site's add-on gets one Deployment by default, although its chart may have no workload. */
+/**
+ * Returns the workloads that an add-on is known to have. For a site's own add-on, the default of one Deployment is only
+ * a guess and is ignored, because its chart may have no workload.
+ */
 export function knownWorkloads(addon: string, workloads: Workload[]): Workload[] {
   return isDeepStrictEqual(workloads, deployments(addon)) && !builtInFiles().has(addon) ? [] : workloads;
 }

@@ -112,7 +112,7 @@ export function fluxObjects(
   path: string,
   which: "objects" | "before" = "objects",
 ): KubernetesObject {
-  // Pulumi deletes the objects as long as it also applies them.
+  // Flux only prunes if Git alone manages the add-on. Otherwise, Pulumi deletes the objects.
   return fluxKustomization(`${name}-${which}`, path, { prune: fromGit });
 }
 

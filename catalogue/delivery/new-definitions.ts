@@ -48,12 +48,12 @@ export function awaitsDefinition(object: KubernetesObject, addon: AddonPlan, pla
   return false;
 }
 
-/** The provider adds to the metadata. */
+/** Compares two objects without their metadata, to which the provider adds its own fields. */
 function hasSameContent(before: Values | undefined, object: KubernetesObject): boolean {
   return hasSameValues({ ...before, metadata: null }, { ...object, metadata: null });
 }
 
-/** An add-on that does not list its definitions can have any. */
+/** Returns whether an add-on may install CRDs of an API group. One that does not list its CRDs may install any. */
 function canDefine({ name }: AddonPlan, group: string): boolean {
   const definitions = entryOf(name)?.definitions;
   return !definitions || Object.keys(definitions).map(groupOf).includes(group);

@@ -40,7 +40,7 @@ export function releaseOptions(
     const stored = inputs.get(resource);
     if (!stored || !chart || delivery !== "direct") continue;
     const revision = revisionOf?.(name, namespace.name);
-    // Once a HelmRelease in Git has taken the release over, an upgrade would go back to the chart of its installation.
+    // Do not repair a release that Flux has taken over. That would revert it to the chart that Pulumi first installed.
     const fault = revision?.isByFlux ? undefined : revision && faultOf(revision, stored);
     const description =
       revision && fault
@@ -49,7 +49,7 @@ export function releaseOptions(
     const isUpgraded =
       fault || !isEmpty(stored.values) || stored.chart !== archivePath(chart) || stored.timeout !== timeoutSeconds;
     const resets = stored.resetValues || (isEmpty(values) && isUpgraded);
-    // The outputs also have the values in Helm's record.
+    // The outputs include the values in Helm's record, so they show whether Helm has kept values that the user removed.
     const isStale =
       isEmpty(values) &&
       !isUpgraded &&
@@ -74,7 +74,7 @@ function faultOf({ number, status, isByPulumi, content }: Revision, stored: Valu
   if (status !== "deployed") return `has the status ${status}`;
   if (!isByPulumi) return `was changed by another tool in revision ${number}`;
   const { config, manifest } = content();
-  // The records in labs of earlier releases have neither.
+  // Skip a record without values and manifest, as the lab of an earlier Orrery wrote them.
   return (config || manifest) && !hasSameValues(config, stored.values)
     ? "has other values than Orrery has deployed"
     : undefined;
@@ -102,7 +102,8 @@ export function withResetProfiles(
       (each) => valueAt(chartOf(each), ["releaseName"]) === chart.releaseName,
     );
     const own = profiles.filter((each) => valueAt(each, ["metadata", "name"]) === object.metadata.name);
-    // A new profile can take the release over from another one. The description has a digest of the values.
+    // Reset if the values have changed, which the digest in the description shows, or if the option is already set. A
+    // new profile is compared with the other profiles of its release, because it can take the release over from them.
     const resets = (own.length > 0 ? own : profiles)
       .map(chartOf)
       .some(

@@ -10,7 +10,7 @@ export interface Deliveries {
   providers: ReadonlyMap<string, string[]>;
 }
 
-/** The settings of an engine can leave its add-ons to Git alone. */
+/** Returns whether only Git manages an add-on, so that Pulumi does not apply it. */
 export function isByGit({ delivery }: Selected, { providers }: Deliveries): boolean {
   return providers.has(`git:${delivery}`);
 }
@@ -20,7 +20,7 @@ export function missingEngines(all: Deliveries, available: (delivery: string) =>
   return all.selected.flatMap((one): Problem | [] => {
     const { addon, delivery } = one;
     if (delivery === "direct" || all.providers.has(`delivery:${delivery}`) || available(delivery)) return [];
-    // An engine would not help, as `undeliverable` reports.
+    // Do not advise enabling a delivery that could not install this add-on anyway. `undeliverable` reports that case.
     if (!isDeliverable(one, all)) return [];
     const needed = gitNeeds(one, all).length > 0;
     return {
@@ -69,7 +69,7 @@ function isDeliverable(one: Selected, all: Deliveries): boolean {
   return !one.addon.directOnly && !one.addon.undeliverable?.(all.facts) && referencesOf(one, all).length === 0;
 }
 
-/** Returns the paths of secrets in chart values, which an engine would read from plain objects. */
+/** Returns the paths of secrets in chart values. Argo CD, Flux and Sveltos would get those secrets in plain text. */
 function referencesOf({ addon, values }: Selected, { facts }: Deliveries): string[] {
   // Downstream clusters have their own check.
   return facts.clusterApi ? [] : [...secretReferences(values, ["addons", addon.name, "values"]).values()];

@@ -71,7 +71,7 @@ export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
       namespace: namespaceOf(namespace, definition, catalogue),
       settings: noSettings,
       objects: () => objectsOf(name, definition).map((object) => inNamespace(object, namespace, catalogue)),
-      // The plan of a downstream cluster refuses them.
+      // Downstream clusters do not support these Secrets; downstream-keys.ts reports them as an error.
       secrets: ({ clusterApi }) => (clusterApi ? [] : ownSecrets(placedObjects(name, definition), namespace)),
       needs: () =>
         [...(early.has(name) ? [] : ["cni"]), ...needs.map((other) => `add-on ${other}`)].map((capability) => ({
@@ -99,7 +99,7 @@ function dependenciesOf(name: string, { addons, provided }: OwnConfig, catalogue
   return [...new Set([...(definition.after ?? []), ...definers])];
 }
 
-/** Omits the Secrets with secret keys, which no delivery must get. */
+/** Returns an add-on's objects without the Secrets that refer to secret keys. Only Pulumi may create those. */
 function objectsOf(name: string, definition: ClusterAddon): KubernetesObject[] {
   return placedObjects(name, definition).flatMap(({ object }) => (secretKeysOf(object).length > 0 ? [] : object));
 }

@@ -57,14 +57,17 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
 
-/** Returns the version without a named one. The current core needs Kubernetes 1.33 in the management cluster. */
+/**
+ * Returns the default version of a provider. The current core provider needs Kubernetes 1.33 in the management cluster
+ * and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
+ */
 export function usualVersion({ name, chart }: Provider, { release, hasOldDownstream }: ClusterFacts): string {
   return name === coreProvider && (hasOldDownstream || minorNumber(release.kubernetes) < 33)
     ? "v1.12.10"
     : chart.version;
 }
 
-/** The current core needs Kubernetes 1.31 in downstream clusters. */
+/** Returns whether a downstream cluster is older than Kubernetes 1.31, which the current core provider needs. */
 export function hasOldDownstream({ downstream }: ClusterConfig, { releases }: SharedConfig): boolean {
   return Object.values(downstream?.clusters ?? {})
     .flatMap(({ release = "" }) => releases[release] ?? [])

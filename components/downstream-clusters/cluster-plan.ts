@@ -35,7 +35,11 @@ export interface DownstreamPlan {
   drains?: ReplaceRequest["drains"];
   /** True if it is off, so that the objects of its machines and the steps for its data stay as deployed. @default false */
   isParked?: true;
-  /** Pools of a parked cluster that lose their wait, because the engine repeats one that has failed. @default none */
+  /**
+   * Pools of a parked cluster that Pulumi must not wait for. It would otherwise repeat a wait that has failed, although
+   * the cluster is off.
+   * @default none
+   */
   unsettled?: string[];
   /** With it, etcd and the keys have backups too. @default nothing has */
   backups?: DataBackups;

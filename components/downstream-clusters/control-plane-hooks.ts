@@ -87,7 +87,8 @@ export function controlPlaneHooks(
       const planned = inputs.objectsOf(plan);
       const wanted = planned.find(({ kind }) => kind === "TalosControlPlane")?.spec as ControlPlaneSpec;
       if (inputs.hasUnplannedMachines(plan)) {
-        // Pulumi would wait for a version that only a later step brings.
+        // These control planes are only replaced in the last step, so this step would wait in vain for their new
+        // version.
         if (waitsForUp(wanted) && replacedBy(step.oldInputs ?? {}, step.newInputs ?? {}).upgrade)
           throw new Error(
             `cannot upgrade the cluster ${plan.name}, because a transform changes its machines; set downstream.controlPlaneUpdates to provider`,

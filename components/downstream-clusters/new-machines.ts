@@ -93,7 +93,7 @@ export function compositionValues(object: Inputs): CompositionValues {
 /** Reads the values in the template of a composition by release, by ID and by the name of a definition. */
 function templateOf({ spec }: Inputs) {
   const [step] = (spec?.pipeline ?? []) as { input?: { inline?: { template?: string } } }[];
-  // Another strategy replaces no machine.
+  // Ignore the rollout strategy in the comparison, because changing it replaces no machine.
   const text = (step?.input?.inline?.template ?? "").replaceAll("type: OnDelete", "type: RollingUpdate");
   const known = (name: string): Record<string, unknown> =>
     JSON.parse(new RegExp(`\\$${name} := fromJson \`([^\`]*)\``).exec(text)?.[1] ?? "{}");

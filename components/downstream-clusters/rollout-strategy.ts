@@ -23,7 +23,8 @@ export function hasOtherWriters(downstream: DownstreamConfig | undefined): boole
 }
 
 /**
- * Without the setting, a deployed cluster keeps its strategy, until the provider would replace its only control plane.
+ * Sets whether `up` or the provider replaces a cluster's control planes. Without `controlPlaneUpdates`, a new cluster
+ * uses `up`, and a deployed one keeps its strategy until the provider would replace its only control plane.
  * @param before objects of the last `up`, or of the last `render`
  */
 export function withStrategy(
@@ -49,7 +50,10 @@ export function withStrategy(
   return { ...cluster, waitsForUp: chosen ? chosen === "up" : !isKept() };
 }
 
-/** Up to Orrery 1.3, `up` needed no route to the Talos API of machines on Harvester. */
+/**
+ * Returns when the provider replaces control planes on Harvester instead of `up`. Up to Orrery 1.3, `up` needed no
+ * route to the Talos API of those machines, so sites without one must keep working.
+ */
 export function providerFallback(
   { config }: DownstreamCluster,
   { controlPlaneUpdates: chosen }: DownstreamConfig,

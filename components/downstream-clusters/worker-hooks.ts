@@ -12,8 +12,9 @@ import type { Inputs } from "./new-machines.ts";
 import { timeoutSeconds } from "./readiness.ts";
 
 /**
- * `after` follows the update of an object, whose step already shows the machines. `finish` belongs to the last step: after
- * a failed or interrupted wait, the object has no further update.
+ * Returns two hooks that wait for the workers. `after` runs after the update of a MachineDeployment or TenantCluster,
+ * whose step already shows the progress. `finish` runs in the last step of `up`. It resumes a wait that has failed or
+ * was interrupted, because the object is not updated again then.
  */
 export function workerHooks(
   name: string,

@@ -1,4 +1,6 @@
-/** Finds the restores that the bucket would fail, before their steps start. */
+/**
+ * Finds the restores that would fail because their backups cannot be read from the bucket, before their steps start.
+ */
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";

@@ -88,8 +88,8 @@ export class BackupSteps {
   private waitsFor(addon: string, item: BackupItem): boolean {
     if (this.waiting.get(item)?.includes(addon)) return true;
     if (item.kind !== "secret") return false;
-    // No hold keeps a chart from generating a Secret. All add-ons wait for one that the cluster has had, and those that
-    // install charts from Git also wait for a new one.
+    // A Secret must be restored before a chart generates a new one, which a hold cannot prevent. So all add-ons wait
+    // for its restore. If it was only just added to the backups, only Argo CD, Flux and Sveltos wait.
     const isNew = this.args.scheduled?.items.every((other) => itemId(other) !== itemId(item));
     return !isNew || deliveryAddons.includes(addon);
   }

@@ -8,7 +8,7 @@ function compose(plan: StackPlan) {
   const cluster = new TalosCluster(plan.name, { plan, image, network });
   const platform = new PlatformAddons(plan.name, { plan, cluster });
 
-  // Further outputs of the stack, besides `kubeconfig`, `endpoint` and the others.
+  // Further outputs of the stack, in addition to `kubeconfig`, `endpoint` and the others.
   return {
     kubernetesVersion: cluster.versions.kubernetes,
     workers: cluster.nodes.filter(({ role }) => role === "worker").map(({ name }) => name),

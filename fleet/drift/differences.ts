@@ -34,7 +34,10 @@ export function differencesOf(
   }));
 }
 
-/** A new description makes Pulumi upgrade a Helm release whose newest revision is wrong. */
+/**
+ * Describes the changed properties. Orrery changes the `description` of a Helm release to force an upgrade that repairs
+ * it, so that property is reported by its meaning.
+ */
 function describeProperties(urn: string, properties: readonly string[]): string {
   const isRepaired = fullTypeOf(urn) === types.helmRelease && properties.includes("description");
   return isRepaired

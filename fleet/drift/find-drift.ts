@@ -110,7 +110,7 @@ async function findUndeployed(
   const found: string[] = [];
   await runFleet({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
     const stack = await run.fleet.engine.open(run.stack);
-    // The rest of a failed `up` needs attention.
+    // After a failed or interrupted `up`, the remaining changes count as drift, because they need attention.
     if (!stack || hasPendingOperations(stack.opened) || (await stack.hasFailedUp())) return;
     const texts = undeployedOf(differences.get(run.stack) ?? [], differencesIn(run));
     found.push(...texts.map((text) => `${run.stack}: ${text}`));

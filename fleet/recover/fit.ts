@@ -16,7 +16,9 @@ import { itemsIn } from "./losses.ts";
 
 const remedy = "use the deployed stack files for the recovery, and change them afterwards";
 
-/** Refuses what `up` would only refuse after the first change. */
+/**
+ * Refuses a recovery early if its `up` would refuse the stack file later, when the recovery has already made changes.
+ */
 export function fitVerdicts(
   picture: ClusterPicture,
   files: StackFiles,

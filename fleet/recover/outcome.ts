@@ -30,7 +30,9 @@ export type ClusterRecovery = ClusterStep &
     newKeys?: KeysStep;
     /** File that keeps an incomplete recovery open. */
     record?: string;
-    /** What was seen to run at the end. It does not affect `ok`, because Argo CD and Flux continue on their own. */
+    /**
+     * Health of the add-ons after the recovery. It does not affect `ok`, because Argo CD and Flux may still be syncing.
+     */
     platform?: PlatformHealth;
     error?: string;
   };

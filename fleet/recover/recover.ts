@@ -174,7 +174,8 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
       warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
     }
   }
-  // New keys for a running cluster follow no loss, and begin with an `up` of the stack `shared`.
+  // A recovery normally accepts an older checkout, because commits may be lost too. Replacing the keys of a running
+  // cluster does not, and also checks the stack `shared`, which it deploys first.
   for (const name of clusters.flatMap(({ cluster, newKeys }) => (newKeys === "verify" ? [sharedStack, cluster] : [])))
     await requireCurrent({ name, engine, opened: stateOf(name) });
   const current = states.flatMap(({ stack, action }) => (action === "current" ? stack : []));

@@ -25,7 +25,9 @@ export async function seenPlatform({ request, terminal }: Session, cluster: stri
   }
 }
 
-/** Adds the causes in downstream clusters. Without any cause, problems of etcd and of the machines still count. */
+/**
+ * Adds the causes of downstream clusters. If there are no causes at all, reports problems of etcd and machines instead.
+ */
 export function wholeHealth(cluster: string, summary: ClusterSummary, platform: PlatformHealth): PlatformHealth {
   const found = causesOf(summary);
   const next = `for details, run ${orrery(`status ${cluster}`)}`;

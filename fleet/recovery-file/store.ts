@@ -89,7 +89,7 @@ export class RecoveryStore {
     return good < stale && stale <= current ? unrelated?.conflict : undefined;
   }
 
-  /** Like {@link conflictWith}, for work that an unreadable summary must not prevent. */
+  /** Like {@link conflictWith}, but returns an unreadable summary as an unchecked conflict instead of throwing. */
   conflictOrDoubt(...args: Parameters<RecoveryStore["conflictWith"]>): Promise<Conflict | undefined> {
     return this.conflictWith(...args).catch((error: unknown) => {
       if (!(error instanceof BucketError)) throw error;
@@ -101,7 +101,8 @@ export class RecoveryStore {
   private async lastConflicting(files: StoredFile[]): Promise<Summary | undefined> {
     const latestMs = latestFile(files)?.timeMs ?? 0;
     for (const file of files.filter(({ isUnrelated }) => isUnrelated).reverse()) {
-      // A summary from before the latest file must not block all later ones.
+      // Ignore an unreadable summary that is older than the latest file. It would otherwise block every later
+      // comparison.
       const summary = await this.summaryOf(file).catch((error: unknown) =>
         file.timeMs < latestMs ? undefined : Promise.reject(error),
       );

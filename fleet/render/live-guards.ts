@@ -13,7 +13,10 @@ import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { FileChanges } from "./repository.ts";
 
-/** They refuse a step of `up` until an engine has applied the commit. `up` asks them again. */
+/**
+ * Guards that refuse a step of `up` until Argo CD or Flux has applied the commit. They must not block the push, which
+ * resolves them. `up` runs them again afterwards.
+ */
 const waitingForGit: readonly string[] = [
   "left-in-git",
   "taken-back",
@@ -32,17 +35,23 @@ const dataGuards: readonly string[] = [
   "used-pools",
 ] satisfies GuardName[];
 
-/** `up` asks such a guard again before its step, but an engine applies a commit without asking. */
+/**
+ * Returns whether a guard against data loss could not decide. That must stop a push: `up` would run the guard again
+ * before the step, but Argo CD and Flux apply a commit without any guard.
+ */
 export function isUncheckedData(verdict: ReportedVerdict): boolean {
   return verdict.kind === "unknown" && !verdict.losesData && dataGuards.includes(verdict.guard ?? "");
 }
 
-/** Returns the refusals of a preview that no commit ends. */
+/** Returns the refusals of a preview that pushing the commit would not resolve. */
 export function lastingRefusals(verdicts: readonly ReportedVerdict[]): ReportedVerdict[] {
   return verdicts.filter((each) => stopsRun(each) && !waitsForGit(each));
 }
 
-/** No hook runs when an engine deletes an object. Returns the verdicts on the data that it would lose. */
+/**
+ * Checks whether data is lost when Argo CD or Flux prunes the objects that a commit removes. This must happen before
+ * the push, because no Pulumi hook runs for those deletions.
+ */
 export async function prunedDataVerdicts(
   plan: RenderPlan,
   changes: FileChanges,
@@ -51,7 +60,7 @@ export async function prunedDataVerdicts(
   const kubeconfig = deployed.kubeconfig?.();
   if (kubeconfig === undefined) return [];
   const { facts, addons, config, earlier } = plan;
-  // The preview checks the namespaces that `up` deletes.
+  // Treat all namespaces as kept. Those that `up` deletes are checked by its preview.
   const isKept = (): boolean => true;
   const lossOf = lossReader(true, isKept);
   const verdicts: Verdict[] = [];
@@ -75,7 +84,7 @@ export async function prunedDataVerdicts(
   return verdicts;
 }
 
-/** Returns the earlier files that describe something that never existed, so that no change of them can do harm. */
+/** Returns the previously rendered files of clusters that were never created. Any change to them is harmless. */
 export async function unappliedFiles({ earlier, downstream }: RenderPlan, deployed: Deployed): Promise<string[]> {
   const paths = Object.keys(earlier);
   if (!deployed.hasSecrets) return paths;

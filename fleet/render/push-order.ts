@@ -7,21 +7,23 @@ import type { RenderPlan } from "./render-stack.ts";
 import type { FileChanges } from "./repository.ts";
 
 /**
- * Returns the changes that `up` needs in Git. All others follow it, because they can need its namespaces, Secrets,
- * templates or version of Kubernetes.
- * @param hasWaits whether downstream control planes wait for `up`. It would otherwise deploy a change that is being reverted
+ * Returns the changes that must be pushed before `up`. All others are pushed after it, because they can need the
+ * namespaces, Secrets, templates or Kubernetes version that `up` deploys.
+ * @param hasWaits whether downstream control planes wait for `up`. Their files are then pushed first, so that `up` does
+ * not roll out a change that this commit reverts
  */
 export function changesBeforeUp(plan: RenderPlan, changes: FileChanges, hasWaits = false): FileChanges {
   const { addons, downstream, earlier, part } = plan;
   const folders = repositoryFolders(plan.facts.name, addons);
   const isByGit = downstream?.delivery === "git";
   const isEarly = ([path, text]: [string, string | undefined]): boolean => {
-    // `up` waits for the nodes of its own clusters, which get their network from these charts.
+    // If Pulumi creates the downstream clusters, `up` waits for their nodes, which need the CNI from these charts.
     if (path.startsWith(`${part.charts}/`)) return !isByGit;
     if (!(path in earlier)) return false;
     if (path.startsWith(`${folders.downstream}/`)) return !isByGit || hasWaits || text === undefined;
     const addon = addons.find(({ name }) => name === addonOfFile(plan, path));
-    // An engine would recreate what `up` deletes, and revert what it changes.
+    // Push removals and add-ons that Pulumi also applies first. Otherwise, Argo CD or Flux would recreate what `up`
+    // deletes, and revert what it changes.
     return !addon?.fromGit || (text === undefined && !path.startsWith(`${folders.fluxObjects}/`));
   };
   return new Map([...changes].filter(isEarly));

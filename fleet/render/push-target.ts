@@ -1,4 +1,7 @@
-/** Checks the place of a push: an engine applies all that its folder has, and deletes all that it lacks. */
+/**
+ * Checks the repository, branch and folder of a push. A wrong one is dangerous, because Argo CD and Flux apply every
+ * file in their folder, and delete every object whose file is missing.
+ */
 import { globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { shortened } from "../../catalogue/plan/lost-volumes.ts";
@@ -51,8 +54,8 @@ export function changesSource({ addons }: Pick<Plan, "addons">, { resources }: P
 }
 
 /**
- * Returns what an engine would delete because a clone lacks its files; undefined if nothing. An engine prunes nothing
- * while its branch or folder is missing, but a push creates them.
+ * Returns a problem if Argo CD or Flux would delete objects because the clone lacks their files. Neither prunes while
+ * its branch or folder is missing, but a push creates those, and pruning then starts.
  * @param isMove the result of {@link changesSource}
  */
 export async function missingFilesProblem(

@@ -64,7 +64,8 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const first = planRender(request, project);
   const { delivery, keptForms } = first.downstream ?? {};
-  // Without earlier files, Git can take over clusters that run, and only the state has their form.
+  // On the first render, the downstream clusters may already run, created by Pulumi. No earlier file then shows which
+  // form of machine configuration they use, so that must be read from the state.
   const needsForms =
     delivery === "git" &&
     keptForms &&

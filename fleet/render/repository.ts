@@ -77,7 +77,7 @@ export class Clone {
     return clone;
   }
 
-  /** Checks the credentials. A server only applies the rules of a protected branch to a real push. */
+  /** Checks with a dry run that the credentials may push. Branch protection can still reject the real push. */
   async requireWritable(): Promise<void> {
     if (!this.ref)
       throw new Error(
@@ -176,7 +176,10 @@ export class Clone {
   }
 }
 
-/** The token of a GitHub job only works for its own repository, and no other server may get it. */
+/**
+ * Returns the name of the environment variable with the token for a repository. `GITHUB_TOKEN` is only used for the
+ * job's own repository, so that it is never sent to another server.
+ */
 export function tokenVariableFor(repository: string, env: NodeJS.ProcessEnv = process.env): string | undefined {
   if (env[tokenVariable]) return tokenVariable;
   const isOwn = repository === repositoryName(`${env.GITHUB_SERVER_URL}/${env.GITHUB_REPOSITORY}`);

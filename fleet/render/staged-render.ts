@@ -35,7 +35,10 @@ type StateReader = (stack: string) => Promise<Deployed>;
 export type States = <T>(work: (read: StateReader) => Promise<T>) => Promise<Observation<T>>;
 
 export interface Held extends StagedCharts {
-  /** The current release of the cluster, under the name of the one that waits. @default none waits */
+  /**
+   * While a new release is postponed: the versions that the cluster runs now, under the new release's name.
+   * @default none waits
+   */
   releases?: SharedFacts["releases"];
 }
 
@@ -61,7 +64,7 @@ export async function stageRender(
     const isPaused = config.rollout.canaries?.length && release?.since && !isSameRelease(release, facts.release);
     const paused = isPaused ? withCurrentRelease(published, facts.releaseName, release) : undefined;
     const wait = held?.wait ?? (paused && { cause: "the upgrade pauses at its canaries" });
-    // An add-on can run before it has a file.
+    // An add-on can be deployed before it is first rendered. Its running version then comes from the state.
     const [stored, next] = [storedCharts(deployed), renderedCharts(manifestsOf(plan.part.files, plan.part))];
     const running: VersionOf = (chart) => before(chart) ?? (next(chart) && stored(chart));
     const charts = await holdCharts(config, stagedChanges(plan, deployed, running), read, wait);

@@ -1,4 +1,4 @@
-/** Guards the last step of a return to Pulumi: the deletion of the files of downstream clusters that still run. */
+/** Guards the last step of moving downstream clusters from Git back to Pulumi: deleting their files while they run. */
 import { readTakeBackProblem } from "../../components/downstream-clusters/taken-back.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../facts/verdict.ts";
@@ -6,8 +6,8 @@ import { observe } from "../../operations/picture/observation.ts";
 import { objectsIn } from "./removed-files.ts";
 
 /**
- * Decides whether the files can be deleted. An engine reads from the running object whether to
- * prune it, so neither the files nor the state can tell.
+ * Decides whether the files can be deleted without deleting the clusters. This needs the management cluster, because
+ * Argo CD and Flux read from the live object whether to prune it.
  * @param files text of each file
  */
 export async function keptFilesVerdict(

@@ -34,7 +34,7 @@ export interface ChartDrift {
   findings: ChartFinding[];
   /** Why charts of the stack's own cluster were not compared. */
   failures: string[];
-  /** The same for downstream clusters, to which this computer needs no route. */
+  /** Why charts of downstream clusters were not compared. No failure, because a route to those clusters is optional. */
   unseen: string[];
 }
 
@@ -70,7 +70,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
       for (const addon of byHelm) {
         const place = { kubeconfig, name: addon.name, namespace: addon.namespace.name };
         const revision = revisionOf(place.name, place.namespace);
-        // The plan and the health report releases that are missing, unfinished or failed.
+        // Skip missing, unfinished and failed releases, which the preview and the health check already report.
         if (revision?.status !== "deployed") continue;
         // A HelmRelease of the user has taken it over, and has its own rules for drift.
         if (revision.isByFlux && addon.delivery !== "flux") continue;
@@ -97,7 +97,10 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   return drift;
 }
 
-/** An application would start with an empty volume or database, so one with backups must come back through `restore`. */
+/**
+ * Describes a drifted object, and omits `object` if `up` must not restore it. A missing PVC or database with backups is
+ * left to `restore`, because its application would otherwise start with an empty one.
+ */
 export function findingOf(
   object: DriftedObject,
   { cluster, items = [], isPaused }: { cluster: string; items?: readonly BackupItem[]; isPaused: boolean },

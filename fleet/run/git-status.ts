@@ -26,7 +26,8 @@ export async function planClone(
   const { planStaged } = await import("../render/render-stack.ts");
   const { readerOf } = await import("../render/staged-render.ts");
   const { engine, selection } = fleet;
-  // In CI, another job has built them, and their digests are not committed yet.
+  // Take the installers from the outputs of `shared`. In CI, another job has built them, and their digests are not
+  // committed yet.
   const images = ((await engine.sharedOutputs())?.images ?? {}) as SharedFacts["images"];
   const request = {
     verb: "render",
@@ -37,7 +38,7 @@ export async function planClone(
     files: selection.files,
     installers: Object.values(images).flatMap((image) => image.downstreamInstaller ?? []),
   } as const;
-  // An unreadable state fails the run. `render` only warns, because its user reads that before the push.
+  // Here, an unreadable state fails the run. `render` only warns, because its user sees the warning before pushing.
   const states: States = async (work) => ({ isKnown: true, value: await work(readerOf(engine)) });
   return { request, ...(await planStaged(request, engine.folders.project, states)) };
 }

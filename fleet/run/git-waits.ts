@@ -40,7 +40,7 @@ export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): 
   let isRequested = false;
   await waitFor(run, "the sync", async (rollout) => {
     const missing = await rollout.unsynced(clone, goal);
-    // After a failed request, the engines still poll.
+    // Ignore a failed request, because Argo CD and Flux also find the commit at their next poll.
     if (missing.length > 0 && !isRequested) await observe(() => rollout.requestSync(clone, paths));
     isRequested = true;
     return missing;
@@ -91,7 +91,10 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Ren
   });
 }
 
-/** Waves of add-ons and machines come one after another, so the time begins again with each new state. */
+/**
+ * Polls until nothing is missing. Add-ons and machines roll out one after another, so the timeout starts again if there
+ * was progress, up to `mostRounds` times.
+ */
 async function waitFor(run: StackRun, what: string, poll: (rollout: GitRollout) => Promise<string[]>): Promise<void> {
   run.begin(`waiting for ${what}`);
   const { engine } = run.fleet;

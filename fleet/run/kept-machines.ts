@@ -1,4 +1,7 @@
-/** A machine can wait for `up` although no resource changes, because Git or a controller has deleted it. */
+/**
+ * Continues the blocked deletions of downstream machines. If Git or a controller has started one, no Pulumi resource
+ * changes, so no hook would continue it.
+ */
 import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
 import { messageOf } from "../../facts/message.ts";

@@ -93,7 +93,7 @@ export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: Eng
 /** Returns whether the plan depends on more than the fingerprint. */
 function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): boolean {
   const { shared, clusters } = fleet.selection.files;
-  // The state must get the older checkout, even if no resource changes.
+  // A deliberate rollback must record the older checkout in the state, even if no resource changes.
   if (process.env[rollBackVariable]) return true;
   // Environments of Pulumi ESC change without any change of the files.
   if (usesEsc(fleet.selection.texts[name] ?? "")) return true;

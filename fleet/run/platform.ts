@@ -52,7 +52,7 @@ function withFailed(platform: PlatformHealth, failed: PlatformHealth["causes"]):
   return { ...platform, causes, state: stateOf(causes) };
 }
 
-/** Sets `platform` of each downstream cluster whose nodes were asked, after `reportDownstreamAddons`. */
+/** Sets `platform` of each downstream cluster that has machines. Must be called after `reportDownstreamAddons`. */
 export async function addDownstreamPlatforms(
   run: StackRun,
   stack: EngineStack,
@@ -99,7 +99,7 @@ const knownSecrets = new WeakMap<EngineStack, Promise<string[]>>();
 
 /** Returns the values that no text from the cluster of a stack may contain. */
 export function secretsOf(stack: EngineStack): Promise<string[]> {
-  // Hiding a short passphrase inside of a known word would reveal it.
+  // Skip short values. If one were hidden inside a well-known word, readers could guess it from the gap.
   const ofEnvironment = secretsInEnvironment(process.env).filter(({ length }) => length >= 8);
   const found = knownSecrets.get(stack) ?? secretsInConfig(stack).then((own) => [...own, ...ofEnvironment]);
   knownSecrets.set(stack, found);

@@ -60,7 +60,8 @@ async function withRepository({ plan, outcome }: StackRun, work: (clone: Clone) 
       return work(clone);
     });
   } catch (error) {
-    // A repository with only the user's applications needs no credentials.
+    // Only warn if the clone fails and no add-on needs it. A repository with only the user's applications must not
+    // require credentials.
     if (outcome.git || dependsOnGit(plan) || plan.addons.some(({ delivery }) => delivery !== "direct")) throw error;
     outcome.warnings.push(`nothing is pushed: ${messageOf(error)}`);
   }
@@ -80,7 +81,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     await push(run, clone, before, folders);
     const leaving = leavingObjects(plan.earlier, before);
     const read = [...before.keys()].filter((path) => path in plan.earlier && !path.startsWith(`${plan.part.charts}/`));
-    // `up` reads the objects of downstream clusters from the management cluster.
+    // Files of downstream clusters must be applied, not only fetched, because `up` reads their live objects.
     const applied = [...kept, ...read.filter((path) => path.includes("/downstream/") && before.get(path))];
     if (hasEngine(stack) && !isMove) await waitForSync(run, clone, { folders, read, applied, leaving });
   }
@@ -95,7 +96,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     enforce(await keptFilesVerdict(run.stack, files, await readerOf(fleet.engine)(run.stack)));
   }
   if (after.size > 0) await push(run, clone, after, folders);
-  // Also without a push, because an earlier run can have ended here.
+  // Wait even if nothing was pushed, because an earlier run may have been interrupted after its push.
   await waitForSync(run, clone, { folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
   await waitForClusters(run, plan);
   const current = await fleet.engine.openOrCreate(run.stack);
@@ -138,7 +139,8 @@ async function render(
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));
   const hasWaits = hasEngine(stack) && Boolean((await waitsOf(run, stack))?.length);
-  // An engine must not find outdated files when it first reads a folder.
+  // For a new cluster or a new source, push everything before `up`, so that Argo CD or Flux finds no outdated files
+  // when it first reads the folder.
   const before = deployed.hasSecrets && !isMove ? changesBeforeUp(plan, written, hasWaits) : written;
   // The files of clusters that return to Pulumi can be deleted once `up` has adopted them.
   const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
@@ -150,7 +152,7 @@ function hasEngine({ deployed }: EngineStack): boolean {
   return ["argocd", "flux"].some((engine) => deployed.namespaceOf?.(engine));
 }
 
-/** A push is a change, so all refusals and questions of `up` come before it. */
+/** Runs the guards and confirmations of `up` before the push, because the push already changes the cluster. */
 async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<void> {
   await completeFrozenInputs(stack, run.plan?.facts.nodes);
   await previewStack(run, stack, false, false);
@@ -174,7 +176,10 @@ async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: 
   git.outdated = git.outdated.filter((path) => !changes.has(path));
 }
 
-/** Returns whether control planes wait for `up`, or whether it has missed data or clusters that Git can have created since. */
+/**
+ * Returns whether a second `up` is needed after the sync: control planes wait for their replacement, or the first `up`
+ * has skipped data or clusters that Git had not created yet.
+ */
 async function hasWorkFromGit(run: StackRun, stack: EngineStack): Promise<boolean> {
   if (!run.plan || !dependsOnGit(run.plan)) return false;
   return awaitsGit(stack) || (await waitsOf(run, stack))?.length !== 0;

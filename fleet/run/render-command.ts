@@ -32,7 +32,10 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
   return renderChecked({ ...request, takenBack }, project, { ...plan, unapplied }, warnings);
 }
 
-/** If the verdict is unknown, the option decides, because a job that only renders has no credentials. */
+/**
+ * Checks that `up` has adopted the clusters, as `--taken-back` claims. If that cannot be checked, the caller trusts the
+ * option, because a CI job that only renders has no credentials.
+ */
 async function takenBackVerdict({ stack, to }: RenderRequest, plan: RenderPlan, states?: States): Promise<Verdict> {
   const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.downstream, false));
   if (files.length === 0) return allowed;
@@ -67,7 +70,7 @@ async function askCluster(
     project,
   )(async (read) => {
     const deployed = await read(stack);
-    // An empty backend can be the wrong one.
+    // Treat an empty backend as "no state" instead of "not deployed", because it may be the wrong backend.
     if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
     const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
     const [problem, doubt] = [
@@ -87,7 +90,7 @@ async function askCluster(
   options.stop.run.throwIfAborted();
   if (!outcome.isKnown) return { ...seen.value, doubt: outcome.reason };
   const { verdicts = [], failure, skipped } = outcome.value?.stacks.find((each) => each.stack === stack) ?? {};
-  // A failure without a guard can be a host that does not answer.
+  // Only a guard's refusal stops `render`. Another failure may only mean that a host is unreachable.
   const problem = reasonsIn(lastingRefusals(verdicts).filter(({ guard }) => guard));
   const doubt = seen.value.doubt || failure?.causes[0]?.message || (skipped && `skipped, ${skipped}`);
   return { ...seen.value, problem, doubt };

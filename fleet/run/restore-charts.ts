@@ -14,8 +14,8 @@ export async function planRestores(run: StackRun, stack: EngineStack): Promise<v
 }
 
 /**
- * Restores objects before a deployment, which can need them: the cluster's DNS, or a webhook. The objects of add-ons that
- * the deployment changes follow after it, as do claims and databases, which it can restore from a backup.
+ * Restores drifted objects before `deploy`, which may need them, such as the cluster's DNS or a webhook. Two groups are
+ * restored after it: objects of add-ons that it changes, and PVCs and databases, which it may restore from a backup.
  * @throws Error if the cluster refuses an object
  */
 export async function withRestoredCharts<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
@@ -25,12 +25,12 @@ export async function withRestoredCharts<T>(run: StackRun, stack: EngineStack, d
   const isChanged = (finding: ChartFinding): boolean => resourcesOf(run, finding).some((name) => changed.has(name));
   let drift = await readChartDrift(run, stack);
   const early = drift.findings.filter((each) => !isChanged(each) && !each.object?.data);
-  // Another run can have begun since the refresh. The deployment then reports its lock.
+  // Restore nothing if another run has locked the stack since the refresh. `deploy` then reports that lock.
   if (early.length > 0 && (await stack.locks()).length === 0) await restore(run, early);
   const result = await deploy();
   if (drift.findings.length + drift.failures.length > 0) drift = await readChartDrift(run, stack);
   warnOfRest(run, drift);
-  // In a downstream cluster, Sveltos can still be about to upgrade the release.
+  // Skip changed add-ons of downstream clusters, because Sveltos may not have upgraded them yet.
   const errors = await restore(
     run,
     drift.findings.filter((each) => !(each.cluster && isChanged(each))),

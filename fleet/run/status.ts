@@ -62,7 +62,8 @@ export async function status(run: StackRun): Promise<void> {
   const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
   if (marks) warnings.push(marks);
   run.outcome.deployedFrom = stack && storedCheckout(resourcesOf(stack.opened));
-  // An older checkout differs from the cluster by the work of colleagues, which no hint must tell the user to undo.
+  // An older checkout lacks the changes of colleagues. Warn about that instead of advising an `up` that would undo
+  // them.
   const behind = stack ? (await checkoutVerdicts(stack)).filter(stopsRun) : [];
   warnings.push(...behind.map(({ text }) => text));
   // A condition names its own way out, and can forbid an `up`.

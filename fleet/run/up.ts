@@ -127,7 +127,9 @@ async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
 }
 
-/** The program refuses an older checkout too, but repairs of the state and refreshes come before it. */
+/**
+ * Refuses an older checkout before the state is repaired or refreshed. The program's own check only runs after that.
+ */
 async function stopIfBehind(run: StackRun, stack: EngineStack): Promise<void> {
   const verdicts = (await checkoutVerdicts(stack, run.fleet.options.recovery !== undefined)).filter(stopsRun);
   if (verdicts.length === 0 || (!run.fleet.request.push && (await isUpToDate(run, stack)))) return;
@@ -245,7 +247,10 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
   return !unchanged || mustStoreCommit(run) || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
 }
 
-/** A push can change no resource. Without its commit in the state, an older checkout could push the old files again. */
+/**
+ * Returns whether `up` must run only to record the site's commit, because a push changes no resource. Without that
+ * record, an older checkout could push the old files again.
+ */
 function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
   return !touched && git !== undefined && git.pushed.length + git.outdated.length > 0;
 }

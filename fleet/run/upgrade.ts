@@ -53,7 +53,7 @@ export async function runUpgrade(
     if (stack !== request.stack) return;
     running = await runningRelease(engine, stack, target);
     deployed = deployedOf((await engine.readState(stack)) ?? {});
-    // The steps in between run without `after`, so the program does not check them.
+    // Check the staging cluster here. The intermediate upgrades run without `after`, so the program does not check it.
     const other = after !== undefined && (await engine.open(after));
     if (other) failing = await releaseProblem(after, (await ClusterPicture.read(other)).deployed, deployed, target);
   });

@@ -18,7 +18,10 @@ export function verdictsIn({ changes, upgrade, warnings }: Reported): ReportedVe
   ].sort((a, b) => a.text.localeCompare(b.text, "en", { numeric: true }));
 }
 
-/** Invalid settings and conditions end a preview without a verdict. A backend that cannot be opened refuses no change. */
+/**
+ * Returns the errors that count as refusals although they have no verdict, such as invalid settings and conditions.
+ * Failures of the tools, such as a backend that cannot be opened, do not count.
+ */
 function refusingCauses({ failure, conditions }: StackOutcome): Cause[] {
   if (!failure || failure.interrupted || (failure.during !== "planning" && !conditions)) return [];
   return failure.causes.filter((cause) => cause.reason !== "lost-engine" && !remedyFor([cause]));

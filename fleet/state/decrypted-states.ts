@@ -1,4 +1,4 @@
-/** Most commands read a state several times, and only the Pulumi CLI can decrypt it, which is slow to start. */
+/** Caches decrypted states. Most commands read a state several times, and decrypting it needs the slow Pulumi CLI. */
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { ExportedState } from "./format.ts";
 

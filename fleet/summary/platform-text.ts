@@ -23,7 +23,7 @@ export function causeLines(causes: readonly Cause[]): string[] {
   return limited(lines, shown.causes);
 }
 
-/** If Kubernetes does not answer, that is already reported, and only Talos can add a cause. */
+/** Returns the causes to print. Unknown states are omitted if the cluster is already reported as unreachable or off. */
 export function shownCauses(summary: Platforms, health: string | undefined): Cause[] {
   const isSilent = health === "unreachable" || health === "shut down";
   return causesOf(summary).filter(({ state }) => !isSilent || state !== "unknown");

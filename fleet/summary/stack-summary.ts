@@ -53,7 +53,7 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   data?: DataStatus;
   /** Only from `status`, if a member answers. */
   etcd?: EtcdSummary;
-  /** What was seen to run; only from `up` and `status`. `addons` is what the last `up` has requested. */
+  /** Observed health of the add-ons; only from `up` and `status`. `addons` lists those that the last `up` requested. */
   platform?: PlatformHealth;
   downstream: {
     name: string;

@@ -1,4 +1,4 @@
-/** Renders charts whose real files are there. The lab's own archives have no templates, and start no program. */
+/** Renders a real chart with Helm. The lab's placeholder charts have no templates, so Helm is not started for them. */
 import { readFileSync } from "node:fs";
 import { filesIn } from "../../catalogue/charts/archive.ts";
 import { findHelm } from "../../machines/tools/helm.ts";

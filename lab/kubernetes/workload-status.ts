@@ -1,4 +1,4 @@
-/** What the API shows about workloads: their numbers of pods, and the events of pods that cannot start. */
+/** Simulates the status of workloads: their numbers of pods, and the events of pods that cannot start. */
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { conditionsOf } from "./fields.ts";

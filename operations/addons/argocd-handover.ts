@@ -66,7 +66,7 @@ export async function narrowApplication(
       await kubectl("create", "--filename", file, fieldManager);
     }
 
-    /** Repeats a step, each time after a new comparison, until it has nothing left to wait for. */
+    /** Refreshes the Application and runs `step`, until `step` returns no more reasons to wait. */
     const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
       let isRequested = false;
       let unmet = ["the pod argocd-application-controller-0 does not respond"];
@@ -94,7 +94,10 @@ export async function narrowApplication(
   });
 }
 
-/** The add-ons and clusters of a deleted Application keep its tracking ID, so a new one with its name would prune them. */
+/**
+ * Returns whether add-ons or clusters still have the tracking ID of a deleted Application. A new Application with the
+ * same name would prune them.
+ */
 async function hasLeftObjects(name: string, kubectl: Kubectl): Promise<boolean> {
   for (const type of [engineTypes.argocd, resourceTypes.cluster]) {
     const objects = await listType<KubernetesObject>(kubectl, type);
@@ -103,7 +106,10 @@ async function hasLeftObjects(name: string, kubectl: Kubectl): Promise<boolean> 
   return false;
 }
 
-/** Argo CD prunes nothing if a folder has no manifests left. After the move, it would delete those objects. */
+/**
+ * Returns a reason to wait if the Application's folder in Git is empty but its objects still exist. Argo CD does not
+ * prune while a folder is empty, but it would delete those objects after the move.
+ */
 async function objectsOfEmptyFolder(application: Application, kubectl: Kubectl): Promise<string[]> {
   const { sync, resources = [] } = application.status ?? {};
   if (sync?.status !== "OutOfSync" || !resources.every(({ requiresPruning }) => requiresPruning)) return [];
@@ -118,7 +124,7 @@ async function prunedObjects(
   kubectl: Kubectl,
 ): Promise<{ object: KubernetesObject; place: string[] }[]> {
   const found = [];
-  // The finished jobs of the user's hooks have the same flag, but are never pruned.
+  // Finished jobs of the user's sync hooks also have `requiresPruning`, but Argo CD never prunes them.
   const extra = (status?.resources ?? []).filter(({ requiresPruning, hook }) => requiresPruning && !hook);
   for (const { group, kind, name, namespace } of extra) {
     const place = [group ? `${kind}.${group}` : kind, name, ...(namespace ? ["--namespace", namespace] : [])];
@@ -128,7 +134,7 @@ async function prunedObjects(
   return found;
 }
 
-/** Terminates a sync, because it may retry without a limit. A running hook, such as a database migration, can finish. */
+/** Terminates a sync, because it may retry forever. Waits for a running hook first, such as a database migration. */
 async function endSync(
   { metadata, status }: Application,
   patch: (content: object) => Promise<void>,
@@ -154,7 +160,8 @@ async function handOver(application: Application, successor: string, kubectl: Ku
   const errors = conditions.flatMap(({ type, message }) => (type.endsWith("Error") ? message : []));
   const unknown = [`Argo CD cannot compare it with Git: ${errors.join("; ")}`];
   const isCompared = sync?.status === "Synced" || sync?.status === "OutOfSync";
-  // If only Git cannot be read, Argo CD still lists all objects that it tracks, including those of the user.
+  // If Git is unreadable, Argo CD still lists all objects that it tracks, but that list mixes the user's objects with
+  // those to move. So the handover then only succeeds if the list is empty.
   const lacksOnlyGit =
     errors.length > 0 && errors.every((text) => /^Failed (to load target state|last sync)/.test(text));
   if (!isCompared && !lacksOnlyGit) return unknown;

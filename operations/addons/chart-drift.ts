@@ -19,7 +19,7 @@ export interface DriftedObject {
   title: string;
   /** `is missing`, or `differs in spec.replicas`. It contains no values. */
   difference: string;
-  /** Only for a missing claim or database, which comes back empty. */
+  /** Set if the object is a missing PVC or database. Recreating it does not restore its data. */
   data?: { kind: "volume" | "database"; namespace: string; name: string };
   /** Why the object must not be restored, with the next step. @default it can be restored */
   obstacle?: string;
@@ -31,7 +31,7 @@ const shownFields = 4;
 
 const driftDetection = "helm.toolkit.fluxcd.io/driftDetection";
 
-/** Guards recognize what a release has created by the name of this manager. */
+/** Restored objects get the provider's field manager, because guards recognize the objects of a release by it. */
 const manager = "--field-manager=pulumi-kubernetes";
 
 /**
@@ -70,12 +70,13 @@ export async function driftOfRelease(
       continue;
     }
     const owner = live.metadata.annotations?.["meta.helm.sh/release-name"] ?? place.name;
-    // A claim is enlarged by hand, and cannot shrink again. Two charts can have the same object.
+    // Skip PVCs, which users enlarge manually and which cannot shrink. Also skip an object that another Helm release
+    // owns, because two charts can contain the same object.
     if (isClaim || !isCompared(live) || owner !== place.name) continue;
     const isScaled = valueAt(live.spec, ["replicas"]) !== valueAt(result.spec, ["replicas"]);
     const { fields, reverted } = editsOf(live, result, isScaled && (await isAutoscaled(place, live)));
     if (fields.length === 0) continue;
-    // Without a dry run, a difference can be another spelling of the same value.
+    // If the dry run has failed, the values are not normalized, so `1000m` and `1` would look like a difference.
     const doubt = unchecked.find((text) => [",", " "].some((end) => text.includes(` ${titleOf(result)}${end}`)));
     if (doubt) {
       doubts.add(doubt);
@@ -95,7 +96,10 @@ export async function driftOfRelease(
   return { drifted, unchecked: [...doubts] };
 }
 
-/** Helm's record keeps the version of an API that an upgrade of Kubernetes or of an operator has removed since. */
+/**
+ * Returns whether an object that seems missing exists in another API version. Helm's stored manifest can name an alpha
+ * or beta version that an upgrade of Kubernetes or of an operator has removed.
+ */
 async function hasOtherVersion({ kubeconfig, namespace }: ReleasePlace, object: KubernetesObject): Promise<boolean> {
   const { apiVersion, kind, metadata } = object;
   if (!/\/v\d+(alpha|beta)/.test(apiVersion)) return false;
@@ -112,7 +116,7 @@ async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: Ku
   const autoscalers = await withKubectl(kubeconfig, "cannot read the autoscalers", (kubectl) =>
     listType<KubernetesObject>(kubectl, "horizontalpodautoscalers"),
   );
-  // Kubernetes' own autoscaler stays off at zero replicas. Only its owner, such as KEDA, starts the workload again.
+  // Only an autoscaler with an owner, such as KEDA, counts. A plain one never scales a workload up from zero.
   return autoscalers.some(
     (each) =>
       valueAt(each.metadata, ["ownerReferences", 0]) !== undefined &&
@@ -122,7 +126,9 @@ async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: Ku
   );
 }
 
-/** A user or a restore suspends a HelmRelease, so that nothing reverts their changes. */
+/**
+ * Returns whether the HelmRelease is suspended. Users and restores suspend it so that their changes are not reverted.
+ */
 export async function isSuspended({ kubeconfig, name, namespace }: ReleasePlace): Promise<boolean> {
   const releases = await withKubectl(kubeconfig, "cannot read the HelmReleases", (kubectl) =>
     listType<{ spec: Record<string, unknown> }>(kubectl, engineTypes.flux),
@@ -137,7 +143,10 @@ export function readApplications(kubeconfig: string): Promise<object[]> {
   );
 }
 
-/** Jobs and single pods can be deleted when they have finished, and must not run again. */
+/**
+ * Returns whether an object is checked for drift. Jobs and pods are not: they may be deleted when they have finished,
+ * and restoring them would run them again.
+ */
 function isCompared({ kind, metadata: { labels, annotations } }: KubernetesObject): boolean {
   const marks = { ...labels, ...annotations };
   return kind !== "Job" && kind !== "Pod" && marks[driftDetection] !== "disabled";
@@ -150,7 +159,7 @@ async function write(
 ): Promise<void> {
   const { labels, annotations } = object.metadata;
   const metadata = {
-    // With the live version, the API server refuses to overwrite a change that is newer than the comparison.
+    // Send the live `resourceVersion`, so that the write fails if the object has changed since the comparison.
     ...(live ?? object).metadata,
     managedFields: undefined,
     labels: { ...labels, "app.kubernetes.io/managed-by": "Helm" },

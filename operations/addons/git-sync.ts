@@ -34,9 +34,9 @@ type Reader = SeenObject & {
 export interface SyncGoal {
   /** Folders with the rendered files. */
   folders: readonly string[];
-  /** Files whose engine, if they have one, must have seen the commit. */
+  /** Files for which Argo CD or Flux only needs to have fetched the commit. Files that neither reads are ignored. */
   read: readonly string[];
-  /** Files that an engine must have applied. */
+  /** Files that Argo CD or Flux must have applied. */
   applied: readonly string[];
   leaving: readonly { object: KubernetesObject; isPruned: boolean }[];
 }
@@ -68,7 +68,7 @@ export async function unsynced(kubectl: Kubectl, clone: Commit, goal: SyncGoal):
       lastAttemptedRevision,
     } = reader.status ?? {};
     const isRead = sync?.status !== "Unknown" && (await isCurrent(sync?.revision ?? lastAttemptedRevision));
-    // An object stays out of sync if a controller changes it.
+    // A successful sync of this commit is enough, because an object that a controller changes stays out of sync.
     const isApplied = sync
       ? resources.every((each) => each.status !== "OutOfSync" || each.requiresPruning) ||
         (last?.phase === "Succeeded" && (await isCurrent(last.syncResult?.revision)))
@@ -90,7 +90,10 @@ export async function unsynced(kubectl: Kubectl, clone: Commit, goal: SyncGoal):
   return missing;
 }
 
-/** These kinds remain until their chart or their machines are gone. `up` must not delete their credentials before that. */
+/**
+ * Returns whether a pruned object still exists. These kinds remain until their chart is uninstalled or their machines
+ * are deleted, and `up` must not delete their credentials before that.
+ */
 async function isUninstalling(kubectl: Kubectl, object: KubernetesObject): Promise<boolean> {
   if (!["Application", "HelmRelease", "Cluster", "TenantCluster"].includes(object.kind)) return false;
   const isTenant = object.kind === "TenantCluster";
@@ -99,7 +102,7 @@ async function isUninstalling(kubectl: Kubectl, object: KubernetesObject): Promi
   return live.map(idOfObject).includes(idOfObject(each));
 }
 
-/** Asks the engines to read the repository now, instead of at their next poll. */
+/** Makes Argo CD and Flux fetch the repository now, instead of at their next poll. */
 export async function requestSync(kubectl: Kubectl, clone: Commit, paths: readonly string[]): Promise<void> {
   const { applications, repositories } = await readersOf(kubectl, clone);
   const annotate = (
@@ -141,7 +144,7 @@ async function readersOf(
   return { applications: (await list(engineTypes.argocd)).filter(isOwn), kustomizations, repositories };
 }
 
-/** Returns the reader with the innermost folder that has a file. */
+/** Returns the Application or Kustomization that applies a file. If several match, the innermost folder wins. */
 function readerOf(path: string, readers: readonly Reader[]): Reader | undefined {
   const found = readers.flatMap((reader) => {
     const { source, path: folder = source?.path } = reader.spec;

@@ -7,18 +7,18 @@ import { isBuiltIn, isDefinition } from "../charts/manifest.ts";
 import { userTools } from "../charts/merge.ts";
 
 export interface Edits {
-  /** `before` is the live value. They can contain secrets. */
+  /** The edited fields, with the live value in `before`. The values can contain secrets. */
   fields: Difference[];
   /** The object without these edits. */
   reverted: KubernetesObject;
 }
 
-/** Orrery's own operations, and resources of the program that apply fields to the object of a chart. */
+/** Field managers of Orrery's operations, and of Pulumi resources that patch an object of a chart. */
 const ownManagers = /^(orrery$|pulumi-kubernetes-)/;
 
 /**
  * @param wanted the live object with all fields of its chart
- * @param isAutoscaled the field `replicas` has no manager once an autoscaler has set it to zero
+ * @param isAutoscaled whether an autoscaler controls `replicas`; at zero replicas, no field manager shows that
  */
 export function editsOf(live: KubernetesObject, wanted: KubernetesObject, isAutoscaled: boolean): Edits {
   const reverted = structuredClone(wanted);
@@ -51,7 +51,7 @@ function isControlled(live: KubernetesObject, keys: readonly string[]): boolean 
   );
 }
 
-/** An operator that writes its custom resource back omits empty values. */
+/** Returns whether a field is only missing because it is empty. Operators drop such fields from custom resources. */
 function isOmitted(live: KubernetesObject, { before, after }: Difference): boolean {
   return !isBuiltIn(live) && before === undefined && (!after || JSON.stringify(after) === "{}");
 }

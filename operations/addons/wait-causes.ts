@@ -59,7 +59,10 @@ export class WaitCauses {
     this.isWatching = false;
   }
 
-  /** Displays have one line for a resource, and Pulumi repeats every message at the end. */
+  /**
+   * Shows only the first cause, and only when it changes. The progress display has one line per resource, and Pulumi
+   * repeats every message at the end of the run.
+   */
   private report(urn: string, wait: Wait, health: PlatformHealth): void {
     const [cause] = causesFor(wait, health);
     if (!cause && !wait.shown) return;
@@ -68,7 +71,10 @@ export class WaitCauses {
     wait.shown = text;
   }
 
-  /** Waits often fail together, and then share a reading. A failed reading must not replace the error of the wait. */
+  /**
+   * Reads the health of the add-ons, or joins a running request that covers the same waits. Returns undefined if that
+   * fails, so that the user still sees the original error of the wait.
+   */
   private tryRead(waits: readonly Wait[]): Promise<PlatformHealth | undefined> {
     const { reading } = this;
     if (reading && waits.every((wait) => reading.waits.includes(wait))) return reading.result;

@@ -10,7 +10,7 @@ export async function requireAnswer(kubeconfig: string): Promise<void> {
   );
 }
 
-/** Returns the APIs of a cluster as charts ask for them. Like Helm, it omits the groups that do not answer. */
+/** Returns the cluster's APIs in the format of `.Capabilities.APIVersions`. Like Helm, it omits unavailable groups. */
 export function readApis(kubeconfig: string): Promise<string[]> {
   return withKubectl(kubeconfig, "cannot list the APIs", async (kubectl) => {
     const partly = (error: unknown): string => (error instanceof ToolError && error.answer?.stdout) || "";
@@ -24,7 +24,8 @@ export function readApis(kubeconfig: string): Promise<string[]> {
 }
 
 /**
- * Returns the chart that Argo CD has applied last; undefined without the Application. Argo CD keeps no record of Helm.
+ * Returns the chart and values that Argo CD has applied last; undefined if the Application does not exist. They come
+ * from the Application, because Argo CD creates no Helm release.
  * @throws Error with the output of kubectl
  */
 export function readAppliedSource(kubeconfig: string, name: string, namespace: string): Promise<unknown> {

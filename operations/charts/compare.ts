@@ -54,7 +54,7 @@ interface Step extends Transition {
 }
 
 /**
- * Needs one request if nothing differs.
+ * Returns what applying the chart would create, update and delete. Calls kubectl only once if nothing differs.
  * @param kubeconfig undefined for a cluster that does not exist yet
  * @throws Error if the cluster does not answer
  */
@@ -119,11 +119,11 @@ function pathsOf(object: KubernetesObject, other = object): Set<string> {
   return new Set(differences(object, other).map(({ path }: Difference) => path));
 }
 
-/** Replaces each changed result with that of the API server, which has its defaults and its spelling of quantities. */
+/** Runs a server-side dry run of the changed objects, which adds defaults and normalizes quantities in each result. */
 async function tried(kubeconfig: string, steps: readonly Step[]): Promise<Step[]> {
   const changed = steps.filter(({ live, result }) => !live || !differences(live, result).every(isVersionLabel));
   const redefined = changed.flatMap(({ result }) => (isDefinition(result) ? [valueAt(result.spec, ["group"])] : []));
-  // The API server would check these objects against their old definition.
+  // Skip custom resources whose CRD changes too, because the API server would validate them against the old CRD.
   const open = changed.filter(({ result }) => !redefined.includes(groupOf(result.apiVersion ?? "")));
   const resultsOf = (exists: boolean): KubernetesObject[] =>
     open.flatMap(({ live, result }) => (Boolean(live) === exists ? result : []));
@@ -139,7 +139,10 @@ async function tried(kubeconfig: string, steps: readonly Step[]): Promise<Step[]
 
 const immutable = /immutable|updates to .* forbidden|cannot change|may not (be )?change|can ?not be less than/;
 
-/** Other errors can end during the run: it can start a webhook, raise a quota, update a definition or free a port. */
+/**
+ * Sorts the errors of the dry run. Only invalid objects and changes to immutable fields count as rejected. Other errors
+ * count as unchecked, because the run may fix them: it can start a webhook, raise a quota, update a CRD or free a port.
+ */
 function failuresOf(
   steps: readonly Step[],
   mask: Mask,
@@ -152,7 +155,7 @@ function failuresOf(
     const reason = mask(reasonIn(error));
     const isInvalid = / is invalid|cannot be handled as/.test(error) && !/allocate|denied/.test(error);
     const isImmutable = live !== undefined && immutable.test(reason);
-    // A label or an annotation is not text.
+    // This error means that the value of a label or an annotation is not a string.
     const isMalformed = /unable to decode.*ObjectMeta/.test(error);
     if (isMalformed || (isInvalid && (isImmutable || isBuiltIn(result))))
       rejected.push({ object: shown(result), reason, isImmutable });

@@ -19,7 +19,8 @@ export async function deployedManifest(
   { name, namespace }: { name: string; namespace: string },
   parsed?: ParsedDocuments,
 ): Promise<KubernetesObject[] | undefined> {
-  // After an interrupted move to another delivery, the records have another owner until the upgrade begins.
+  // Accept any value of the label `owner`. After an interrupted move to another delivery, it is not `helm` until the
+  // upgrade begins.
   const selector = `owner,name=${name},status!=superseded,status!=uninstalled`;
   const found = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
     listObjects<HelmRecord>(kubectl, "secrets", "--namespace", namespace, "--selector", selector),

@@ -28,7 +28,7 @@ function below(path: string, field: string, before: unknown, after: unknown): Di
   if (sides.every((side) => side === undefined || isObject(side))) {
     const [old = {}, next = {}] = sides as (Record<string, unknown> | undefined)[];
     const keys = Object.keys({ ...old, ...next });
-    // An empty map can have a meaning, as in `emptyDir: {}`.
+    // An added or removed empty map is reported below, because it can have a meaning, as in `emptyDir: {}`.
     if (keys.length > 0) return keys.flatMap((key) => below(pathTo(path, key), key, old[key], next[key]));
   } else if (sides.every((side) => side === undefined || Array.isArray(side))) {
     const [old = [], next = []] = sides as (unknown[] | undefined)[];
@@ -44,7 +44,7 @@ function pathTo(path: string, key: string): string {
 function pairsOf(field: string, old: unknown[], next: unknown[]): [string | number, unknown, unknown][] {
   const [one, other] = [itemsByKey(field, old), itemsByKey(field, next)];
   if (one && other) return [...new Map([...one, ...other]).keys()].map((key) => [key, one.get(key), other.get(key)]);
-  // An inserted item does not change those after it.
+  // Drop the common end of both lists, so that the items after an inserted one are not reported as changed.
   let same = 0;
   while (same < Math.min(old.length, next.length) && isDeepStrictEqual(old.at(-1 - same), next.at(-1 - same))) same++;
   const [before, after] = [old.slice(0, old.length - same), next.slice(0, next.length - same)];

@@ -1,4 +1,4 @@
-/** Reads and tries the objects of a chart with as few calls of kubectl as possible. */
+/** Reads the live objects of a chart and runs server-side dry runs, with as few calls of kubectl as possible. */
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { withKubectl } from "../clients/kubectl.ts";
@@ -17,7 +17,7 @@ export async function readLive(kubeconfig: string, objects: readonly KubernetesO
     metadata: { name, namespace },
   }));
   const { found, errors, logs } = await send(kubeconfig, names, "get", "--ignore-not-found", "--show-managed-fields");
-  // kubectl also reports an unknown kind if it could not read the kinds of its group.
+  // kubectl also reports an unknown kind if API discovery fails for its group. Such an object may still exist.
   const isUnread = (object: KubernetesObject): boolean =>
     errors.some((line) => line.includes(`in version "${object.apiVersion}"`)) &&
     logs.some((line) => /API group list/.test(line) || line.split(/[\s":]/).includes(object.apiVersion));
@@ -39,7 +39,7 @@ export interface Trial {
   errorOf: (object: KubernetesObject) => string | undefined;
 }
 
-/** Objects that are tried alone, because kubectl's errors do not name them. */
+/** Limit for the failed objects that are retried one by one, to find out which error belongs to which object. */
 const mostRetries = 8;
 
 /** Asks the API server to validate objects and to fill in their defaults. It stores nothing. */
@@ -68,7 +68,7 @@ export async function dryRun(
   };
 }
 
-/** A controller can update the status of an object at any time, which would be a conflict. */
+/** Omits `resourceVersion`, so that a controller's status update cannot make the dry run fail with a conflict. */
 function withoutVersion(object: KubernetesObject): KubernetesObject {
   const annotations = ownAnnotations(object);
   const metadata = { ...object.metadata, annotations, resourceVersion: undefined, managedFields: undefined };

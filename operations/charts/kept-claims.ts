@@ -37,8 +37,8 @@ function isPartOf(release: ReleaseOwner, { metadata: { annotations = {} } }: Kub
 }
 
 /**
- * Marks the objects of releases whose deletion would delete a bound claim: the claim, its namespace, its owners, and
- * their definitions.
+ * Annotates objects of these releases so that Helm or Argo CD does not delete them. This covers every object whose
+ * deletion would delete a bound PVC: the PVC itself, its namespace, its owners, and the CRDs of those owners.
  * @throws Error with the output of kubectl
  */
 export async function keepClaims(kubeconfig: string, releases: readonly ReleaseOwner[]): Promise<void> {

@@ -17,7 +17,10 @@ export interface Loss {
 
 const purpose = "cannot check which data would be lost";
 
-/** Makes no request unless the change can delete data. @throws Error with the output of kubectl */
+/**
+ * Returns the volumes and custom resources that a change deletes. Only queries the cluster if there can be any.
+ * @throws Error with the output of kubectl
+ */
 export async function lossesOf(kubeconfig: string, transitions: readonly Transition[]): Promise<Loss[]> {
   const risks = transitions.flatMap(({ live, result }) =>
     live && (result ? dropsClaims(live, result) : canHaveData(live)) ? { live, result } : [],
@@ -34,7 +37,7 @@ export async function lossesOf(kubeconfig: string, transitions: readonly Transit
       owners[owned.indexOf(volume)]?.some((owner) => idOf(owner) === idOf(live)) === true;
     const volumes = bound.filter((volume) => isLostWith(volume, live, result) || (!result && isOwned(volume)));
     const names = isDefinition(live) ? await readNames(kubeconfig, purpose, live.metadata.name) : [];
-    // The chart's own custom resources are checked like its other objects.
+    // Omit the chart's own custom resources from the CRD's instances, because each of them is checked separately.
     const own = risks
       .filter((each) => each.live.kind === valueAt(live.spec, ["names", "kind"]))
       .map(({ live: { metadata } }) => [metadata.namespace, metadata.name].filter(Boolean).join("/"));
@@ -43,7 +46,7 @@ export async function lossesOf(kubeconfig: string, transitions: readonly Transit
   return (await Promise.all(losses)).filter(({ volumes, instances }) => volumes.length + instances.length > 0);
 }
 
-/** Without the cluster, only the kind and the fields of an object show whether it can have data. */
+/** Returns the objects whose deletion or scale-down may lose data, judged from the manifests without the cluster. */
 export function possibleLosses(previous: readonly KubernetesObject[], wanted: readonly KubernetesObject[]): Loss[] {
   const hasData = (object: KubernetesObject): boolean => {
     if (object.kind === "StatefulSet") return deletesClaims(object, "whenDeleted");
@@ -57,7 +60,10 @@ export function possibleLosses(previous: readonly KubernetesObject[], wanted: re
   });
 }
 
-/** The Prometheus Operator leaves its claims, unless they have an owner. */
+/**
+ * Guesses from its name whether a PVC without an owner is deleted with a custom resource, such as a database. The
+ * Prometheus Operator is excluded, because it does not delete such PVCs.
+ */
 function isDatabaseOf({ name }: Volume["claim"], object: KubernetesObject): boolean {
   const isNamed = `-${name}-`.includes(`-${object.metadata.name}-`);
   return isNamed && requestsStorage(object) && groupOf(object.apiVersion) !== "monitoring.coreos.com";
@@ -71,7 +77,10 @@ function claimOf({ claim }: Volume): KubernetesObject {
   return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim };
 }
 
-/** Returns each live object with the owners that it is deleted with. The claim of a pod is only scratch space. */
+/**
+ * Returns each live object together with its direct and indirect owners, whose deletion would delete it too. Pods do
+ * not count as owners, because a PVC that a pod owns is an ephemeral volume.
+ */
 export async function withOwners(
   kubeconfig: string,
   objects: readonly KubernetesObject[],

@@ -22,7 +22,7 @@ const mergeKeys = new Map<string, string[]>([
   ["ports", ["containerPort", "port"]],
 ]);
 
-/** Returns the items of a list by the key that Kubernetes merges them by; undefined if the list is one value. */
+/** Returns the items of a list by their merge key; undefined if Kubernetes replaces the list as a whole. */
 export function itemsByKey(field: string, list: unknown = []): Map<string, unknown> | undefined {
   const keys = mergeKeys.get(field);
   if (!keys || !Array.isArray(list)) return undefined;
@@ -35,7 +35,7 @@ export function itemsByKey(field: string, list: unknown = []): Map<string, unkno
   return items.size === list.length ? items : undefined;
 }
 
-/** Fields for which a chart only has a first value, if a controller has set them since. */
+/** Fields that a controller can take over. The chart's value then only counts as the initial one. */
 const controlledFields = ["replicas", "failurePolicy", "rules"];
 
 export const userTools =
@@ -52,7 +52,7 @@ export function patched(
 
   const merge = (now: unknown, next: unknown, before: unknown, field: string, parent: string): unknown => {
     if (isDeepStrictEqual(before, next)) {
-      // For other kinds, Helm only sends the differences between the two manifests.
+      // For CRDs and custom resources, Helm only sends what differs between the manifests, so the live value stays.
       if (previous && !isStrategic) return now;
       const isSet = controlled.has(field) || (parent === "data" && !next);
       if (isSet || contains(now, next)) return now;
@@ -76,7 +76,7 @@ export function patched(
   return result as KubernetesObject;
 }
 
-/** Only the cluster shows whether a custom resource has a namespace. */
+/** Gives an object the namespace of the live one, because a manifest does not show whether its kind is namespaced. */
 function inPlaceOf(live: KubernetesObject, object: KubernetesObject): KubernetesObject {
   return { ...object, metadata: { ...object.metadata, namespace: live.metadata.namespace } };
 }

@@ -5,7 +5,7 @@ import type { Difference } from "./differences.ts";
 
 export type Mask = (text: string) => string;
 
-/** Shorter texts in a Secret, such as `admin` or `5432`, also occur by chance. */
+/** Minimum length of a Secret's value to be hidden. Shorter ones, such as `admin` or `5432`, also occur by chance. */
 const shortest = 8;
 
 /** Returns a function that hides these secrets, even when they are quoted, indented, in a URL or in base64. */
@@ -55,7 +55,7 @@ export function secretsIn(objects: readonly KubernetesObject[]): string[] {
     .filter((text) => text.length >= shortest && !names.has(text));
 }
 
-/** A checksum of a Secret allows guessing a weak password. */
+/** Paths of fields whose values are hidden. That includes checksums, from which a weak password could be guessed. */
 const secretPath = /(passw(or)?d|token|secret|(api|access|secret|private)[-_]?key)("?\])?(\.value)?$|checksum/i;
 
 /** @param isDerived whether the chart computes the field from a secret */
@@ -63,7 +63,7 @@ export function shownField(kind: string, difference: Difference, mask: Mask, isD
   const { path } = difference;
   const values = [difference.before, difference.after];
   const texts = values.map((value) => (typeof value === "string" ? value : JSON.stringify(value)));
-  // If one side has a secret, the other one can have an earlier value of it, which the stack no longer has.
+  // Hide both values if either has a secret. The other may be an earlier secret, which `mask` does not recognize.
   const isHidden =
     isDerived ||
     (kind === "Secret" && !/^(type|immutable|metadata\.labels)/.test(path)) ||

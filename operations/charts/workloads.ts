@@ -6,7 +6,9 @@ import type { Difference } from "./differences.ts";
 
 const podPaths = [["spec"], ["spec", "template", "spec"], ["spec", "jobTemplate", "spec", "template", "spec"]];
 
-/** By the name of the container. Operators usually take the image from `spec.image` or `spec.imageName`. */
+/**
+ * Returns an object's images by container name. Custom resources usually have one in `spec.image` or `spec.imageName`.
+ */
 function imagesOf(object: KubernetesObject | undefined): Map<unknown, string> {
   const containers = podPaths.flatMap((path) =>
     ["initContainers", "containers"].flatMap((list) => valueAt(object, [...path, list]) ?? []),

@@ -73,7 +73,10 @@ export async function readNames(kubeconfig: string, purpose: string, type: strin
   return objects.map(({ metadata }) => [metadata.namespace, metadata.name].filter(Boolean).join("/"));
 }
 
-/** Annotation of an object whose resource policy Orrery has set. Helm only reads that of the chart when it uninstalls. */
+/**
+ * Marks an object on which Orrery has set `helm.sh/resource-policy: keep`. That only protects it in upgrades: an
+ * uninstall reads the policy from the chart's manifest, and still deletes the object.
+ */
 export const keptInUpgrades = "orrery/kept-in-upgrades";
 
 /**

@@ -49,7 +49,7 @@ export function withUplinkOf(running: string, next: string): string {
   const { interfaces, nameservers, searchDomains, disableSearchDomain, extraHostEntries } = wanted.network ?? {};
   old.time = wanted.time;
   old.network = { ...old.network, interfaces, nameservers, searchDomains, disableSearchDomain, extraHostEntries };
-  // A ResolverConfig can contain this setting, and Talos rejects it in both places.
+  // Copy `hostDNS` too: it may move to or from a ResolverConfig, and Talos rejects a configuration that sets both.
   if (old.features) old.features.hostDNS = wanted.features?.hostDNS;
   const isUplink = ({ kind = "" }: Document): boolean => uplinkKinds.test(kind);
   return configurationText([...before.filter((each) => !isUplink(each)), ...after.filter(isUplink)]);

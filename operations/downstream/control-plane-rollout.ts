@@ -139,8 +139,10 @@ class Rollout {
   }
 
   /**
-   * The guard of Pulumi's steps compares specifications, so it misses machines that differ from the current one. Those of
-   * an interrupted change can be why the cluster does not answer, and the loop over machines then keeps their disks.
+   * Refuses to lose data on machines that differ from the live specification. The guard of Pulumi's steps misses them,
+   * because it only compares the old and the new specification. Unreadable volumes do not stop an interrupted change
+   * from being finished or reverted, because its machines may be why the cluster is down. The loop in the management
+   * cluster (`last-copy.sh`) then protects their disks.
    */
   private async refuseLoss(all: ControlPlane[]): Promise<void> {
     const machines = all.filter((each) => !each.deleting && this.isOld(each) && !each.matches(this.owner.spec));

@@ -1,4 +1,7 @@
-/** Finds the control planes that wait for `up`. No state shows them, because Git and tenants change their objects. */
+/**
+ * Finds the downstream control planes that wait for `up` to replace them. This needs the management cluster, because
+ * changes from Git and from tenants are not in the Pulumi state.
+ */
 import { orrery } from "../../config/command-name.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listType } from "../clients/kubectl.ts";

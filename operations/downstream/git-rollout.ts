@@ -1,4 +1,4 @@
-/** Follows a pushed commit through a cluster: its engines, its add-ons and its downstream clusters. */
+/** Reads the progress of a pushed commit: the sync of Argo CD or Flux, the add-ons, and the downstream clusters. */
 import { type Commit, requestSync, type SyncGoal, unsynced } from "../addons/git-sync.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";

@@ -1,4 +1,7 @@
-/** Decides about the machines whose deletion the loop in the management cluster has stopped, because it cannot judge them. */
+/**
+ * A loop in the management cluster (`last-copy.sh`) blocks the deletion of a downstream machine that may hold the only
+ * copy of a volume. This module checks such a "kept" machine in full, and unblocks the deletion if it is safe.
+ */
 import { downstreamCli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
@@ -9,7 +12,8 @@ import { readDownstreamVolumes } from "./machine-loss.ts";
 import { lastCopyHook, type Machine, machineEntry, patchMachine } from "./machines.ts";
 
 /**
- * Releases each kept machine that has no last copy, and returns why the others stay. Without one, it sends no request.
+ * Unblocks the deletion of each kept machine that loses no data, and returns why the others stay blocked. Sends no
+ * request if no machine is kept.
  * @param machines all machines of one cluster
  */
 export async function releaseKeptMachines(kubectl: Kubectl, machines: readonly Machine[]): Promise<string[]> {
@@ -19,7 +23,7 @@ export async function releaseKeptMachines(kubectl: Kubectl, machines: readonly M
   const setting = await readLoopSettings(kubectl, cluster);
   const open = kept.filter(({ name }) => !setting("ALLOWED").includes(name));
   const seen = await observe(() => readDownstreamVolumes(kubectl, cluster));
-  // The loop can have a route to the cluster that this computer lacks, so silence releases nothing here.
+  // If the cluster is unreachable, release nothing: it may be running, and only this computer may lack a route to it.
   if (!seen.isKnown) return open.map(({ name }) => `cannot check the volumes of the machine ${name}: ${seen.reason}`);
   const leaving = machines.flatMap(({ deleting, node }) => (deleting && node) || []);
   const refusals: string[] = [];
@@ -33,7 +37,7 @@ export async function releaseKeptMachines(kubectl: Kubectl, machines: readonly M
   return refusals;
 }
 
-/** The variables of the loop have the settings that are in force, even when Git delivers them. */
+/** Reads the settings from the loop's environment variables, which are the deployed ones even if Git delivers them. */
 async function readLoopSettings(kubectl: Kubectl, cluster: string): Promise<(variable: string) => string[]> {
   const all = await listObjects<WorkloadObject>(kubectl, "deployments", `--namespace=${cluster}`);
   const loop = all.find(({ metadata }) => metadata.name === `${cluster}-machines`);

@@ -1,6 +1,6 @@
 /**
- * The look at a downstream cluster before its machines change: are its hosts up, does it answer, would it lose data, and
- * does a budget block a drain?
+ * Checks a downstream cluster before its machines change: whether its hosts are up, whether it is reachable, whether it
+ * would lose data, and whether a disruption budget blocks a drain.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: pkg/proxmox/goproxmox/api_client.go (`DeleteVM` needs
  * the host in `proxmoxNode`, even for a VM that is gone), internal/service/vmservice/find.go (follows a moved VM, unless its
  * machine is being deleted).
@@ -24,11 +24,14 @@ export interface Look extends LossSettings, Pick<Rollout, "overrideBudgets"> {
   departures: readonly Departure[];
   /** Groups of machines for whose readiness the run waits. */
   awaited: readonly string[];
-  /** Whether the departures are those of `replace`, which waits for no other machine. */
+  /** Whether the user has requested these deletions with `replace`, which does not wait for other machines. */
   isRequested: boolean;
   /** Whether the step changes workers that are deployed. */
   updatesWorkers: boolean;
-  /** Whether an update has changed nothing yet. A preview can run elsewhere, and later steps interrupt the API. */
+  /**
+   * Whether this is an update that has changed nothing yet. Only then is an unreachable cluster refused here: a preview
+   * may run on a computer without a route to it, and later steps can briefly interrupt its API.
+   */
   isEarly: boolean;
   /** @default hosts are not checked */
   proxmox?: Client;
@@ -74,7 +77,8 @@ async function hostProblem(view: ManagementView, machines: Machine[], look: Look
   if (placed.length === 0) return undefined;
   const inventory = await observe(() => readInventory(proxmox));
   if (!inventory.isKnown) {
-    // Cluster API has its own access, and a ready machine is only deleted after its successor has started.
+    // Continue without Proxmox VE if all machines are ready. Cluster API has its own access to it, and only deletes a
+    // ready machine after its replacement has started.
     if (!isRequested && placed.every(({ ready }) => ready)) return undefined;
     throw new Error(inventory.reason);
   }
@@ -83,7 +87,7 @@ async function hostProblem(view: ManagementView, machines: Machine[], look: Look
   const stuck = placed
     .filter(({ ready, host }) => !ready && isDown(host))
     .map(({ name, host }) => `${name} on ${host}`);
-  // The provider finds a template by its tags, so also after a user has moved it.
+  // Also consider where the templates are now. The provider finds them by their tags, even after a user has moved them.
   const templates = guests.filter(
     ({ isTemplate, tags }) => isTemplate && tags.some((tag) => tag.startsWith("orrery-template")),
   );
@@ -96,7 +100,10 @@ async function hostProblem(view: ManagementView, machines: Machine[], look: Look
   );
 }
 
-/** Even a change that deletes no machine waits until the workers are ready. */
+/**
+ * Returns a problem if `up` would wait for a cluster that is down. Any update of the workers waits until they are
+ * ready, even if it deletes no machine.
+ */
 async function waitProblem(view: ManagementView, machines: Machine[], look: Look): Promise<string | undefined> {
   const { cluster, departures, awaited, updatesWorkers } = look;
   if (!updatesWorkers || awaited.length === 0 || departures.length > 0) return undefined;
@@ -114,7 +121,10 @@ async function waitProblem(view: ManagementView, machines: Machine[], look: Look
   return `\`up\` would wait for the cluster ${cluster}, which has no ready control plane (${seen.reason}); start its VMs and their hosts, or set \`downstream.wait: false\``;
 }
 
-/** This only warns, because operators release their budgets when a node is cordoned. */
+/**
+ * Warns about disruption budgets that block a drain. It does not refuse, because some operators relax their budgets
+ * once a node is cordoned.
+ */
 async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
   const { cluster, departures, awaited, isRequested } = look;
   const prefix = `cluster ${cluster}: `;

@@ -15,7 +15,7 @@ export async function diagnoseMachines(kubectl: Kubectl, name: string): Promise<
   if (unready.length === 0) return [];
   const tools = new ClusterTools(await readDownstreamCluster({ kubectl, talos: "" }, name));
   const causes = await tools.use(({ talosctl }) => diagnoseNodes(unready, talosctl, talosctlOf(name)));
-  // This computer needs no route to the machines of a downstream cluster, so their silence proves nothing.
+  // Do not report unreachable machines, because this computer may simply have no route to a downstream cluster.
   return causes.filter(({ kind }) => kind !== "silent");
 }
 

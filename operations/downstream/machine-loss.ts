@@ -27,7 +27,10 @@ export interface Departure {
 }
 
 export interface LossSettings {
-  /** With false, volumes that cannot be read are left to the loop over machines. @default true */
+  /**
+   * With false, volumes that this computer cannot read are checked by the loop in the management cluster instead.
+   * @default true
+   */
   requireReady?: boolean;
   /** @default none */
   allowDataLoss?: readonly string[];

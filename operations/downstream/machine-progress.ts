@@ -38,7 +38,7 @@ export async function reportMachines(
     for (const cause of causes.filter(isFault)) {
       const key = `${cause.node} ${cause.kind}`;
       sightings.set(key, (sightings.get(key) ?? 0) + 1);
-      // A single request can also fail during a normal boot.
+      // Warn only when a fault is seen the second time, because a single request can also fail during a normal boot.
       if (sightings.get(key) === 2 && !signal.aborted) warn(`${cause.node}: ${describeCause(cause)}`);
     }
     return causes;

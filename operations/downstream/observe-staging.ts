@@ -72,7 +72,10 @@ export async function observeStaging(
   }
 }
 
-/** The other stack's configuration cannot be read, but its state has its Secrets. Short values are names and flags. */
+/**
+ * Returns the values to hide in messages. They come from the Secrets in the staging stack's state, because its
+ * configuration cannot be read from here. Short values are skipped, because they are usually names or flags.
+ */
 function secretsIn({ resources }: Deployed): string[] {
   return (resources?.() ?? [])
     .flatMap(({ outputs }) => (outputs.kind === "Secret" ? Object.values(outputs.data ?? {}) : []))

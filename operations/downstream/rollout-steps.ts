@@ -45,7 +45,10 @@ export function waitsIn(kubeconfig: string, listed: readonly string[]): Promise<
   return use(kubeconfig, (kubectl) => readWaits(kubectl, listed));
 }
 
-/** The look before the replacement. An unfinished one can be why its cluster does not answer, so it must continue. */
+/**
+ * Runs {@link lookAt} before waiting control planes are replaced. An unfinished replacement is always allowed to
+ * continue, because it may be the reason why the cluster is unreachable.
+ */
 export async function lookAtWait(
   kubeconfig: string,
   wait: Wait,

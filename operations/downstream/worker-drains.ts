@@ -1,5 +1,6 @@
 /**
- * Applies `overrideBudgets` to the workers that Cluster API drains. Its only setting, a time limit, would override all budgets.
+ * Applies `overrideBudgets` to the workers that Cluster API drains. Cluster API itself only offers a drain timeout,
+ * which would override all disruption budgets.
  * Source: github.com/kubernetes-sigs/cluster-api, v1.14.2: machine_controller.go (`reconcileDelete` reports `DrainingNode`
  * only after the hooks; `drainNode` lists the pods again every 20 seconds, and ignores deleted ones on an unreachable node).
  */
@@ -49,7 +50,7 @@ async function finishDrain(node: string, api: KubernetesNodes, options: DrainOpt
   const listed = budgets.filter(({ name }) => isOverridden(name, options.overrideBudgets));
   if (listed.length === 0) return;
   if ((await api.nodes()).some(({ name, ready }) => name === node && ready)) return evictPods(node, api, options);
-  // No pod ends on a node that is down, so kubectl's drain would never get to these.
+  // Delete the pods directly. On a node that is down, evicted pods never terminate, so `kubectl drain` would hang.
   const pods = [...new Set(listed.flatMap((budget) => budget.pods))];
   if (listed.length === budgets.length) await deletePods(pods, node, api, { ...options, drainTimeoutSeconds: 0 });
 }

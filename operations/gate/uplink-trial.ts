@@ -23,10 +23,13 @@ import {
 import { readableError } from "../picture/node-causes.ts";
 import { dnsProblem, registryProblem, timeProblem } from "../picture/uplink.ts";
 
-/** Seconds until the settings are active, for the probes or a repair to succeed, and until Talos undoes the trial. */
+/**
+ * `settle`: until new settings are active. `probes` and `repair`: timeouts for the probes and for a repair to succeed.
+ * `trial`: until Talos reverts the settings.
+ */
 const seconds = { settle: 5, probes: 20, repair: 100, trial: 120 };
 
-/** First line of a configuration on trial. Talos returns the text as it has received it. */
+/** First line of a trial configuration. Talos keeps comments, so this shows whether a trial is still active. */
 const mark = "# Orrery is trying these network settings. The node has not stored them.\n";
 
 const override = "`rollout.requireReady: false`";
@@ -104,7 +107,9 @@ export class UplinkTrial {
     );
   }
 
-  /** A single lost packet must not disable a probe, so each one gets two attempts. */
+  /**
+   * Returns the probes that succeed before the change. Each gets two attempts, so that a lost packet does not drop it.
+   */
   private async workingProbes(running: string, next: string): Promise<Probe[]> {
     const [node, { talosctl }] = [this.node, this.tools];
     const image = settingAt(mainDocumentOf(running), "machine.kubelet.image");
@@ -119,10 +124,13 @@ export class UplinkTrial {
     return probes.filter((_, index) => problems[index] === undefined);
   }
 
-  /** Applies a configuration on trial, and returns the first server that the node loses. The later ones depend on it. */
+  /**
+   * Applies a configuration on trial, and returns the first probe that then fails. Further failures are omitted,
+   * because they usually follow from it: without DNS, the time server and the registry fail too.
+   */
   private lostWith(configuration: string, probes: Probe[]): Promise<string[]> {
     const lost = async (): Promise<string[]> => {
-      // A node that reaches no server can still lose its route to this machine.
+      // Even without probes, check that this computer still reaches the node.
       await this.tools.talosctl.machineStatus(this.node);
       const results = probes.map(async ({ server, problem }) => {
         const error = await problem();
@@ -141,14 +149,17 @@ export class UplinkTrial {
     try {
       await this.apply(mark + configuration, "try", "--timeout", `${seconds.trial}s`);
     } catch (error) {
-      // The new route can have taken the response.
+      // The settings may be active despite the error, if a new route has cut off the response. The caller undoes them.
       return [messageOf(error)];
     }
     await pause(seconds.settle);
     return tryUntil(unmet, timeoutSeconds);
   }
 
-  /** Returns why the node is not known to have its previous settings. If it has lost the route here, only Talos can undo that. */
+  /**
+   * Restores the previous configuration. If the node is unreachable, waits until Talos reverts the trial itself.
+   * Returns the reasons if the restore is not confirmed.
+   */
   private undo(running: string): Promise<string[]> {
     return this.apply(running, "no-reboot").then(
       () => [],

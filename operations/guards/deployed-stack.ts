@@ -28,7 +28,10 @@ export class DeployedStack {
   isDestroyed: boolean;
   /** @default the run is not an update of a deployed stack */
   preflight?: Preflight;
-  /** The cluster records it before its nodes change, because the run can fail. A text stands for an unknown value. */
+  /**
+   * Checkout of this run. It is recorded before any node changes, because the run can fail halfway. In a preview, it is
+   * a string: Pulumi's placeholder for an unknown value.
+   */
   checkout?: Checkout | string;
   private readonly urns: ReadonlySet<string>;
   private readonly hasGuard: boolean;

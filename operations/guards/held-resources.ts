@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Delays the registration of resources until checks have passed. The state gets no dependency. */
+/** Delays the registration of resources until checks have passed, without adding a dependency to the state. */
 export class HeldResources {
   private readonly checks: Promise<void>[] = [];
   private readonly released = Promise.withResolvers<void>();
@@ -17,11 +17,11 @@ export class HeldResources {
     return this.released.promise;
   }
 
-  /** Runs a check of the resources so far once they can change. All later resources wait for it. */
+  /** Adds a check that runs after the resources declared so far are released. Resources declared later wait for it. */
   thenRequire(check: () => Promise<void>): void {
     const checked = this.turn.then(check);
     this.checks.push(checked);
-    // Only `run` reports the error.
+    // After a failed check, later resources wait forever instead of failing, so that only `run` reports the error.
     this.turn = checked.catch(() => new Promise(() => {}));
   }
 

@@ -18,7 +18,7 @@ export class PlanVerdicts {
     this.stack = stack;
   }
 
-  /** If the guard throws, the others can still run, and {@link enforce} throws its error. */
+  /** Runs a guard and records its verdict. An error is kept for {@link enforce}, so that the other guards still run. */
   async ask(guard: GuardName, check: () => Verdict | Promise<Verdict>): Promise<void> {
     try {
       const verdict = decided(guard, await check());

@@ -34,8 +34,10 @@ export async function rejectUnlessDestroyed(name: string, problem: string): Prom
 }
 
 /**
- * Returns whether {@link rejectUnlessDestroyed} would fail this preview. If so, the preview must fail, because its plan
- * has an additional resource. A component cannot serve for this, because a destroy also creates components.
+ * Returns whether this previews a whole update, which {@link rejectUnlessDestroyed} would fail, and not a destroy or an
+ * update with `--target`. It registers a probe resource, and checks whether Pulumi plans to create it. After `true`,
+ * the caller must fail the preview, because the plan now contains the probe. A component would not work as the probe,
+ * because a destroy also creates components.
  */
 export async function previewsWholeUpdate(name: string): Promise<boolean> {
   let isCreated = false;

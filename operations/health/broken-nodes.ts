@@ -45,7 +45,7 @@ export async function findWithoutApi(
   return (await tryUntil(poll, restartSeconds)).length > 0 && isStopped ? [node] : [];
 }
 
-/** Describes a node that Kubernetes shows as not ready; undefined if it can be starting. */
+/** Describes why a node is not ready; undefined if Talos reports no cause, or if the node may only be starting. */
 export async function describeBroken(node: GateNode, talosctl: Talosctl): Promise<string | undefined> {
   const status = await talosctl.machineStatus(node).catch(() => undefined);
   const causes = await diagnoseNode(node, talosctl, { status });

@@ -87,7 +87,7 @@ export class Tolerance {
     const kubelets = this.kubeletReasons(others, talosctl);
     const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
-    // The change can repair the only API server. Without it, no pod can move.
+    // If the only API server is down, allow a change that may repair it. A drain is impossible then anyway.
     if (kubernetes.status === "rejected" && isOnly && (!interrupts || (isRepair && (await staysSilent(kubectl)))))
       return { reasons: await quorum, nodes: [] };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };

@@ -8,7 +8,7 @@ import { describeCause, diagnoseNodes, isFault, type NodeCause, summarizeCause }
 /** Seconds before the first diagnosis, and between two of them. A short wait needs none. */
 const diagnosisSeconds = 20;
 
-/** Time after which the progress also shows the states that every start passes through. */
+/** Time after which the progress display also shows causes that are normal while a node starts. */
 export const startMs = 45_000;
 
 /** Returns the causes of a wait's unmet conditions. */

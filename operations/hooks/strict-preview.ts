@@ -7,7 +7,10 @@ import { currentRun, type RunStore } from "../sdk-patches/run-store.ts";
 
 const strictRuns = new WeakSet<RunStore>();
 
-/** The fleet program must not call it, because it reads the verdicts itself, and its `up` also begins with a preview. */
+/**
+ * In strict mode, any refusal after this call fails the preview. The fleet program must not call this: it evaluates the
+ * verdicts itself, and its `up` also begins with a preview.
+ */
 export function watchRefusals(): void {
   if (isStrict() && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());
 }

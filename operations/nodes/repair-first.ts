@@ -1,6 +1,7 @@
 /**
- * Gives broken nodes their new configurations before any other node. The engine begins with the control planes, for which the
- * gate would wait until the broken nodes work. The engine's order cannot follow their health, because saved plans contain it.
+ * Applies new configurations to broken nodes before any other node. Pulumi begins with the control planes, whose health
+ * gate would wait for the broken nodes, so the fix would never reach those. Pulumi's order cannot depend on the nodes'
+ * health, because that order is part of a saved plan.
  */
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
@@ -44,7 +45,7 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
     const repairs = (await Promise.all((broken ?? cluster.nodes).map((node) => this.repairOf(node, tools)))).flat();
     const left: Repair[] = [];
     for (const repair of repairs) if (!(await this.supplyTime(repair, tools))) left.push(repair);
-    // The upgrade has its own order.
+    // Skip nodes whose versions change. The upgrade handles them: see upgrade/broken-first.ts.
     const due = left.filter(({ running, next }) => sameVersions(versionsIn(running), versionsIn(next)));
     if (!broken || !requireReady || due.every(({ node }) => node.name === first)) return;
     const changes = new NodeChanges(this.options);
@@ -65,8 +66,8 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
   }
 
   /**
-   * Applies new network settings to a node whose boot waits for the time. It runs neither etcd nor a kubelet, so this needs no
-   * gate, and also works while the whole cluster waits. Returns false for other nodes.
+   * Applies new network settings to a node whose boot is stuck on time synchronization. Such a node runs neither etcd
+   * nor a kubelet, so this needs no health gate, and works even if all nodes are stuck. Returns false for other nodes.
    */
   private async supplyTime({ node, running, next }: Repair, tools: Tools): Promise<boolean> {
     const { log, lock, progress } = this.options;
@@ -94,7 +95,10 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
     });
   }
 
-  /** The state does not have the change yet, so a revert of the stack file would not reach the node. */
+  /**
+   * Restores the node's previous configuration if `work` fails. The Pulumi state does not have the change yet, so
+   * reverting the stack file would not update the node.
+   */
   private async undoIfFailed({ node, running, next }: Repair, tools: Tools, work: () => Promise<void>): Promise<void> {
     try {
       await work();

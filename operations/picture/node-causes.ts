@@ -22,7 +22,7 @@ export interface NodeCause {
   next: string;
 }
 
-/** What a node has reported. */
+/** Status and kernel log of a node. */
 export interface NodeReport {
   status: Pick<MachineStatus, "stage" | "unmetConditions">;
   /** Output of `talosctl dmesg`. */
@@ -42,13 +42,15 @@ const quick = { timeoutSeconds: 10 };
 /** Number of nodes that are queried at once. Further ones usually have the same cause. */
 const mostNodes = 3;
 
-/** Age of an error, relative to the end of the log, at which Talos would have repeated it if it lasted. */
+/** Age at which an error counts as resolved, measured from the end of the log. Talos repeats lasting errors sooner. */
 const lastingMs = { time: 120_000, pull: 1_200_000 };
 
 const dnsAdvice = "check that the node can reach its DNS servers, which needs a route or NAT";
 
 const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
-/** The bootstrap restarts etcd, which cancels its pull. */
+/**
+ * Matches failed pulls, except Orrery's own probes and canceled pulls: the bootstrap cancels one by restarting etcd.
+ */
 const pullError = new RegExp(`retrying error: (failed to pull (?!.*(?:context canceled|:${probeTag})).*)`);
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
 
@@ -83,7 +85,7 @@ export async function diagnoseUplink(node: NodeAddress, talosctl: Talosctl): Pro
   return causes.flat().slice(0, 1);
 }
 
-/** A node whose time servers are addresses has the time without DNS. */
+/** Checks DNS separately, because a node whose time servers are IP addresses logs no time error when DNS fails. */
 async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
   const log = await readLog(node, talosctl, ["logs", "dns-resolve-cache", "--tail", "20"]);
   const error = lastError(log, /error serving dns request.*"error": "(.*)"/);
@@ -94,7 +96,7 @@ async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause
 
 async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
   if (!lastError(await readLog(node, talosctl), timeError, lastingMs.time)) return [];
-  // Talos logs no success, and also logs the error of one server while another one works.
+  // Confirm the error with a probe. Talos logs no success, and logs one server's error even while another one works.
   const error = await timeProblem(node, talosctl).catch(() => undefined);
   return error ? [timeCause(node, "it reaches no time server", error)] : [];
 }
@@ -116,7 +118,7 @@ export function causesIn(
   if (pull) add("pull", "its last pull has failed", pull, adviceFor(pull, "the registry"));
   if (time) causes.push(timeCause(node, "it has no time", time));
   if (failure && !pull) add("installer", "its installer has failed", failure, "check its install disk");
-  // Each of these conditions is needed for the next one.
+  // Report only the first unmet condition, because each one depends on those before it.
   const [name, verb] = Object.entries(inspections).find(([each]) => unmet(each) !== undefined) ?? [];
   if (causes.length === 0 && name) {
     const problem = `Talos reports "${readableError(unmet(name) || name)}"`;
@@ -195,7 +197,10 @@ function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dm
   );
 }
 
-/** Talos checks no conditions during the installation. If the request fails, the time is not named as a cause. */
+/**
+ * Returns whether a node's clock is synchronized. During the installation, Talos reports no conditions, so that needs a
+ * request. If the request fails, returns true, so that the clock is not blamed without evidence.
+ */
 async function isSynchronized(node: NodeAddress, status: MachineStatus, talosctl: Talosctl): Promise<boolean> {
   if (status.stage !== "installing") return !status.unmetConditions.some(({ name }) => name === "time");
   return talosctl

@@ -1,6 +1,6 @@
 /**
- * Lets a node prove that it reaches its DNS servers, its time servers and its registry. Its status does not show that: once
- * it has had the time, it stays synchronized, and any default route counts as connectivity.
+ * Probes whether a node reaches its DNS servers, its time servers and its registry. Its status does not show that:
+ * after one successful time sync, it counts as synchronized, and any default route counts as connectivity.
  * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_time.go (`TimeCheck`), controllers/time/sync.go and
  * internal/pkg/dns.
  */
@@ -15,8 +15,8 @@ const probeSeconds = 15;
 export const probeTag = "orrery-probe";
 
 /**
- * Returns why no DNS server answers a node; undefined if one does. Talos has no request for a lookup, so this asks for the time
- * of a server that cannot exist. The name is random, because the node caches answers.
+ * Returns why a node reaches no DNS server; undefined if it reaches one. The Talos API has no DNS lookup, so this
+ * requests the time from a host name that cannot exist. The name is random, because the node caches responses.
  * @throws ToolError if the node itself does not answer
  */
 export async function dnsProblem(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
@@ -25,7 +25,7 @@ export async function dnsProblem(node: NodeAddress, talosctl: Talosctl): Promise
 }
 
 /**
- * Returns why no time server answers a node; undefined if one does.
+ * Returns why a node reaches no time server; undefined if it reaches one.
  * @throws ToolError if the node itself does not answer
  */
 export async function timeProblem(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {

@@ -1,4 +1,4 @@
-/** Only an `up` renews the client certificates in a state. Once they have expired, each run issues its own. */
+/** Issues client certificates for one run if those in the state have expired. Only `up` renews the stored ones. */
 import { X509Certificate } from "node:crypto";
 import { valueAt } from "../../config/schema-tree.ts";
 import { bundleKeys, credentialsIn, pemOf, withCredentials } from "./certificates.ts";
@@ -17,13 +17,13 @@ export function isExpired(config: unknown): boolean {
 }
 
 /**
- * Returns a talosconfig or a kubeconfig, with a new certificate if its own has expired. A valid one stays, because another
- * kubeconfig is a change of the Kubernetes provider.
+ * Returns a talosconfig or a kubeconfig, with a new certificate if its own has expired. A valid one is kept, because
+ * Pulumi treats a different kubeconfig as a change of the Kubernetes provider.
  * @param secrets outputs of the resource with the cluster's authorities
  */
 export function validCredentials(config: string, api: Api, secrets: unknown): string {
   if (!isExpired(config)) return config;
-  // In the program, the value still has one of its two marks as a secret.
+  // The value is marked as secret twice. When the program reads the state, one wrapper `{ value }` remains.
   const bundle = valueAt(secrets, ["machineSecrets", "value"]) ?? valueAt(secrets, ["machineSecrets"]);
   const [crt, key] = ["cert", "key"].map((part) => valueAt(bundle, ["certs", bundleKeys[api], part]));
   if (typeof crt !== "string" || typeof key !== "string") return config;

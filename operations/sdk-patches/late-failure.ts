@@ -10,7 +10,8 @@ import { errorWasReported, isProgramProcess } from "./program-process.ts";
 /** Must not be called in an update, which would make all its changes first. */
 export function failAfterPlan(error: string): void {
   void pulumi.log.error(error);
-  // In its own process, the SDK ignores logged errors. It skips the deletions if the exit code is set any earlier.
+  // When the program has its own process, a logged error does not fail it, so it needs an exit code. Set that only at
+  // the exit: if it is set earlier, the preview omits the deletions.
   if (isProgramProcess()) process.off("exit", setExitCode).on("exit", setExitCode);
 }
 

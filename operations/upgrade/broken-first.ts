@@ -1,4 +1,4 @@
-/** Allows another patch release to repair the nodes that the running one has broken. */
+/** Upgrades broken nodes first, so that another patch version can repair what the running version has broken. */
 import { minorOf } from "../../config/compatibility.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -6,7 +6,10 @@ import { withRunningKubernetes } from "../picture/configured-versions.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
 import type { Survey, UpgradeNode } from "./survey.ts";
 
-/** Returns the nodes that go first, one at a time. A minor version keeps its order, and needs a healthy cluster. */
+/**
+ * Returns the broken nodes that are upgraded first, one at a time. This only applies within a minor version of Talos.
+ * Other upgrades keep the usual order, and need a healthy cluster.
+ */
 export function repairsIn({ waves }: Survey, broken: GateNode[]): UpgradeNode[] {
   return waves
     .flat()

@@ -30,9 +30,12 @@ export interface PlannedRelease extends ReleaseOwner {
   /** Name of the downstream cluster that it runs in. @default the stack's own cluster */
   cluster?: string;
   chart: Chart;
-  /** With references to secrets. */
+  /** Helm values, in which secrets are still references. */
   values: Values;
-  /** Whether Pulumi has the release, has an object that requests it from Argo CD, Flux or Sveltos, or has neither. */
+  /**
+   * `release`: Pulumi installs the Helm release. `object`: Pulumi applies an object that requests it from Argo CD, Flux
+   * or Sveltos. `git`: that object comes from Git, so the state has neither.
+   */
   source: "release" | "object" | "git";
   /** Path of its settings below `orrery:cluster`. */
   path: string;
@@ -103,11 +106,11 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
   return [...own, ...others];
 }
 
-/** Facts about releases that the resources of a state lack, by the key of each release. */
+/** Additional data that the state stores about Helm releases, because their resources lack it. Keyed by `keyOf`. */
 export interface ChartRecords {
   /** Digests of the version and the values of releases from Git. */
   gitCharts?: Record<string, string>;
-  /** Paths of the values with secrets. A program reads its state without the marks of secrets. */
+  /** Paths of the values that contain secrets. When a program reads its state, secrets look like any other value. */
   secretValues?: Record<string, string[]>;
 }
 
@@ -122,7 +125,7 @@ export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords
   const paths = releases.flatMap((each) => {
     if (each.source !== "release") return [];
     const planned = flat(each.values);
-    // The release keeps a secret until its upgrade has succeeded.
+    // A secret that was removed from the values stays deployed until the upgrade succeeds, so its path stays listed.
     const earlier = (secretValues?.[each.name] ?? []).filter(
       (path) => flat(deployed.chartOf?.(each.name)?.values).get(path) !== planned.get(path),
     );
@@ -147,7 +150,7 @@ function flat(values: unknown): Map<string, unknown> {
   return new Map(leavesOf(values ?? {}).map(({ path, leaf }) => [pathOf(path), leaf]));
 }
 
-/** An empty list or null overrides a default of the chart, so both count. */
+/** Compares Helm values. An empty list or null differs from a missing key, because it overrides the chart's default. */
 function isSame(stored: unknown, planned: unknown): boolean {
   const [one, other] = [stored, planned].map((values) => JSON.parse(JSON.stringify(values ?? {})));
   return isDeepStrictEqual(one, other);
@@ -158,8 +161,9 @@ export function withSecrets(values: Values, secrets: Readonly<Record<string, str
 }
 
 /**
- * Returns whether the provider upgrades a release with the same chart. Each upgrade reverts what a user has done with
- * Helm, which a refresh stores in the outputs. Source: pulumi-kubernetes v4.32.0, helm_release.go (`Diff`, `Read`).
+ * Returns whether the provider will upgrade a release although its chart is unchanged. That includes a release that a
+ * user has changed with `helm`: a refresh stores that change in the outputs, and the upgrade reverts it.
+ * Source: pulumi-kubernetes v4.32.0, helm_release.go (`Diff`, `Read`).
  */
 function isUpgraded(outputs: Values, release: PlannedRelease, secrets: Readonly<Record<string, string>>): boolean {
   const inputs = (outputs[inputsField] ?? outputs) as Values;
@@ -204,7 +208,7 @@ export function changedReleases(
       const isSameChart = stored?.chart === archivePath(chart);
       if (isSameChart && !forced?.get(name)?.isForced && !isUpgraded(stored, release, secrets)) return [];
       const leaves = flat(stored?.values);
-      // States of earlier releases do not list their secrets, and a user can set one with Helm.
+      // Also guess secrets by their keys: Orrery 1.3 did not store their paths, and a user can add one with `helm`.
       const likely = [...leaves].flatMap(([path, leaf]) =>
         secretName.test(path) && String(leaf).length >= 8 ? path : [],
       );

@@ -52,14 +52,17 @@ export interface ReleaseContext {
   /** Secrets of the stack, by their keys. */
   secrets: Readonly<Record<string, string>>;
   allowDataLoss: readonly string[];
-  /** Whether the run changes no other release, which could install a kind. @default false */
+  /**
+   * Whether this is the only release that the run changes. Otherwise, another one could install a missing CRD.
+   * @default false
+   */
   isAlone?: boolean;
   /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
   reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
 }
 
 export interface ReleaseCheck {
-  /** Absent for a stand-in of the lab, and for a chart that is refused without a result. */
+  /** Absent if the chart is only a placeholder of the lab, or if it is refused because Helm cannot render it. */
   changes?: ReleaseChanges;
   findings: ReportedVerdict[];
   /** Whether it is known which data the release loses. */
@@ -70,7 +73,8 @@ export interface ReleaseCheck {
 export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
   const check = await inspect(release, context);
   if (!release.isUnrecorded || !check.findings.some(stopsRun)) return check;
-  // The cluster can already run these settings, with the user's own patches in Git.
+  // It is unknown whether this release has changed, so refusals become warnings. The cluster may already run these
+  // settings, made valid by the user's own patches in Git.
   const findings = check.findings.map((each) => (stopsRun(each) ? unknown(each.text) : each));
   return { ...check, findings, isComplete: false };
 }
@@ -104,7 +108,8 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
     const objectsOf = (result: HelmOutput): KubernetesObject[] =>
       result.error === undefined ? objectsIn(result.manifest, parsed) : [];
     const withoutSecrets = async (): Promise<KubernetesObject[] | undefined> => {
-      // A chart of the user can copy any Secret of the cluster. Without the cluster, it finds none.
+      // A user's chart can copy any Secret of the cluster with `lookup`. Rendering it without the cluster shows which
+      // fields come from there, so that the report can hide them.
       if (!entryOf(release.name) && !release.application && usesLookup(templates))
         return objectsOf((await renderRelease(release, otherValues, { helm, archive, isUpgrade: false })).output);
       return hasSecrets ? objectsOf(await again(otherValues)) : undefined;
@@ -133,7 +138,10 @@ function secretsOf({ storedSecrets }: ChangedRelease, { secrets }: ReleaseContex
   return [...Object.values(secrets), ...storedSecrets];
 }
 
-/** Returns other secrets of the same length and form, which a schema accepts too. */
+/**
+ * Changes every letter and digit of the secrets. Rendering with the result shows which fields depend on a secret.
+ * Length and character classes stay the same, so that the chart's schema still accepts the values.
+ */
 function altered(secrets: ReleaseContext["secrets"]): Record<string, string> {
   const other = (sign: string): string => {
     const [first, second] = /\d/.test(sign) ? ["1", "2"] : /[a-z]/.test(sign) ? ["a", "b"] : ["A", "B"];
@@ -199,7 +207,7 @@ async function compareRelease(
   { rendered, doubt, missingKinds = [], ...others }: Renderings,
 ): Promise<ReleaseCheck> {
   const { namespace, application } = release;
-  // Helm also deletes a definition that moves from the templates to the folder `crds`.
+  // A CRD that moves from the templates to the folder `crds` must not count as wanted, because Helm deletes it.
   const definitions = appliedDefinitions(release, archive).filter(
     ({ metadata }) => !others.previous?.some((each) => isDefinition(each) && each.metadata.name === metadata.name),
   );
@@ -218,7 +226,8 @@ async function compareRelease(
     ? await lossesOf(cluster.kubeconfig, [...transitions(), ...(await replacedHooks(cluster.kubeconfig, hooks))])
     : [];
 
-  // The hooks of the deliveries replace these classes, and skip the definitions that they cannot update.
+  // Two kinds of rejection do not fail the upgrade: Orrery's hooks recreate a changed StorageClass, and skip a CRD that
+  // they cannot update.
   const { changed: classes } = classChanges(release.storedValues, release.values);
   const isReplaced = ({ kind, name }: ChartObject): boolean => kind === "StorageClass" && classes.includes(name);
   const open = rejected.filter(
@@ -229,7 +238,7 @@ async function compareRelease(
   );
   const lacking = rendered.filter(({ apiVersion, kind }) => missingKinds.includes(`${apiVersion}/${kind}`));
   const gaps = kindProblems(release, lacking, definitions);
-  // The other deliveries try again until the kind exists.
+  // A missing kind only fails a release that Pulumi installs. Argo CD, Flux and Sveltos retry until the kind exists.
   const failsNow = context.isAlone && release.source === "release";
   const hint = "correct the values or the chart, or first install this kind with a separate `up`";
   return {
@@ -251,7 +260,7 @@ async function compareRelease(
   };
 }
 
-/** Describes the kinds of these objects, unless an add-on or one of the definitions installs their group. */
+/** Returns a message for each missing kind, unless an add-on or one of `definitions` will install its API group. */
 function kindProblems(
   { neighbors }: ChangedRelease,
   objects: readonly KubernetesObject[],
@@ -278,7 +287,11 @@ function appliedDefinitions({ name, application, isSameChart }: ChangedRelease, 
   return all.filter(({ spec }) => groups.length === 0 || groups.includes(spec?.group ?? "")) as KubernetesObject[];
 }
 
-/** Helm deletes the object of a hook before it creates it, whatever its resource policy. Source: pkg/action/hooks.go. */
+/**
+ * Returns the Helm hooks that can contain data, as deletions. Helm deletes a hook's existing object before it creates
+ * the new one, regardless of its resource policy.
+ * Source: pkg/action/hooks.go.
+ */
 async function replacedHooks(kubeconfig: string, hooks: readonly KubernetesObject[]): Promise<Transition[]> {
   const withData = hooks.filter((hook) => canHaveData(hook) && !isDefinition(hook));
   const liveOf = await readLive(kubeconfig, withData);

@@ -12,7 +12,8 @@ import { inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render
 import type { RequestedChart } from "./requested-charts.ts";
 
 /**
- * Renders both versions, and refuses the deletion of each object that can have data. These values contain no secrets.
+ * Renders the old and the new version, and refuses the upgrade if it deletes an object that can contain data. Errors
+ * need no masking, because the values of these releases contain no secrets.
  * @param isLab whether charts must not be downloaded
  * @throws Error with the reason why the upgrade cannot be checked
  */

@@ -25,10 +25,10 @@ import { requestedIn } from "./requested-charts.ts";
 
 const timeoutSeconds = 30;
 
-/** Releases that are checked together. Each one keeps its manifests in memory. */
+/** Maximum number of releases that are checked in parallel. Each check keeps its manifests in memory. */
 const mostAtOnce = 4;
 
-/** Ends of the names of the resources that have the version or the values of a chart. */
+/** Name suffixes of the Pulumi resources that contain the version or the values of a chart. */
 const chartResources = ["", "-application", "-helmrelease", "-ocirepository", "-clusterprofile", "-configmap"];
 
 type Checked = ReleaseCheck & { release: ChangedRelease };
@@ -53,7 +53,7 @@ export class ReleaseGuard {
     // A site's unit tests must download neither charts nor Helm.
     if (isMocked()) return allowed;
     const { secrets } = this.context;
-    // The run ends later with the command that sets a missing secret.
+    // Skip releases with a missing secret. A later check fails the run, and prints the command that sets the secret.
     const releases = changedReleases(this.plan, this.deployed, secrets, forced).filter(({ values }) =>
       keysIn(JSON.stringify(values)).every((key) => key in secrets),
     );
@@ -67,7 +67,10 @@ export class ReleaseGuard {
     return verdictOf(this.checked.flatMap(({ findings }) => findings));
   }
 
-  /** Protects the claims of unchecked upgrades, and of refused ones: an update with `--target` passes a refusal. */
+  /**
+   * Marks PVCs so that an upgrade cannot delete them, for each release that was not fully checked or was refused.
+   * Refused releases need this too, because an update with `--target` continues despite a refusal.
+   */
   async protect(warn: (text: string) => void): Promise<void> {
     const open = this.checked.filter(
       (each) => !each.release.isFresh && (!each.isComplete || each.findings.some(stopsRun)),
@@ -101,7 +104,10 @@ export class ReleaseGuard {
     });
   }
 
-  /** Sveltos upgrades a silent downstream cluster whenever it returns, so there is no later step to check. */
+  /**
+   * Checks a release offline if its downstream cluster is unreachable. The check cannot be postponed: Sveltos applies
+   * the upgrade as soon as the cluster is back, without another `up`.
+   */
   private async findingsWithoutAnswer({ release, changes, isComplete }: Checked): Promise<ReportedVerdict[]> {
     if (!release.cluster || release.isFresh || !changes || isComplete) return [];
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
@@ -111,7 +117,10 @@ export class ReleaseGuard {
     return before ? checkOffline(release, before, this.context).catch(() => []) : [];
   }
 
-  /** This run can be the one that repairs the cluster. */
+  /**
+   * Repeats the check just before the add-ons are updated. An unreachable cluster must not stop the run earlier,
+   * because this run may be the one that repairs it.
+   */
   private checkBeforeUpdate(releases: readonly ChangedRelease[]): void {
     checkLater(this.plan.facts.name, {
       name: "chart-changes",
@@ -183,7 +192,7 @@ export function verdictOf(findings: readonly ReportedVerdict[]): Verdict {
   return findings[0] ? { ...findings[0], text: textOf(findings) } : allowed;
 }
 
-/** All keys of the project other than the two objects are secrets. */
+/** Returns the secrets of the stack: all `orrery:` keys other than `orrery:cluster` and `orrery:shared`. */
 function stackSecrets(): Record<string, string> {
   const entries = Object.entries(pulumi.runtime.allConfig()).flatMap(([key, value]) => {
     const [, name] = /^orrery:(?!(?:cluster|shared)$)(.+)/.exec(key) ?? [];

@@ -1,4 +1,4 @@
-/** The reasons for which a rendered release is refused, with their ways out. */
+/** Messages that say why a Helm release is refused, and how the user can proceed. */
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { pauseStep } from "../../catalogue/delivery/release-inputs.ts";
 import { chartData, describeLoss, describeObjects, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";

@@ -1,4 +1,4 @@
-/** Renders a release as its delivery will. */
+/** Renders a Helm release in the same way as the tool that will install it: Pulumi, Argo CD, Flux or Sveltos. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Chart, Values } from "../../catalogue/addon.ts";
@@ -20,7 +20,10 @@ import type { PlannedRelease } from "./changed-releases.ts";
 /** Folder for charts that only Argo CD, Flux or Sveltos installs, which `vendor` does not need. */
 const cacheFolder = ".orrery/charts";
 
-/** Only the lab's kubectl can reach the lab's Kubernetes, and the lab's repositories only have stand-ins. */
+/**
+ * Returns whether Kubernetes is simulated by the lab. Helm cannot connect to it, and the lab's chart repositories only
+ * serve placeholders.
+ */
 function isSimulated(): boolean {
   return "ORRERY_LAB" in process.env && !process.env.ORRERY_LAB_REAL_API;
 }
@@ -32,7 +35,7 @@ export async function archiveOf(chart: Chart, project: string): Promise<string> 
   return (vendor.has(chart) ? vendor : new ChartStore(project, cacheFolder)).provide(chart);
 }
 
-/** Like {@link archiveOf}; undefined for a stand-in of the lab. */
+/** Like {@link archiveOf}, but returns undefined if the chart is only a placeholder of the lab. */
 export async function realArchiveOf(chart: Chart, project: string, isLab = isSimulated()): Promise<string | undefined> {
   const isPresent = chart.local || [chartsFolder, cacheFolder].some((each) => new ChartStore(project, each).has(chart));
   if (isLab && (chart.manifests || !isPresent)) return undefined;
@@ -51,7 +54,10 @@ export interface RenderTarget {
 export interface Rendering {
   output: HelmOutput;
   templates: Templates;
-  /** Why the delivery can get another result. @default it gets the same */
+  /**
+   * Why the real installation may render differently.
+   * @default it renders the same
+   */
   doubt?: string;
   /** Kinds of an upgrade that the cluster lacks now, as `group/version/Kind`. @default none is known */
   missingKinds?: string[];
@@ -71,7 +77,8 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
   if (kubeconfig && isUpgrade) {
     const again: Rendering["again"] = (values) => renderUpgrade(helm, { name, namespace, archive, values }, kubeconfig);
     const output = await again(values);
-    // An error can end during the run, which adds APIs, upgrades Kubernetes and repairs interrupted releases.
+    // An error here is not final, because the run can first add APIs, upgrade Kubernetes or repair an interrupted
+    // release. So `helm template` tries again below, with the planned APIs and version.
     if (output.error === undefined) return { output, templates, again };
     for (const [, kind, api] of output.error.matchAll(/no matches for kind "(.*?)" in version "(.*?)"/g))
       missingKinds.push(`${api}/${kind}`);
@@ -102,7 +109,7 @@ function plannedApis({ neighbors }: PlannedRelease): string[] {
     ]);
 }
 
-/** Returns why an error need not occur during `up`. */
+/** Returns why a rendering error may be gone when `up` installs the chart; undefined if it will occur again. */
 function doubtOf(
   error: string,
   { name, neighbors, application }: PlannedRelease,

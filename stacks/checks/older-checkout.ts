@@ -25,7 +25,11 @@ export interface CheckoutComparison {
 }
 
 interface ComparisonOptions {
-  /** Whether a missing commit is only a warning, because it can be lost too. @default false */
+  /**
+   * Whether the run is a recovery. A checkout that lacks the deployed commit then only causes a warning, because that
+   * commit may have been lost too.
+   * @default false
+   */
   isRecovery?: boolean;
   /** @default that of this process */
   env?: NodeJS.ProcessEnv;
@@ -67,7 +71,7 @@ export async function compareCheckout(
     : allowed;
 
   const gitProblem = !head && stored?.commit ? await history.problem() : undefined;
-  // Without the stored commit, no older checkout would be refused afterwards.
+  // If Git fails, keep the stored commit. Otherwise, later runs would have nothing to compare their checkout with.
   const commit = gitProblem && stored?.commit ? { ...stored.commit, isDirty: true } : head;
   const doubt = stored?.commit && !isBehind && doubtAbout(stored.commit, head, inclusion, gitProblem);
   return {

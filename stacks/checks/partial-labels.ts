@@ -1,6 +1,6 @@
 /**
- * Finds labels that only select an add-on together with another one. To install it anyway would change deployed clusters:
- * monitoring replaces their control planes.
+ * Warns about a label that has no effect because its add-on also needs a second label. Installing the add-on anyway
+ * would change deployed clusters: enabling monitoring replaces downstream control planes.
  */
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { isChosen } from "../../catalogue/plan/addon-selection.ts";
@@ -23,7 +23,7 @@ function warningsAt(keys: string[], config: Pick<ClusterConfig, "addons" | "labe
     .filter((addon) => !(addon.name in config.addons) && !chosen.includes(addon))
     .flatMap(({ name, selectedBy = [] }) =>
       selectedBy.flatMap((set) => {
-        // The first label stands for the add-on. The others have their own meaning, as `fluxcd` does.
+        // Only the first label is specific to this add-on. The others, such as `fluxcd`, are also useful alone.
         const [first, ...others] = Object.keys(set);
         if (!first || config.labels[first] !== set[first]) return [];
         return (

@@ -1,4 +1,4 @@
-/** Asks the cluster that another one names in `after` whether its add-ons and its health checks work. */
+/** Checks the add-ons and health checks of a staging cluster: the one that another cluster names in `after`. */
 import { workloadNames } from "../../catalogue/delivery/expected-addons.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../facts/facts.ts";
@@ -14,7 +14,10 @@ export function readStaging(name: string, deployed: Deployed, changed: readonly 
   );
 }
 
-/** Labels decide which clusters get an add-on, so only the workloads that exist count. */
+/**
+ * Returns the add-ons to check in a downstream cluster. Their workloads are optional, because the cluster's labels may
+ * not select the add-on.
+ */
 function downstreamAddons(deployed: Deployed, cluster: string, names: readonly string[]): ExpectedAddon[] {
   const stored = storedCharts(deployed);
   return [...new Set(names)].flatMap((name) => {

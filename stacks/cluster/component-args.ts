@@ -49,7 +49,7 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
     published: published.images[facts.releaseName],
     metal: machinesIn(facts, "metal"),
     vms: machinesIn(facts, "vm"),
-    // The records download the digests that they lack.
+    // Tests with mocks get no image records, because those would download missing digests.
     records: isMocked()
       ? undefined
       : new ImageRecords(folder, {

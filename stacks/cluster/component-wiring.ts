@@ -113,7 +113,8 @@ export class ComponentWiring {
     const { plan, place } = this.context;
     const args = talosArgs(plan, this.require("TalosImage", "TalosCluster"), this.require("Network", "TalosCluster"));
     const awaitsEtcd = plan.recovery?.awaitsEtcd;
-    // Only the machines wait for the user's resources, because the guards need the cluster's secrets before any change.
+    // Only the machines wait for the user's `dependsOn`. The whole component cannot, because the guards need the
+    // cluster's secrets before any resource changes.
     const network = [...args.network, ...dependsOn];
     return {
       args: { ...args, ...(awaitsEtcd ? {} : this.beforeNodes()), network, canaries: this.canaries, awaitsEtcd },
@@ -133,13 +134,15 @@ export class ComponentWiring {
     if (plan.recovery?.awaitsEtcd) {
       return {
         args: platformBeforeRestore(plan, talos),
-        // The engine fails if an excluded resource is registered before one that it has depended on.
+        // This run excludes the add-ons. They keep their dependencies, because Pulumi fails if an excluded resource is
+        // registered before a resource that it depends on in the state.
         opts: after([talos.ready, ...dependsOn]),
         // This run deploys no add-on, but the user's program must see the same list as in any other run.
         created: (platform) => void Object.assign(platform, { addons: addonSummaries(plan.addons) }),
       };
     }
-    // While nodes wait for an add-on, a resource that waits for the nodes would close a cycle.
+    // If the nodes wait for an add-on, ignore the user's resources that were constructed after the cluster. They may
+    // wait for the nodes, which would be a dependency cycle.
     const own = areAddonsFirst(this.beforeNodes()) ? this.own.before(talos, dependsOn) : dependsOn;
     deleteCopiesAtExit(talos.kubeconfig);
     guardEmptyData(plan, talos.kubeconfig);

@@ -30,11 +30,11 @@ export function checkedDependencies(kind: ComponentKind, opts: GivenOptions): pu
 /** Returns the outputs that `compose` adds to the stack. */
 export function ownOutputs(result: unknown): Outputs {
   if (result instanceof Promise) {
-    // This error comes first, and explains any later one.
+    // Ignore a later rejection of the promise, because the error below names the real cause.
     result.catch(() => {});
     throw composeError("must not be async; await your values before you call program()");
   }
-  // A short arrow function returns its last component.
+  // An arrow function without braces returns the component that it creates, which is not meant as an output.
   if (result === undefined || pulumi.Resource.isInstance(result)) return {};
   if (!isObject(result) || pulumi.Output.isInstance(result)) {
     throw composeError("must return an object with further outputs of the stack, or nothing");

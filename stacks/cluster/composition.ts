@@ -1,4 +1,4 @@
-/** Runs the function that creates a cluster's components. Orrery's own function and a user's take the same way. */
+/** Runs the function that creates a cluster's components. Orrery's default and a user's `compose` are treated alike. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { DownstreamClusters } from "../../components/downstream-clusters.ts";
@@ -17,7 +17,7 @@ import { type Composed, nodeOutputs } from "./outputs.ts";
 import { placementOf } from "./placement.ts";
 
 /**
- * Creates the components, and lets them change once all four exist and the guards agree.
+ * Creates the components. Their resources are held back until all four components exist and the guards have passed.
  * @throws pulumi.RunError if `compose` does not create the whole cluster, because the engine would delete the rest
  */
 export async function composeCluster(
@@ -40,7 +40,8 @@ export async function composeCluster(
     plan.own?.onComponents(components);
     return { ...components, canaries: wiring.canaries, outputs };
   } catch (error) {
-    // The held resources never exist. The SDK opens calls of provider functions a moment later, and would wait for them.
+    // The held resources will never be created, so the SDK must stop waiting for them. It starts calls of provider
+    // functions asynchronously, so wait for those to start before abandoning everything that is pending.
     await pulumi.runtime.awaitStackRegistrations();
     await nextTurn();
     abandonRegistrations();

@@ -1,4 +1,7 @@
-/** Gives a run a step for the control planes that Git or a tenant has changed, even if no stack file has changed. */
+/**
+ * Makes `up` replace the downstream control planes that Git or a tenant has changed, even if no stack file has changed.
+ * The step that replaces them has a counter, the round, as an input, and runs again when that increases.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherWriters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
@@ -12,7 +15,7 @@ import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
-/** Reports the machines that wait. Returns the stored number of the round, or the next one if any wait. */
+/** Reports the machines that wait for `up`. Returns the stored round, increased by one if any machine waits. */
 export async function controlPlaneRound({
   config,
   deployed,
@@ -37,7 +40,7 @@ export async function controlPlaneRound({
       continue;
     }
     warn(describeDeparture(cluster, wait), { effects: ["new-machine"], nodes: machines.map(({ name }) => name) });
-    // In an update, the step looks for itself.
+    // Only a preview needs this check. In an update, the step runs it itself.
     if (!pulumi.runtime.isDryRun()) continue;
     const verdict = await lookAtWait(kubeconfig, wait, {
       ...downstreamRollout(config, cluster),
@@ -46,7 +49,7 @@ export async function controlPlaneRound({
       templateHosts: downstream?.templates.map(({ host }) => host) ?? [],
       log: warn,
     });
-    // What a tenant has applied must not keep `up` from repairing the management cluster.
+    // Only warn, because a tenant's change must not prevent `up` from repairing the management cluster.
     if (stopsRun(verdict)) warn(`the last step of \`up\` will fail: ${verdict.text}`);
     else verdictLog()(decided("downstream-machines", verdict));
   }

@@ -13,7 +13,10 @@ import { fleetRun } from "../fleet-run.ts";
 
 const kubeconfigs = new Set<string>();
 
-/** The program ends after the last step of the engine, because it has hooks. */
+/**
+ * Deletes the copies when the program exits. The provider no longer needs them then, because a program with hooks runs
+ * until Pulumi's last step has finished.
+ */
 export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
   if (fleetRun.getStore()) return;
   const watch = (text: string): void => {
@@ -25,7 +28,10 @@ export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
   whenSettled(kubeconfig).then(watch, () => {});
 }
 
-/** Only deletes files that have the provider's form of name, are newer than `sinceMs`, and contain one of the keys. */
+/**
+ * Deletes the files that are named like the provider's copies, belong to this user, are newer than `sinceMs`, and
+ * contain the client key of one of the `originals`.
+ */
 export function deleteCopies(originals: readonly string[], folder: string, sinceMs: number): void {
   const keys = originals.flatMap((text) => /client-key-data"?: *"?([\w+/=]+)/.exec(text)?.[1] ?? []);
   try {

@@ -40,7 +40,10 @@ export function withParkedClusters(
   return { ...plan, downstream: { ...downstream, clusters } };
 }
 
-/** Version 1.2 limited drains. If nothing else changes, the removal of that limit would wait for a worker that is down. */
+/**
+ * Keeps the drain timeout that Orrery 1.2 set on a pool, if its removal is the pool's only change. Otherwise, `up`
+ * would update the pool, and then wait for a worker that is down.
+ */
 function withDeployedDrains(cluster: DownstreamPlan, stored: KubernetesObject[], warn: WarningLog): DownstreamPlan {
   const keep = (object: KubernetesObject): KubernetesObject => {
     const old = stored.find(({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name);
@@ -57,12 +60,15 @@ function withDeployedDrains(cluster: DownstreamPlan, stored: KubernetesObject[],
   return { ...cluster, steps: cluster.steps.map((step) => step.map(keep)) };
 }
 
-/** If a cluster has never started, the change can be its repair. */
+/** Returns whether a cluster has ever started. If not, its changes are not postponed, because they may repair it. */
 function hasWorked({ tenant }: DownstreamPlan, stored: KubernetesObject[]): boolean {
   return stored.some((object) => valueAt(object, ["status", tenant ? "settled" : "initialized"]));
 }
 
-/** A program cannot read whether the wait for an object has failed, but the state has its last status. */
+/**
+ * Returns whether a pool was unavailable or rolling out when its status was stored. That suggests that Pulumi's wait
+ * for it has failed, which a program cannot read from the state directly.
+ */
 function isUnsettled(object: KubernetesObject): boolean {
   const conditions = (valueAt(object, ["status", "conditions"]) ?? []) as ObjectCondition[];
   const isUnmet = ({ type, status }: ObjectCondition) =>

@@ -11,7 +11,7 @@ export async function plannedReleases(
   isRefreshed = false,
 ): Promise<ReadonlyMap<string, ReleaseOptions>> {
   const kubeconfig = isRefreshed ? deployed.kubeconfig?.() : undefined;
-  // The run can be the one that starts the machines. The command reports a cluster that stays silent.
+  // Ignore an unreachable cluster, because this run may start its machines. The command reports it if it stays down.
   const revisionOf = kubeconfig ? await readRevisions(kubeconfig).catch(() => undefined) : undefined;
   const releases = releaseOptions(facts.name, addons, deployed, revisionOf);
   for (const { warning } of releases.values()) if (warning) hookLog("warn")(warning);

@@ -30,7 +30,7 @@ export async function guardCheckout(
   if (problems && !correctsState && !importing) watchRefusals();
   for (const verdict of verdicts) verdictLog()(verdict);
   for (const warning of warnings) hookLog("warn")(warning);
-  // A commit can change no resource, but the files that Argo CD or Flux read.
+  // Record a new commit even if no resource changes, because it can change the files that Argo CD or Flux reads.
   const isSame = stored !== undefined && describeCheckout(own) === describeCheckout(stored);
   if (!isSame || process.env[rollBackVariable]) sendReport({ kind: "outdated-records" });
   return afterUp(own);

@@ -1,7 +1,8 @@
 /**
- * Stops Orrery 1.3, which does not compare versions. Before it registers any resource of a cluster, it filters the list
- * `guardSettings.optionalGuards` of the deletion guard, and fails if that is a text. Its `backup` and `shutdown` do not
- * read it. Earlier releases read nothing that only stops their deployments.
+ * Prevents Orrery 1.3, which has no version check, from deploying a newer state. Before 1.3 registers any resource of a
+ * cluster, it filters the list `guardSettings.optionalGuards` of the deletion guard, so a string stored there makes it
+ * fail. Its `backup` and `shutdown` do not read that field, and still work. Versions before 1.3 cannot be stopped in
+ * this way, because no field would stop only their deployments.
  */
 import type { GuardSettings } from "../../config/overrides.ts";
 import { rollBackTargets } from "../../facts/checkout.ts";

@@ -111,7 +111,8 @@ function downstreamFiles(
 ): [string, KubernetesObject[]][] {
   if (downstream?.delivery !== "git") return [];
   const hasTenants = downstream.clusters.some(({ tenant }) => tenant);
-  // Workers that wait for `up` are not healthy. Before the last wave, they would hold back later commits, such as a revert.
+  // Put clusters that can wait for `up` into the last sync wave. Their workers are unhealthy while they wait, and in an
+  // earlier wave that would block the sync, and with it later commits, such as a revert.
   const waveOf = (plan: DownstreamPlan): number =>
     plan.tenant || (hasTenants && waitsForUp(controlPlaneOf(plan).spec)) ? 1001 : 1000;
   const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [

@@ -40,7 +40,7 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
   ];
 }
 
-/** The Secrets of the plan have the references in manifests. */
+/** Omits the add-ons' manifests, because the planned Secrets already list the secret keys that those refer to. */
 function withoutManifests(config: ClusterPlan["config"]): object {
   const addons = Object.entries(config.addons).map(([name, addon]) => [
     name,

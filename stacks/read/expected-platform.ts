@@ -19,7 +19,7 @@ type Listed = { name: string; version: string; delivery: string };
 
 const deliveries: Record<string, string> = { Application: "argocd", HelmRelease: "flux", ClusterProfile: "sveltos" };
 
-/** @param plans add what no state has: the objects that only Git manages, and which add-ons all others need */
+/** @param plans supply what the state lacks: the objects that only Git manages, and which add-ons are base add-ons */
 export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[] = []): ExpectedPlatform {
   const resources = deployed.resources?.() ?? [];
   const [cluster = ""] = deployed.clusterNames;
@@ -28,12 +28,12 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
     (resource) => addonOf(resource, cluster),
   );
   const listed = new Map(((deployed.outputs?.().addons ?? []) as Listed[]).map((each) => [each.name, each]));
-  // After a failed `up`, only the resources have the new add-ons.
+  // A failed `up` does not update the output `addons`, so also take names from the resources.
   const names = [...new Set([...listed.keys(), ...byAddon.keys()])].filter(Boolean);
   const addons = names.flatMap((name): ExpectedAddon | [] => {
     const plan = plans.find((each) => each.name === name);
     const stored = storedAddon(name, listed.get(name), byAddon.get(name) ?? [], deployed);
-    // Without its plan, nothing shows an add-on that has only objects from Git.
+    // Skip an add-on from Git that has no chart and no plan, because it is unknown which objects to check.
     if (!plan) return stored.fromGit && !stored.chart ? [] : stored;
     const planned = expectedAddon(plan);
     const chart = stored.chart && { ...stored.chart, name: plan.chart?.name };

@@ -6,7 +6,7 @@ import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { run, type ToolResult } from "../../machines/tools/run-tool.ts";
 
-/** `perhaps`: the commit was on a branch that can have been squashed since. */
+/** Whether a checkout contains a commit. `perhaps`: the commit's branch may have been squash-merged since. */
 export type Inclusion = "yes" | "perhaps" | "no";
 
 const defaultBranches = [
@@ -14,7 +14,7 @@ const defaultBranches = [
   ...["main", "master"].map((name) => `refs/heads/${name}`),
 ];
 
-/** Limits the size of the state. */
+/** Maximum number of changed files that are recorded for a commit, to limit the size of the state. */
 const mostFiles = 100;
 
 export class GitHistory {
@@ -39,7 +39,10 @@ export class GitHistory {
     return { ...commit, ...(base ? { base } : {}), ...(changes && { changes }), isDirty: Boolean(uncommitted) };
   }
 
-  /** Returns why Git cannot read the repository, such as another owner; undefined if it can, or if there is none. */
+  /**
+   * Returns why Git cannot read the repository, for example because another user owns it. Returns undefined if Git can
+   * read it, or if there is no repository.
+   */
   async problem(): Promise<string | undefined> {
     if (!isInRepository(resolve(this.folder))) return undefined;
     const { code, stderr } = await this.call("rev-parse", "--git-dir");
@@ -57,11 +60,11 @@ export class GitHistory {
       const { files, hash } = wanted.changes;
       const paths = files.map((file) => `:(top,literal)${file}`);
       const candidates = await this.git("rev-list", `--since=${wanted.committedAt}`, head.id, "--", ...paths);
-      // A squashed commit would have changed these files.
+      // No later commit changes the files of the branch, so the branch was not squash-merged.
       if (!candidates) return "no";
       for (const id of candidates.split("\n")) if ((await this.hashOf(id, files)) === hash) return "yes";
     }
-    // The branch was merged without squashing, and this clone has only fetched it.
+    // A default branch contains the commit itself, but `head` does not: the commit was fetched and not pulled.
     if (await this.git("for-each-ref", `--contains=${wanted.id}`, ...defaultBranches)) return "no";
     const hasMerge = later.some(({ id }) => id === (head.base ?? head.id) && id !== wanted.base);
     return hasMerge ? "perhaps" : "no";
@@ -79,9 +82,12 @@ export class GitHistory {
     return entries === undefined ? undefined : sha256(entries);
   }
 
-  /** In a shallow clone and in a new repository, only the dates can be compared. */
+  /**
+   * Returns whether the history of `head` starts after a commit, as in a shallow clone or a recreated repository. Such
+   * a history cannot contain the commit, so only dates can be compared.
+   */
   private async beginsAfter(head: Commit, { committedAt }: Commit): Promise<boolean> {
-    // A merged repository, such as a subtree, has a first commit of its own.
+    // Follow only first parents, because a merged repository, such as a subtree, adds a second root commit.
     const [first] = await this.log("--first-parent", "--max-parents=0", head.id);
     if (!first) return false;
     return first.committedAt === committedAt ? this.isShallow() : first.committedAt > committedAt;
@@ -116,7 +122,7 @@ export class GitHistory {
   }
 
   private call(...args: string[]): Promise<ToolResult> {
-    // A partial clone would fetch a commit that it lacks.
+    // Forbid all protocols, because a partial clone would otherwise fetch missing commits.
     const options = ["-C", this.folder, "--no-optional-locks", "-c", "protocol.allow=never"];
     return run("git", [...options, ...args]).catch((error) => ({ code: -1, stdout: "", stderr: messageOf(error) }));
   }
@@ -130,6 +136,6 @@ function isInRepository(folder: string): boolean {
 function isRewritten(original: Commit, commit: Commit): boolean {
   if (commit.tree === original.tree) return true;
   const isSameWork = commit.author === original.author && commit.authoredAt === original.authoredAt;
-  // A script can make several commits in one second.
+  // Author and date alone do not identify a commit, because a script can create several in one second.
   return isSameWork && (commit.subject === original.subject || commit.committedAt > original.committedAt);
 }

@@ -22,7 +22,7 @@ export async function checkSharedPlan(
   const { state } = context;
   const verdicts = new PlanVerdicts(sharedStack);
   if (isEmpty(state)) await verdicts.ask("foreign-vms", () => foreignVmsVerdict(files.clusters, stacks, proxmox));
-  // With the wrong state, the other guards would take Orrery's objects for those of an administrator.
+  // Stop here if the state is the wrong one. The other guards would report Orrery's own objects as foreign.
   await verdicts.enforce();
   if (destroying) return;
   await verdicts.ask("used-hosts", () => usedGroupsVerdict(files, proxmox, stacks));

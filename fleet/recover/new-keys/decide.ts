@@ -26,7 +26,7 @@ export type KeysStep = "verify" | "delete" | "drop" | "build";
 
 export interface Start {
   name: string;
-  /** What a recovery with the same keys would do. */
+  /** Plan of an ordinary recovery, which keeps the keys. */
   look: Look;
   /** Names of the nodes in the state. */
   nodes: readonly string[];
@@ -49,7 +49,8 @@ function stepOrProblem({ name, look, nodes, begun, request, isRehearsal }: Start
   if (begun === "building") return { step: "build" };
   const startsEmpty = look.step.action === "rebuild" && look.step.etcd === noSnapshot;
   const isLost = startsEmpty && nodes.every((node) => look.findings?.loss.nodes.includes(node));
-  // A rehearsal has production's addresses. With its keys too, a command in the wrong network would act on production.
+  // A rehearsal gets new keys even without `--new-keys`. It uses production's addresses, so with production's keys, a
+  // command that is run in the wrong network would act on production.
   if (isLost && (request.newKeys || isRehearsal)) return { step: "drop" };
   if (!request.newKeys)
     return begun ? { problem: `it is getting new keys; run ${orrery(`recover ${name} --new-keys --key <file>`)}` } : {};

@@ -1,9 +1,11 @@
-/** Runs the script with which Orrery's loop judges volumes, so that the lab has no rule of its own. */
+/**
+ * Runs the real `last-copy.sh`, which decides whether a downstream machine has data, instead of imitating its rules.
+ */
 import { execFileSync } from "node:child_process";
 import { lastCopyScript } from "../../../components/downstream-clusters/services/machines.ts";
 import type { Yaml } from "../../talos/interface.ts";
 
-/** The controllers ask the same question many times while a machine waits. */
+/** Caches the script's output, because the controllers repeat the same check while a machine waits. */
 const answers = new Map<string, string>();
 
 /** Returns why the loop keeps a node; undefined if it is safe. @param variables of the loop's pod */

@@ -19,7 +19,7 @@ export function requireCurrentStartEmpty(next: StepRecord, last: StepRecord): vo
 }
 
 /**
- * Holds a lost item, if its step for the restore runs too.
+ * Keeps a lost item from starting empty, but only if this run also has the step that restores it.
  * @param hasGitDelivery whether charts from Git can start before that step. @default false
  */
 export async function holdIfDue(
@@ -61,8 +61,9 @@ export async function holdIfLost(item: BackupItem, last: StepRecord, context: Da
 }
 
 /**
- * In a rebuilt cluster, the Secrets of charts must return from the bucket before Argo CD or Flux starts. A cluster
- * also gets its data back after `destroy`, or the removal of a downstream cluster, has deleted its steps.
+ * Returns whether the cluster may have been rebuilt. An unreadable bucket must then fail the run, because the Secrets
+ * of charts must be restored before Argo CD or Flux starts. A missing record of the last run does not rule that out:
+ * `destroy` and the removal of a downstream cluster delete the record, but keep the backups.
  */
 function mayBeRebuilt(next: StepRecord, last: StepRecord, hasGitDelivery: boolean): boolean {
   return (

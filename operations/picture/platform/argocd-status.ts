@@ -14,7 +14,8 @@ export function unmetBy({ spec, operation, status = {} }: Partial<ApplicationObj
   if (!isDeepStrictEqual(withoutNulls(spec?.source), withoutNulls(sync?.comparedTo?.source))) {
     return ["Argo CD has not read the change yet"];
   }
-  // A chart stays out of sync if a controller changes its objects. One that was never out of sync has no operation.
+  // Either sign is enough. An Application stays out of sync after a successful sync if a controller changes its
+  // objects, and one that was never out of sync has no sync operation.
   const isApplied = sync?.status === "Synced" || (last?.phase === "Succeeded" && reconciledAt >= `${last.finishedAt}`);
   if (operation || !isApplied) return [message ?? "Argo CD is applying it"];
   return health?.status === "Healthy" ? [] : [`its health is ${health?.status}`];

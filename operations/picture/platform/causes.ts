@@ -1,4 +1,4 @@
-/** Turns what was seen in a cluster into the states of its add-ons and the first causes. Pure functions. */
+/** Derives the states of a cluster's add-ons, and the root causes of their problems. Pure functions. */
 
 import { lostDnsFinding } from "./cluster-dns.ts";
 import { absenceFindings, memberFindings, nodeFindings, type PlatformFault, unpushed } from "./findings.ts";
@@ -41,7 +41,8 @@ export function judgePlatform(
   const first = all.filter(
     (finding) => !origins.some((other) => other !== finding && follows(finding, other, expected)),
   );
-  // Faults can explain each other, such as a node that is not ready and the pod of its network plugin.
+  // If faults explain each other in a cycle, none is the root cause, so report all. An example is a node that is not
+  // ready and the pod of its network plugin.
   const causes = merged(first.some(counts) ? first.filter(counts) : own);
   const addons = expected.addons.map((addon): AddonState => {
     const found = [...first.filter(counts), ...own].find((finding) => finding.addon === addon);
@@ -72,7 +73,7 @@ function follows(finding: PlatformFault, other: PlatformFault, { addons }: Expec
   }
   if (layer === "missing") {
     const isEngineDown = other.addon?.name === addon?.delivery && other.isOutage === true;
-    // A folder that is not in Git yet needs the same step as its add-ons.
+    // A folder that was never pushed is not a failure of Git. The missing add-ons already tell the user to push.
     const isGitDown = other.layer === "git" && other.state === "failed" && !isUnpushed(other) && !waitsForOther(other);
     return isAwaitedFromGit(finding) && (isGitDown || isEngineDown);
   }
@@ -90,7 +91,7 @@ function isBaseFault({ addon, state }: PlatformFault): boolean {
   return addon?.isBase === true && state === "failed";
 }
 
-/** Newer schedulers do not name the taints. */
+/** Returns whether a pod's fault is caused by a node. Newer schedulers only report "taint(s)", without the names. */
 function isOfNode({ reason }: PlatformFault): boolean {
   return /^its node |^Evicted|^Unschedulable.*untolerated taint( \{node\.kubernetes\.io\/|\(s\)$)/.test(reason);
 }

@@ -13,7 +13,7 @@ import type { Evidence, SeenContainer, SeenEvent, SeenObject, SeenPod } from "./
 
 const logBytes = 32_768;
 
-/** Shorter values of a Secret, such as `true` or a port, occur in every log. */
+/** Minimum length of a Secret's value to be hidden. Shorter ones, such as `true` or a port, occur in every log. */
 const shortestSecret = 6;
 
 /** @param objects all that were listed */
@@ -42,7 +42,10 @@ export async function readEvidence(
   return evidence;
 }
 
-/** The newest pod of a working node is first. Pods that have ended or are being deleted are usually leftovers. */
+/**
+ * Returns the pods that are not ready, with the most informative one first: the newest pod on a working node. Failed
+ * and terminating pods come last, because they are usually leftovers.
+ */
 async function unreadyPods(kubectl: Kubectl, object: SeenObject, down: ReadonlySet<string>): Promise<SeenPod[]> {
   if (isPod(object)) return [object as SeenPod];
   const labelSelector = isWorkload(object) || object.kind === "Job" ? selectorText(object.spec?.selector) : "";
@@ -109,7 +112,7 @@ async function readLog(kubectl: Kubectl, pod: SeenPod, { name, state }: SeenCont
     kubectl("get", "--raw", `${path}?container=${name}&previous=${previous}&tailLines=20&limitBytes=${logBytes}`),
     readSecrets(kubectl, pod),
   ]);
-  // The limit can cut a secret, which would then not be recognized.
+  // Drop the last line of a truncated log. It can end in a part of a secret, which would not be recognized.
   return redactor(secrets)(Buffer.byteLength(text) < logBytes ? text : text.slice(0, text.lastIndexOf("\n") + 1));
 }
 

@@ -99,12 +99,13 @@ function problemOf(
   }
   const { ready, wanted } = podCounts(object);
   const excused = nodes.filter((node) => absentNodes.includes(node)).length;
-  // A DaemonSet that does not tolerate the taints of a silent node keeps its pod there, but no longer counts it.
+  // Ignore a DaemonSet whose unready pods are all on nodes that are off on purpose. The sum can exceed `wanted`: a
+  // DaemonSet that does not tolerate an unreachable node's taints keeps its pod there, but no longer counts it.
   const areAllExcused = excused > 0 && excused === nodes.length;
   if (object.kind === "DaemonSet" && areAllExcused && ready + excused >= wanted) return undefined;
   const found = reasonIn(evidence, nowMs);
   const [node] = nodes;
-  // The pod of a network plugin is the reason why its node is not ready, so its own error comes first.
+  // Prefer the pod's own error to that of its node, because a failing network plugin is what makes a node not ready.
   const hasOwnError = found?.state === "failed" && !/^(Node|Network)NotReady/.test(found.reason);
   if (node && !hasOwnError && downNodes(objects).has(node)) return { ...own, reason: `its node ${node} is not ready` };
   const problem = found && own.state === "failed" ? failed(found.reason) : (found ?? own);
@@ -117,7 +118,10 @@ function layerOf(object: SeenObject): PlatformFault["layer"] {
   return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
 }
 
-/** Both Applications read the same folder, so they report the same error if they cannot get it. */
+/**
+ * Returns whether the platform's Application only repeats an error of the Application for the user's files. Both read
+ * the same folder, so both fail if it is unreadable.
+ */
 function repeatsApps({ metadata }: SeenObject, reason: string, { objects }: SeenPlatform): boolean {
   if (metadata.name !== platformApplication || !reason.startsWith("ComparisonError")) return false;
   return objects.some((other) => readsOnlyApplications(other) && unreadyOf(other)?.reason === reason);
@@ -162,9 +166,9 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
     const reason = fromGit ? "it has not arrived from Git" : "it does not exist";
     return missing.map((each) => lack(labelOf(each), reason, { isOutage: main && isSame(main, each) }));
   }
-  // An engine that has not finished reports the reason itself.
+  // While Argo CD, Flux or Sveltos is still installing the chart, its own object reports why workloads are missing.
   if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
-  // Helm cannot upgrade an uninstalled release, so this needs another step than a deleted workload.
+  // Report an uninstalled release separately from a deleted workload. Its hint differs, because Helm cannot upgrade it.
   if (needsRecord(addon, present) && !seen.releases?.includes(name)) {
     return [lack(`Helm release ${name}`, "it is not deployed", { isOutage: true })];
   }
@@ -186,8 +190,9 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
 }
 
 /**
- * Sveltos neither reports nor restores a deleted workload. If other workloads of the chart have their usual names, the
- * values have not renamed the main one.
+ * Returns whether the main workload of an add-on was deleted. Values can rename workloads, so this normally needs all
+ * of them to be missing. Sveltos neither reports nor restores a deleted workload, so there it is enough that the main
+ * one is missing while another one has its usual name.
  */
 function lacksMain({ delivery, workloads = [] }: ExpectedAddon, running: readonly SeenObject[]): boolean {
   const [hasMain, ...others] = workloads.map(({ metadata }) =>
@@ -201,7 +206,10 @@ export function needsRecord({ chart, delivery }: ExpectedAddon, present: readonl
   return chart !== undefined && delivery === "direct" && !present.some(isWorkload);
 }
 
-/** Kubernetes can delete a finished Job, and Services are only read during an installation. */
+/**
+ * Returns whether it is a fault if an object is not found. Finished Jobs can be deleted, and Services are only listed
+ * during an installation.
+ */
 function isLasting(object: ObjectName): boolean {
   return isCustom(object) || (object.kind in builtInKinds && !["Job", "Service"].includes(object.kind));
 }

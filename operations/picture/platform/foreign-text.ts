@@ -11,7 +11,10 @@ export interface ForeignText {
   log: (lines: readonly string[]) => string[];
 }
 
-/** Secrets are removed after control characters, which can split them, and before a text is shortened. */
+/**
+ * Returns functions that remove control characters, then hide secrets, then shorten the text. In another order, a
+ * secret that is split by a control character or cut off would not be recognized.
+ */
 export function foreignText(secrets: readonly string[] = []): ForeignText {
   const redact = redactor(secrets);
   const clean = (text: string): string =>

@@ -61,7 +61,7 @@ function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform
   );
 }
 
-/** Workloads that an operator creates, and the hooks of a chart, only have the namespace in common with their add-on. */
+/** Finds the add-on of an operator's workload or of a Helm hook by its namespace, because nothing else links them. */
 function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatform): ExpectedAddon | undefined {
   const { namespace, annotations } = object.metadata;
   const isHook = isInstalling && annotations?.["helm.sh/hook"];

@@ -75,6 +75,7 @@ export function deployAgain({ fromGit }: ExpectedAddon): string {
 export function applyChartAgain({ name, delivery }: Pick<ExpectedAddon, "name" | "delivery">): string {
   if (delivery === "argocd") return "check that argocd runs, and that the add-on's Application is not paused";
   if (!hasArguments()) return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
-  // Only Pulumi deploys such a cluster, and it does not tell the program about a refresh.
+  // A cluster that a user's program defines with arguments is only deployed by plain Pulumi, which does not tell the
+  // program about `--refresh`. So a changed setting must force the upgrade.
   return `to apply the chart again, set \`addons.${name}.timeoutSeconds\` to a new value, such as 601, and run \`${orrery(`up ${hintedStack()}`)}\``;
 }

@@ -66,14 +66,18 @@ export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): 
   };
 }
 
-/** The result has foreign text, which only {@link judgePlatform} makes safe to print. @throws Error if a list fails */
+/**
+ * Reads the objects of a cluster. The result contains untrusted text, and must pass through {@link judgePlatform}
+ * before it is printed.
+ * @throws Error if a list fails
+ */
 export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
   const { addons, isInstalling } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
   const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);
   const [lists, custom, pods] = await Promise.all([
     Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind))),
-    // This list can fail because an add-on's conversion webhook is down, and only the workloads then show why.
+    // Continue if this list fails. An add-on's conversion webhook may be down, and the workloads then show why.
     observe(() => listCustom(kubectl, named)),
     expected.withControlPlane ? listControlPlane(kubectl) : [],
   ]);

@@ -1,4 +1,4 @@
-/** What should run in a cluster, what was seen there, and the result of comparing both. */
+/** Types for the expected add-ons of a cluster, its observed objects, and the result of comparing both. */
 import type { ObjectCondition, Selector } from "../../clients/objects.ts";
 import type { Progress } from "./sveltos-status.ts";
 
@@ -113,7 +113,7 @@ export interface SeenEvent {
   message?: string;
 }
 
-/** What was read about an object that is not ready. */
+/** Pods, events and logs of an object that is not ready. */
 export interface Evidence {
   /** The pod that most likely shows the cause. */
   pod?: SeenPod;
@@ -148,7 +148,7 @@ export interface Cause {
   /** In the words of the system, on one line. */
   reason: string;
   next: string;
-  /** `pending` can end by itself. */
+  /** `pending` may resolve without any action by the user. */
   state: "failed" | "pending" | "unknown";
   /** Add-ons that have this cause. Empty for nodes and applications. */
   addons: string[];
@@ -173,7 +173,7 @@ export interface AddonState {
 export interface PlatformHealth {
   state: "healthy" | "degraded" | "unknown";
   addons: AddonState[];
-  /** First causes, without their consequences. Empty only if the platform is healthy. */
+  /** Root causes, without their consequences. Empty only if the platform is healthy. */
   causes: Cause[];
   /** Problems of the user's applications, which do not affect the state. */
   applications: Cause[];

@@ -14,7 +14,7 @@ interface Cluster {
   backups?: DataBackups;
 }
 
-/** Barman also writes `backup.info` for a backup that fails, so its archive counts instead. */
+/** Files that prove a successful backup. Barman's `backup.info` does not, because a failed backup has one too. */
 const patterns = { volume: "/*/snapshots/*", database: "/*/base/*/data.tar*", openbao: "/*/*.snap" };
 
 export function withPing(
@@ -41,7 +41,7 @@ export function withPing(
   return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, pingJob(expected, bucket)] }));
 }
 
-/** Secrets have no schedule. */
+/** Returns the data backups whose age is checked. Backups of Secrets are omitted, because they have no schedule. */
 function ofData(cluster: string, backups: DataBackups | undefined): ExpectedBackup[] {
   if (!backups) return [];
   return backups.items.flatMap((item) =>

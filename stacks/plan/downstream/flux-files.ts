@@ -30,7 +30,10 @@ export function fluxClusterObjects(plan: DownstreamPlan): KubernetesObject[] {
   );
 }
 
-/** Returns the files of the Kustomizations. Deleting one, such as with Flux' repository, deletes no cluster. */
+/**
+ * Returns the files of the Kustomizations. If a Kustomization is deleted, for example because the repository is removed
+ * from Flux, the clusters remain.
+ */
 export function fluxReaderFiles(
   folders: RepositoryFolders,
   downstream: DownstreamObjects | undefined,
@@ -41,7 +44,8 @@ export function fluxReaderFiles(
     deletionPolicy: "Orphan",
   });
   if (downstream?.delivery !== "git" || !downstream.clusters.some(({ tenant }) => tenant)) return [[file, [reader]]];
-  // A TenantCluster blocks the folder with its own definition, so a second Kustomization creates that first.
+  // Flux cannot apply a folder that contains both a TenantCluster and the definition of that kind until the kind
+  // exists. So a second Kustomization creates the definition first.
   const definitions = downstream.interfaces
     .filter(({ kind }) => kind === "CompositeResourceDefinition")
     .map((object) => annotated(object, { "kustomize.toolkit.fluxcd.io/ssa": "IfNotPresent" }));

@@ -1,7 +1,8 @@
 /**
- * Orrery 1.2 and 1.3 asked the bootstrap provider for the form of the release, but sent patches of the older form. That
- * only works while the provider's library has no newer form. A correction replaces all machines, so a deployed site keeps
- * the request for the Talos versions that it has, and cannot get a newer provider until then.
+ * Talos has two forms of machine configuration: the newer one moves settings into separate documents. Orrery 1.2 and
+ * 1.3 requested the form of the cluster's Talos version from the bootstrap provider, but sent patches in the older
+ * form. That only works with a provider that cannot generate the newer form yet. Correcting the request replaces all
+ * machines, so a deployed site keeps it for its current Talos versions, and cannot upgrade the provider meanwhile.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: api/v1alpha3 (configurations and their
  * templates are immutable); cluster-api-control-plane-provider-talos, v0.5.13: controllers/controlplane.go (compares them).
  */
@@ -29,7 +30,11 @@ export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {
   return requests.flatMap(({ talos = "", installer }) => (hasDocuments(talos) && installerVersion(installer)) || []);
 }
 
-/** The state lacks the objects that Git delivers. Without the newer outputs, an earlier Orrery has rendered them. */
+/**
+ * Returns the Talos versions that may be deployed with a request for the newer form. Objects from Git are not in the
+ * state, so the output `keptForms` lists their versions. If Orrery 1.3 or earlier wrote the outputs, all deployed Talos
+ * versions count.
+ */
 export function deployedForms(deployed: Deployed | undefined): string[] {
   const objects = deliveredIn(deployed)();
   const { downstream, clusterApiProviders } = deployed?.outputs?.() ?? {};

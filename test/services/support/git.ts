@@ -17,7 +17,7 @@ export async function serveGit(servers: Servers, folder: string): Promise<string
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/clusters.git`;
 }
 
-/** Answers the requests of clients that read a repository. */
+/** Serves a repository to Git clients that only read it. */
 export function answerGit(servers: Servers, folder: string): RequestListener {
   return (request, response) => {
     const isListing = request.method === "GET";
