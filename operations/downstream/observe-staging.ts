@@ -1,5 +1,6 @@
 /** Reads the add-ons and the health checks of a staging cluster, together with its downstream clusters. */
 import type { HealthCheck } from "../../config/health-check.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { describeUnmet } from "../../machines/wait.ts";
@@ -46,7 +47,7 @@ export async function observeStaging(
       if (unmet.length > 0) return () => `a health check of cluster ${name} fails: ${line(unmet.join("; "))}`;
       await read(name, kubectl, own);
       let unfinished: UnfinishedDelivery | undefined;
-      for (const downstream of deployed.downstream?.keys() ?? []) {
+      for (const downstream of downstreamNames(deployed)) {
         const [place, addons] = [`${name}/${downstream}`, addonsOf(downstream)];
         if (addons.length === 0) continue;
         try {
@@ -70,6 +71,16 @@ export async function observeStaging(
   } catch (error) {
     return () => `cluster ${name} is not available: ${line(messageOf(error))}`;
   }
+}
+
+/**
+ * Returns the downstream clusters that a stack creates itself or through Git. The latter have no resources in the state.
+ * Clusters that are left to tenants are omitted, because they may not exist.
+ */
+function downstreamNames({ downstream, outputs }: Deployed): Set<string> {
+  const listed = (valueAt(outputs?.(), ["downstream", "clusters"]) ?? []) as string[];
+  const isOfTenant = (name: string): boolean => valueAt(outputs?.(), ["tenantClusters", name]) !== undefined;
+  return new Set([...(downstream?.keys() ?? []), ...listed.filter((name) => !isOfTenant(name))]);
 }
 
 /**
