@@ -1,5 +1,7 @@
 /** The objects in the output of Helm. */
+
 import { parse } from "yaml";
+import { isBuiltInGroup } from "../../facts/api-groups.ts";
 import type { ChartObject } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 
@@ -54,10 +56,7 @@ export function isDefinition({ kind }: KubernetesObject): boolean {
 }
 
 export function isBuiltIn({ apiVersion = "" }: KubernetesObject): boolean {
-  const group = groupOf(apiVersion);
-  return (
-    !group.includes(".") || /^(\w+|rbac\.authorization|flowcontrol\.apiserver)(?<!^autoscaling)\.k8s\.io$/.test(group)
-  );
+  return isBuiltInGroup(groupOf(apiVersion));
 }
 
 /** Omits the copy of the object that `kubectl apply` stores. `kubectl replace` would rewrite it, and Helm does not. */

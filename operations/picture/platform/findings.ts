@@ -41,9 +41,6 @@ export interface PlatformFault extends Omit<Cause, "addons"> {
   node?: string;
 }
 
-/** @deprecated Use `PlatformFault`. */
-export type Finding = PlatformFault;
-
 /** The words of Argo CD and Flux for a repository that lacks the branch or the folder of the cluster. */
 export const unpushed =
   /repository is empty|unable to resolve '|couldn't find remote ref|path (does not exist|not found)/;

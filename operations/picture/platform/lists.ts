@@ -2,6 +2,7 @@
  * Lists objects with little memory. With `--output json`, kubectl collects and converts a whole list, but with `--raw`
  * it only passes one page on.
  */
+import { isBuiltInGroup } from "../../../facts/api-groups.ts";
 import { groupOf } from "../../../facts/facts.ts";
 import { failedWith } from "../../clients/errors.ts";
 import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
@@ -21,9 +22,8 @@ export const builtInKinds: Readonly<Record<string, string>> = {
   Service: "v1",
 };
 
-/** Kubernetes' own groups have no dot, or one word before `k8s.io`, except for those of RBAC and flow control. */
 export function isCustom({ apiVersion }: ObjectName): boolean {
-  return !/^(\w*|(\w+|rbac\.authorization|flowcontrol\.apiserver)\.k8s\.io)$/.test(groupOf(apiVersion));
+  return !isBuiltInGroup(groupOf(apiVersion));
 }
 
 export async function readPage<T>(
