@@ -187,7 +187,7 @@ new Cluster("a", { id: 1, release: "stable", network: { mode: "vlan" } });
   });
 
   it("deploys a cluster after an installation from Git", () => {
-    const folder = install("clusters", copyToRepository(site("repository")));
+    const folder = install("from-git", copyToRepository(site("repository")));
     orrery(folder, "init");
     assert.deepEqual(results(folder, "start"), ["shared changed", "luna changed"]);
     assert.match(orrery(folder, "status --lab"), /lunawk03/);
