@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { mock } from "node:test";
 import { stringify } from "yaml";
 import type { Display } from "../../../fleet/progress/display.ts";
+import { Tracker } from "../../../fleet/progress/tracker.ts";
 import { renderStack } from "../../../fleet/render/render-stack.ts";
 import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import type { ClusterState } from "../../../lab/kubernetes/state.ts";
@@ -461,8 +463,13 @@ describe("downstream clusters in the lab", () => {
         for (const text of view().current) shown.add(text);
       };
     };
-    const timer = setInterval(() => look(), 20);
-    await site.succeed("destroy sol", { ...silent, phase }).finally(() => clearInterval(timer));
+    // The engine's events arrive in batches, so a timer can miss a short step.
+    const { take } = Tracker.prototype;
+    const spy = mock.method(Tracker.prototype, "take", function (event) {
+      take.call(this, event);
+      look();
+    });
+    await site.succeed("destroy sol", { ...silent, phase }).finally(() => spy.mock.restore());
     assert.ok(shown.has("cluster dev: deleting its machines"), [...shown].join(", "));
     const { parts } = site.world();
     assert.deepEqual([parts.harvester, parts.proxmox?.vms], [{}, {}]);
