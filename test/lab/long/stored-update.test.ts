@@ -16,7 +16,7 @@ import { storedSite } from "../support/stored-site.ts";
 const ofDownstream = (changes: (cluster: string) => string[]) => ["dev", "media"].flatMap(changes);
 const account = ["serviceaccount", "role", "rolebinding"];
 
-/** All changes of the first `up`, by their reason. The changelog must explain each reason. */
+/** All changes of the first `up`, by their reason. docs/update-orrery.md or the changelog must explain each reason. */
 const expected = Object.values({
   "new versions of charts": [
     "update sol-cert-manager: chart, version",
