@@ -13,6 +13,7 @@ import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
 import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
+import { checkLateStorage } from "./late-storage.ts";
 import { inStep } from "./steps.ts";
 import { placeOf } from "./tokens.ts";
 
@@ -27,6 +28,7 @@ export interface Host {
 
 interface Storage {
   storage: string;
+  type?: string;
   content: string;
   enabled?: 0 | 1;
   active?: 0 | 1;
@@ -90,7 +92,8 @@ async function checkPool(pool: string, get: Get): Promise<Diagnosis[]> {
 }
 
 /** @param online hosts of the stack file that answer */
-export async function checkStorages({ files }: Planned, get: Get, online: string[], added: PlannedVm[]) {
+export async function checkStorages(planned: Planned, get: Get, online: string[], added: PlannedVm[]) {
+  const { files } = planned;
   const { hosts, storages } = files.shared.proxmox;
   const ofHost = async (host: string): Promise<Diagnosis[]> => {
     const found = await get<Storage[]>(`/nodes/${host}/storage`);
@@ -100,7 +103,7 @@ export async function checkStorages({ files }: Planned, get: Get, online: string
       { name: imageStorageOf(files.shared.proxmox, host), content: "iso" },
       ...disks.map(({ storage }) => ({ name: storage, content: "images" })),
     ];
-    return uses.flatMap(({ name, content }): Diagnosis | [] => {
+    const findings = uses.flatMap(({ name, content }): Diagnosis | [] => {
       const storage = found.find((each) => each.storage === name);
       if (!storage) {
         const fix = correct("proxmox.storages in Pulumi.shared.yaml", name, names);
@@ -130,6 +133,7 @@ export async function checkStorages({ files }: Planned, get: Get, online: string
         "use smaller disks or another storage, unless this one allocates space on demand",
       );
     });
+    return [...findings, ...(await checkLateStorage(planned, get, host, found))];
   };
   return (await Promise.all(online.map(ofHost))).flat();
 }
