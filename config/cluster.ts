@@ -180,6 +180,12 @@ export const clusterSchema = z.strictObject({
       searchDomains: z.array(dnsName).optional(),
       /** Time servers of the nodes, or PTP devices such as `/dev/ptp0`. @default `ntpServers` of `orrery:shared` */
       ntpServers: z.array(timeServer).min(1).optional(),
+      /**
+       * Time for which a starting node [waits for a time server](power.md#start-without-a-time-server), in seconds. With 0,
+       * it waits without a limit. A change needs no reboot.
+       * @default 120; imported nodes and unchanged nodes from Orrery 1.3 or earlier keep what they have
+       */
+      bootTimeoutSeconds: z.number().int().min(0).max(3600).optional(),
       /** Runs ordinary pods on control planes. @default false, or true without workers */
       scheduleOnControlPlanes: z.boolean().optional(),
       /** Exposes the metrics of the controller manager and the scheduler on all interfaces. @default false */

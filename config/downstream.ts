@@ -156,6 +156,12 @@ const downstreamCluster = z.strictObject({
   unhealthyAfterSeconds: z.number().int().min(30).default(600),
   /** Time for a machine to become a node, in seconds. @default 1200 */
   startTimeoutSeconds: z.number().int().min(60).default(1200),
+  /**
+   * Time for which a starting machine [waits for a time server](power.md#start-without-a-time-server), in seconds. With 0,
+   * it waits without a limit. Set it to 120 when you create the cluster, because a change replaces the machines.
+   * @default 0, with a warning
+   */
+  bootTimeoutSeconds: z.number().int().min(0).max(3600).optional(),
   /** Change this number to replace all machines, one at a time. @default none */
   renewal: z.number().int().min(0).optional(),
   /**

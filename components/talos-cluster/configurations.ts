@@ -10,6 +10,7 @@ import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import { defaultTimeServer, namedTimeServers } from "../../config/default-time-servers.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
+import { bootTimeoutWarning } from "../../machines/config/boot-timeout.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
@@ -71,6 +72,11 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
     const generate = (patches: Patches) => withTalosctl(facts, node, patches, cluster, similar);
     const earlier = [() => generate(third()), () => generate(second()), ...ofProvider];
     return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
+  });
+  // Only the finished text shows whether a node keeps an earlier form.
+  pulumi.all(configurations.map(([, text]) => text)).apply((texts) => {
+    const warning = isMocked() ? undefined : bootTimeoutWarning(args, texts);
+    if (warning) void pulumi.log.warn(warning);
   });
   return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));
 }

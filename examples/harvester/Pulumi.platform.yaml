@@ -88,6 +88,7 @@ config:
       clusters:
         media:
           id: 1
+          bootTimeoutSeconds: 120
           infrastructure: harvester
           release: tenants
           workers: 2
@@ -95,6 +96,7 @@ config:
           labels: { harvester-csi: "true", monitoring: "true", fluxcd: "true" }
         dev:
           id: 2
+          bootTimeoutSeconds: 120
           infrastructure: harvester
           release: tenants
           workers: { min: 1, max: 3 }

@@ -81,12 +81,14 @@ config:
       clusters:
         media:
           id: 1
+          bootTimeoutSeconds: 120
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
           bucket: { namespaces: [plex] }
           backup: { volumes: [plex/plex] }
         dev:
           id: 2
+          bootTimeoutSeconds: 120
           release: plain
           workers: { min: 1, max: 3 }
           labels: { capsule: "true" }

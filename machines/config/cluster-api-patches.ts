@@ -9,6 +9,7 @@ import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { defaultPool, type MachineGroup, mostMachines, poolsOf } from "../../facts/machine-groups.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
+import { downstreamTimeoutPatches } from "./boot-timeout.ts";
 import { commonPatches } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
 import { nodeMetadataPatch } from "./kubelet.ts";
@@ -50,7 +51,7 @@ export function clusterApiPatches(
   ];
 }
 
-/** Returns patches that only some clusters have: for a renewal, for add-ons, and from the stack file. */
+/** Returns patches that only some clusters have: for a renewal, for the boot timeout, for add-ons, and from the stack file. */
 export function specificPatches(cluster: DownstreamCluster, group: MachineGroup): string[] {
   const { role, settings } = group;
   const { config, requirements } = cluster;
@@ -59,7 +60,12 @@ export function specificPatches(cluster: DownstreamCluster, group: MachineGroup)
   // A changed configuration makes Cluster API replace the machine.
   const renewed: Patch[] =
     renewal === undefined ? [] : [{ machine: { nodeAnnotations: { [renewalAnnotation]: `${renewal}` } } }];
-  const own = [...renewed, ...groupPatches(group), ...requiredPatches(requirements, { role })].map((patch) => ({
+  const own = [
+    ...renewed,
+    ...downstreamTimeoutPatches(config, group),
+    ...groupPatches(group),
+    ...requiredPatches(requirements, { role }),
+  ].map((patch) => ({
     content: patch as Plain,
   }));
   const merged = mergedDownstreamPatches([...own, ...placedPatches("patches", patches)], cluster, role);

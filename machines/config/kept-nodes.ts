@@ -1,6 +1,7 @@
 /** Patches for the nodes in `kept`. They get what the stack file sets, and none of Orrery's preferences. */
 import type { ClusterConfig } from "../../config/index.ts";
 import type { AddressPlan, NodePlan } from "../../facts/facts.ts";
+import { bootTimeoutPatch } from "./boot-timeout.ts";
 import { registriesPatch } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
@@ -22,6 +23,7 @@ export function keptNodePatches(context: PatchContext, node: NodePlan, installer
     (labels ?? annotations ?? node.settings.taints) && nodeMetadataPatch(node, labels ?? {}, annotations ?? {}),
     sysctls && { machine: { sysctls } },
     ...userVolumePatches(context, node),
+    bootTimeoutPatch(context, node),
     watchdogPatch(node),
   ].filter((patch) => patch !== undefined);
 }

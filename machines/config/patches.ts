@@ -6,6 +6,7 @@ import { factoryMirror } from "../../facts/factory-mirror.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
+import { bootTimeoutPatch } from "./boot-timeout.ts";
 import { commonPatches, registriesPatch } from "./common.ts";
 import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
@@ -21,7 +22,7 @@ import { withoutIdleDeletions, withoutRepeats } from "./repeated-settings.ts";
 import { advertisementsPatch, withoutAutomaticAddresses } from "./router-advertisements.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
-import { bootTimeoutPatch, timeServersOf } from "./time-servers.ts";
+import { timeServersOf } from "./time-servers.ts";
 import { tokenIssuerPatches } from "./token-issuer.ts";
 import type { Patch, PatchContext } from "./types.ts";
 

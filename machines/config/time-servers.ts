@@ -9,7 +9,7 @@ import { defaultTimeServer, namedTimeServers } from "../../config/default-time-s
 import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { withOlderKeys } from "./forms/fold.ts";
 import { isDeletion, type PlacedPatch, settingAt, stackPatches } from "./stack-patches.ts";
-import type { MachinePatch, PatchContext } from "./types.ts";
+import type { PatchContext } from "./types.ts";
 
 /**
  * Returns whether a node was created with Talos' default server in its configuration, as up to Orrery 1.0. It keeps that
@@ -25,24 +25,6 @@ export function timeServersOf({ config, shared, deployed }: PatchContext, node: 
   if (named) return named;
   const isNeeded = keepsTimeServer(deployed?.nodes.get(node.name)) || stackPatches(config, node).some(needsServer);
   return isNeeded ? [defaultTimeServer] : undefined;
-}
-
-/**
- * Limits the wait for a time server, so that a cluster starts without its uplink or its name servers. Talos keeps asking
- * afterwards. Many ARM boards have no real-time clock, and would start with a date on which no certificate is valid.
- * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/time/sync.go.
- */
-export function bootTimeoutPatch(
-  { config, facts, waitsForTime }: PatchContext,
-  node: NodePlan,
-): MachinePatch | undefined {
-  if (waitsForTime || (node.metal && facts.release.architecture === "arm64")) return undefined;
-  // Talos does not merge a zero, so the user's `0s` could not override the default.
-  const isChosen = withOlderKeys(stackPatches(config, node)).some(({ content }) => {
-    const timeout = settingAt(content, "machine.time.bootTimeout");
-    return (timeout !== undefined && !isDeletion(timeout)) || settingAt(content, "machine.time.disabled") === true;
-  });
-  return isChosen ? undefined : { machine: { time: { bootTimeout: "2m0s" } } };
 }
 
 /** Talos ignores `useNTS` in a document without servers, and rejects the deletion of a key that does not exist. */

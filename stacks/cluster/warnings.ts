@@ -6,6 +6,7 @@ import type { SharedFacts } from "../../facts/facts.ts";
 import type { Observed } from "../../facts/observed.ts";
 import { onlineNodes } from "../../facts/offline.ts";
 import { types } from "../../facts/resource-types.ts";
+import { downstreamTimeoutWarnings } from "../../machines/config/boot-timeout.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -75,6 +76,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ),
     ...(downstream ? unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)) : []),
     ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
+    ...downstreamTimeoutWarnings(config),
     ...(downstream?.warnings ?? []),
   ];
 }

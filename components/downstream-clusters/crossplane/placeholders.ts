@@ -73,6 +73,7 @@ export function withPlaceholders(
       ...placeholders.settings,
       labels: { [placeholders.label]: placeholders.label },
       renewal: undefined,
+      bootTimeoutSeconds: 0,
       patches: [{ [placeholders.patch]: placeholders.patch }],
     },
   };

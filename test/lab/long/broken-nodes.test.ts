@@ -7,6 +7,8 @@ import { TestSite } from "../support/site.ts";
 
 describe("`up` with a change that breaks nodes, or with broken nodes", () => {
   const site = new TestSite(["shared", "x"], "../test/lab/cases/wrong-gateway-reaches-all-nodes");
+  /** Stands for a name server that forwards to a pod, and so gives no answers while the cluster is off. */
+  const nameServer = "192.168.7.53";
   const set = (keys: object) => site.edit("x", (config) => Object.assign(config, keys));
   const change = (work: (talos: TalosPart) => void) =>
     site.changeWorld(({ parts }) => work(parts.talos ?? assert.fail()));
@@ -14,7 +16,7 @@ describe("`up` with a change that breaks nodes, or with broken nodes", () => {
   const plainUp = async () => (await runPulumi(site.folder, "x", "up")).failure ?? "";
 
   before(async () => {
-    set({ rollout: { healthTimeoutSeconds: 150 } });
+    set({ rollout: { healthTimeoutSeconds: 150 }, machine: { dnsServers: [nameServer] } });
     await site.deploy("x");
   });
   after(() => site.remove());
@@ -33,22 +35,32 @@ describe("`up` with a change that breaks nodes, or with broken nodes", () => {
     setGateway("192.168.7.1");
   });
 
-  it("is not needed after a power failure during which no time server answers", async () => {
-    change((talos) => Object.assign(talos, { deadServers: ["time.cloudflare.com"] }));
-    await withLab(site, ({ env }) => stopVms(env, ["xcp01", "xwk01"]));
-    await withLab(site, ({ env }) => startVms(env, ["xcp01", "xwk01"]));
-    await site.pass(600);
-    const summary = (await site.run("status x")).stacks.at(-1)?.summary;
-    assert.deepEqual(summary?.kind === "cluster" && summary.nodes.map(({ state }) => state), ["ready", "ready"]);
-  });
+  for (const [outage, server] of [
+    ["the name server inside the cluster is off", nameServer],
+    ["no time server answers", "time.cloudflare.com"],
+  ]) {
+    it(`is not needed after a power failure during which ${outage}`, async () => {
+      change((talos) => Object.assign(talos, { deadServers: [server] }));
+      await withLab(site, ({ env }) => stopVms(env, ["xcp01", "xwk01"]));
+      await withLab(site, ({ env }) => startVms(env, ["xcp01", "xwk01"]));
+      await site.pass(90);
+      assert.deepEqual(
+        machines().map(({ waitsForTime }) => waitsForTime),
+        [true, true],
+      );
+      await site.pass(600);
+      const summary = (await site.run("status x")).stacks.at(-1)?.summary;
+      assert.deepEqual(summary?.kind === "cluster" && summary.nodes.map(({ state }) => state), ["ready", "ready"]);
+    });
+  }
 
   it("gives `ntpServers` to a worker without time before the control plane", async () => {
-    set({ machine: { patches: [{ machine: { time: { bootTimeout: "1h" } } }] } });
+    set({ machine: { dnsServers: [nameServer], patches: [{ machine: { time: { bootTimeout: "1h" } } }] } });
     await site.succeed("up x --only");
     await byHand(site, "x", ({ shell }) =>
       shell(`talosctl --talosconfig ${site.folder}/.orrery/lab/x/talosconfig -n 192.168.7.21 -e 192.168.7.21 reboot`),
     );
-    set({ machine: { ntpServers: ["192.168.7.1"] } });
+    set({ machine: { dnsServers: [nameServer], ntpServers: ["192.168.7.1"] } });
     const mark = site.mark();
     assert.equal(await plainUp(), "");
     assert.equal(site.recordsSince(mark, "node.configure")[0]?.subject, "xwk01");
@@ -79,7 +91,10 @@ describe("`up` with a change that breaks nodes, or with broken nodes", () => {
     const warnings = (await site.succeed("up x --only")).x?.warnings.join("\n") ?? "";
     assert.match(warnings, /xwk01 is not ready: Talos does not answer at 192.168.7.21 .*`offline: true`/);
     assert.doesNotMatch(warnings, /after 150 seconds/);
-    set({ overrides: { xwk01: { offline: true } }, machine: { ntpServers: ["192.168.7.2"] } });
+    set({
+      overrides: { xwk01: { offline: true } },
+      machine: { dnsServers: [nameServer], ntpServers: ["192.168.7.2"] },
+    });
     assert.equal(await plainUp(), "");
   });
 });

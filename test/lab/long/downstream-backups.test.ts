@@ -60,7 +60,7 @@ describe("backups of a downstream cluster that Git manages", function () {
           "cloudnative-pg": true,
           powerdns: true,
         },
-        clusters: { media: { id: 1, workers: 1, backup: { volumes: ["default/files"] } } },
+        clusters: { media: { id: 1, workers: 1, bootTimeoutSeconds: 120, backup: { volumes: ["default/files"] } } },
       };
     });
     const git = new TestRepository(join(site.folder, ".orrery/lab/repositories"));

@@ -61,6 +61,7 @@ describe("downstream clusters in the lab", () => {
         clusters: {
           media: {
             id: 1,
+            bootTimeoutSeconds: 120,
             workers: { min: 1, max: 3 },
             unhealthyAfterSeconds: 60,
             labels: { "cert-manager": "true", capsule: "true" },

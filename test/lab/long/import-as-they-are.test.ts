@@ -74,6 +74,7 @@ describe("import of four control planes and a worker with older versions", funct
     );
     writeFileSync(join(site.folder, "Pulumi.home.yaml"), text);
     remove(site, "192.168.1.53");
+    site.edit("home", (config) => Object.assign(config.machine as object, { bootTimeoutSeconds: 120 }));
     await site.succeed("up home --only");
     const { home } = await site.succeed("preview home --only --refresh");
     assert.deepEqual([changesOf(home), home.warnings], [[], []]);

@@ -72,6 +72,25 @@ for (const { commit, deleted, edit, hasOutage } of releases) {
       assert.deepEqual(namesOf(stacks, "create", "update", "replace", "delete"), []);
     });
 
+    if (commit === "0349232c") {
+      it("get the boot timeout that a warning proposes, without a reboot", async () => {
+        const proposal = /set machine.bootTimeoutSeconds to 120/;
+        assert.match(String((await site.succeed("preview sol --only")).sol?.warnings), proposal);
+        site.edit("sol", (config) => {
+          config.machine = { ...(config.machine as object), bootTimeoutSeconds: 120 };
+        });
+        const warnings = String((await site.succeed("up sol --only")).sol?.warnings);
+        assert.doesNotMatch(warnings, proposal);
+        assert.match(warnings, /set downstream.clusters.media.bootTimeoutSeconds to 120/);
+        const machines = Object.values(site.world().parts.talos?.machines ?? {});
+        assert.deepEqual(
+          machines.flatMap(({ persisted }) => (persisted?.uplink?.bootTimeout ? persisted.clusterName : [])),
+          Array(6).fill("sol"),
+        );
+        assert.deepEqual(interrupted(), []);
+      });
+    }
+
     if (commit !== "009051c7") return;
     it("get no downstream control planes with the old names", async () => {
       site.edit("sol", ({ downstream }) =>

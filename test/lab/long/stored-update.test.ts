@@ -61,9 +61,9 @@ const expected = Object.values({
 
 const keptForm = /Talos v1.14.1 only start with cluster-api-bootstrap-talos up to 0.6.12/;
 
-/** The stored site has no receiver for its alerts, an older Cluster API, and asks for the wrong form of Talos. */
+/** The stored site has no receiver for its alerts, no boot timeout, an older Cluster API, and asks for the wrong form of Talos. */
 function unexpected(warnings: string[] = []): string[] {
-  const known = [/alerts have no receiver/, /^provider cluster-api: the upgrade/, keptForm];
+  const known = [/alerts have no receiver/, /^provider cluster-api: the upgrade/, keptForm, /bootTimeoutSeconds/];
   return warnings.filter((text) => !known.some((pattern) => pattern.test(text)));
 }
 

@@ -1,0 +1,73 @@
+/**
+ * Limits the wait for a time server, so that a cluster starts without its uplink or its name servers. Talos' timer does
+ * not depend on the requests, so it also ends if the server's name cannot be resolved. Talos keeps asking afterwards.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/time/sync.go.
+ */
+
+import type { ClusterConfig, DownstreamClusterConfig } from "../../config/index.ts";
+import type { NodePlan } from "../../facts/facts.ts";
+import { inUse, type MachineGroup, poolsOf } from "../../facts/machine-groups.ts";
+import { withOlderKeys } from "./forms/fold.ts";
+import { isDeletion, type PlacedPatch, placedPatches, settingAt, stackPatches } from "./stack-patches.ts";
+import type { MachinePatch, PatchContext } from "./types.ts";
+
+const defaultSeconds = 120;
+const risk = "cannot start after a power failure until a time server answers";
+
+type OwnCluster = Pick<PatchContext, "config" | "facts" | "waitsForTime">;
+
+export function bootTimeoutPatch(context: OwnCluster, node: NodePlan): MachinePatch | undefined {
+  const seconds =
+    context.config.machine.bootTimeoutSeconds ?? (context.waitsForTime || node.isKept ? 0 : defaultSeconds);
+  return seconds > 0 && followsSetting(context, node) ? timeoutPatch(seconds) : undefined;
+}
+
+/** @param configurations that the nodes get, in the order of the nodes */
+export function bootTimeoutWarning(context: OwnCluster, configurations: readonly string[]): string | undefined {
+  if (context.config.machine.bootTimeoutSeconds !== undefined) return undefined;
+  const names = context.facts.nodes
+    .filter((node, index) => !/^ *bootTimeout:/m.test(configurations[index] ?? "") && followsSetting(context, node))
+    .map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  const subject = names.length === configurations.length ? "the nodes" : names.join(", ");
+  return `${subject} ${risk}; set machine.bootTimeoutSeconds to ${defaultSeconds}, which needs no reboot, or to 0 to keep waiting`;
+}
+
+/**
+ * Has no default, because a new patch replaces machines. One for new clusters only is not safe: `render`, and an import
+ * after the loss of the state, cannot always determine what the machines have.
+ */
+export function downstreamTimeoutPatches(config: DownstreamClusterConfig, group: MachineGroup): MachinePatch[] {
+  const seconds = config.bootTimeoutSeconds;
+  return seconds && !isPatched(groupPatches(config, group)) ? [timeoutPatch(seconds)] : [];
+}
+
+export function downstreamTimeoutWarnings({ downstream }: ClusterConfig): string[] {
+  return Object.entries(downstream?.clusters ?? {}).flatMap(([name, config]) => {
+    // A tenant chooses the patches.
+    if (config.bootTimeoutSeconds !== undefined || config.createdBy === "tenant") return [];
+    if (inUse(poolsOf(config)).every((group) => isPatched(groupPatches(config, group)))) return [];
+    return `the machines of ${name} ${risk}; set downstream.clusters.${name}.bootTimeoutSeconds to ${defaultSeconds}, which replaces existing machines, or to 0 to keep waiting`;
+  });
+}
+
+function groupPatches(config: DownstreamClusterConfig, { settings }: MachineGroup): PlacedPatch[] {
+  return placedPatches("patches", [...config.patches, ...(settings.patches ?? [])]);
+}
+
+/** Many ARM boards have no real-time clock, and would start with a date on which no certificate is valid. */
+function followsSetting({ config, facts }: OwnCluster, node: NodePlan): boolean {
+  return !(node.metal && facts.release.architecture === "arm64") && !isPatched(stackPatches(config, node));
+}
+
+/** Talos does not merge a zero, so the user's `0s` could not override a patch of Orrery. */
+function isPatched(patches: readonly PlacedPatch[]): boolean {
+  return withOlderKeys(patches).some(({ content }) => {
+    const timeout = settingAt(content, "machine.time.bootTimeout");
+    return (timeout !== undefined && !isDeletion(timeout)) || settingAt(content, "machine.time.disabled") === true;
+  });
+}
+
+function timeoutPatch(seconds: number): MachinePatch {
+  return { machine: { time: { bootTimeout: `${Math.floor(seconds / 60)}m${seconds % 60}s` } } };
+}

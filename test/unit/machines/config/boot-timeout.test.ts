@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { bootTimeoutWarning, downstreamTimeoutWarnings } from "../../../../machines/config/boot-timeout.ts";
+import { earlierForms } from "../../../../machines/config/earlier-forms.compat.ts";
+import { clusterPatches } from "../../../../machines/config/patches.ts";
+import { testCluster } from "../../../support/site.ts";
+import { exampleCluster } from "../../components/downstream-clusters/example.ts";
+import { plan as planTenants } from "../../stacks/plan/downstream/tenant-plan.ts";
+import { generated, planned } from "./planned.ts";
+
+const timeoutsIn = (value: unknown): string[] => JSON.stringify(value).match(/(?<=bootTimeout: )\w+/g) ?? [];
+const patches = [{ machine: { time: { bootTimeout: "0s" } } }];
+
+describe("`machine.bootTimeoutSeconds`", () => {
+  function outcome(machine: object, { isKept = false, ...form }: { isKept?: boolean; waitsForTime?: boolean }) {
+    const plan = planned({ machine }).plan ?? assert.fail();
+    const patchesOf = clusterPatches({ ...plan, requirements: [], ...form });
+    const texts = plan.facts.nodes.map((node) => patchesOf(isKept ? { ...node, isKept } : node, "i:v1").join(""));
+    return [timeoutsIn(texts), bootTimeoutWarning(plan, texts)];
+  }
+
+  it("gives the limit to installed and imported nodes, which have a warning until then", () => {
+    for (const node of [...earlierForms, { isKept: true }]) {
+      assert.deepEqual(outcome({}, node), [
+        [],
+        "the nodes cannot start after a power failure until a time server answers; set machine.bootTimeoutSeconds to 120, which needs no reboot, or to 0 to keep waiting",
+      ]);
+      assert.deepEqual(outcome({ bootTimeoutSeconds: 120 }, node), [["2m0s"], undefined]);
+    }
+  });
+
+  it("is not needed for new nodes, removes the limit with 0, and yields to a patch", () => {
+    assert.deepEqual(outcome({}, {}), [["2m0s"], undefined]);
+    assert.deepEqual(outcome({ bootTimeoutSeconds: 0 }, {}), [[], undefined]);
+    assert.deepEqual(outcome({ bootTimeoutSeconds: 120, patches }, {}), [["0s"], undefined]);
+  });
+
+  it("is a duration for Talos", () => {
+    assert.equal(generated({ release: "next", machine: { bootTimeoutSeconds: 45 } }).machine.time.bootTimeout, "45s");
+  });
+});
+
+describe("`bootTimeoutSeconds` of a downstream cluster", () => {
+  const timeoutsOf = (changes = {}) => timeoutsIn(planDownstreamCluster(exampleCluster("media", changes)));
+
+  it("has no default, which would replace deployed machines", () => {
+    assert.deepEqual(timeoutsOf(), []);
+  });
+
+  it("applies to control planes and workers, unless they have a patch", () => {
+    assert.deepEqual(timeoutsOf({ bootTimeoutSeconds: 90 }), ["1m30s", "1m30s"]);
+    assert.deepEqual(timeoutsOf({ bootTimeoutSeconds: 0 }), []);
+    assert.deepEqual(timeoutsOf({ controlPlanes: { count: 1, patches }, bootTimeoutSeconds: 120 }).sort(), [
+      "0s",
+      "2m0s",
+    ]);
+  });
+
+  it("changes its TenantCluster, but not the composition of all tenants", () => {
+    const plan = (media: object) =>
+      planTenants({ writeAs: "tenant-cluster", clusters: { media: { id: 1, ...media } } });
+    const limited = plan({ bootTimeoutSeconds: 120 });
+    assert.deepEqual(timeoutsIn(limited.clusters[0]?.tenant), ["2m0s", "2m0s"]);
+    assert.deepEqual(limited.interfaces, plan({}).interfaces);
+  });
+
+  it("is proposed for the clusters that have no decision", () => {
+    const clusters = {
+      media: { id: 1 },
+      waiting: { id: 2, bootTimeoutSeconds: 0 },
+      patched: { id: 3, patches },
+      lab: { id: 4, createdBy: "tenant" },
+    };
+    assert.deepEqual(downstreamTimeoutWarnings(testCluster({ downstream: { clusters } })), [
+      "the machines of media cannot start after a power failure until a time server answers; set downstream.clusters.media.bootTimeoutSeconds to 120, which replaces existing machines, or to 0 to keep waiting",
+    ]);
+  });
+});
