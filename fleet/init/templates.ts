@@ -2,8 +2,11 @@ import { stringify } from "yaml";
 import type { Answers } from "./answers.ts";
 import type { Layout } from "./layout.ts";
 
-/** Versions of the release in a new site. They are those of the example in the repository. */
-export const firstRelease = { talos: "v1.14.1", kubernetes: "1.35.12", cilium: "1.20.5", gatewayApi: "1.6.1" };
+/**
+ * Versions of the release in a new site: the Talos of the pinned `talosctl`, and the newest Kubernetes that both Talos and
+ * Cilium support.
+ */
+export const firstRelease = { talos: "v1.14.1", kubernetes: "1.36.8", cilium: "1.20.5", gatewayApi: "1.6.1" };
 
 /** Makes editors complete and check a stack file. */
 const schemaLine = "# yaml-language-server: $schema=node_modules/orrery/config/stack.schema.json";

@@ -19,9 +19,8 @@ import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../
 import { projectName, stackFilesFor } from "../../../../../../fleet/init/new-site.ts";
 import { missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
 import { renovateFiles } from "../../../../../../fleet/init/renovate.ts";
-import { firstRelease } from "../../../../../../fleet/init/templates.ts";
 import { localPackageProblem } from "../../../../../../fleet/project/local-package.ts";
-import { exampleFolder, projectFolder } from "../../../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../../../tools/setup/places.js";
 
 /** With an endpoint, `init` would contact the developer's own hosts. */
 const offline = { ...process.env, PROXMOX_VE_ENDPOINT: "" };
@@ -34,11 +33,6 @@ describe("fleet/init", function () {
     folder = mkdtempSync(join(tmpdir(), "orrery-init-test-"));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
-
-  it("uses the versions of the example", () => {
-    const { talos, kubernetes, cilium, gatewayApi } = readStackFiles(exampleFolder).shared.releases.stable;
-    assert.deepEqual(firstRelease, { talos, kubernetes, cilium, gatewayApi });
-  });
 
   it("asks again after a wrong answer, and not for given or unnecessary values", async () => {
     const typed = ["", "ceph", "cehp", "ceph", "", "home", "7", "", ""];

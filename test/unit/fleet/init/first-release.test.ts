@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../config/compatibility.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { completeAnswers } from "../../../../fleet/init/answers.ts";
+import { plannedSite, stackFilesFor } from "../../../../fleet/init/new-site.ts";
+import { firstRelease } from "../../../../fleet/init/templates.ts";
+import { limitWarnings } from "../../../../stacks/charts/chart-warnings.ts";
+import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { exampleFolder } from "../../../../tools/setup/places.js";
+
+describe("the release of a new site", function () {
+  this.timeout(60_000);
+
+  it("has the versions of the example, with the newest Kubernetes that they support", () => {
+    const { talos, cilium, gatewayApi } = readStackFiles(exampleFolder).shared.releases.stable;
+    const kubernetes = knownPatches("kubernetes").findLast(
+      (version) => kubernetesRange(talos)?.holds(version) && isCiliumTestedWith(cilium, version),
+    );
+    assert.deepEqual(firstRelease, { talos, kubernetes, cilium, gatewayApi });
+  });
+
+  it("is supported by the add-ons that init enables", async () => {
+    const { luna } = plannedSite(stackFilesFor(await completeAnswers({})), "luna").plans;
+    assert.ok(luna);
+    assert.deepEqual(limitWarnings(plannedCharts(luna)), []);
+  });
+});
