@@ -20,6 +20,7 @@ import { type Counts, chartText, objectsText, unavailableText, verdict } from ".
 import {
   clusterWithServices,
   named,
+  newerRelease,
   olderReleases,
   otherClusters,
   plannedClusters,
@@ -75,8 +76,9 @@ async function main(): Promise<number> {
   if (folder !== undefined && !existsSync(folder)) throw new Error(`folder ${folder} does not exist`);
   const plans = plannedClusters(root);
   const cases = casesOf(plans, entriesOf(positionals), otherClusters(root));
+  const versioned = entriesOf(positionals).filter(({ chart }) => typeof chart?.version === "function");
+  cases.push(...casesOf([], versioned, [newerRelease()]));
   if (values.published) {
-    const versioned = entriesOf(positionals).filter(({ chart }) => typeof chart?.version === "function");
     cases.push(...casesOf([], versioned, olderReleases()));
   } else {
     cases.push(...monitoredCases(plans, entriesOf(positionals)));

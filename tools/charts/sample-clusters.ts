@@ -44,6 +44,16 @@ export function olderReleases(): NamedCluster[] {
   );
 }
 
+/** Returns a cluster with the Kubernetes of a new site, which selects newer charts than the examples do. */
+export function newerRelease(): NamedCluster {
+  const home = homeCluster();
+  const release = { ...home.facts.release, kubernetes: "1.36.0" };
+  return {
+    cluster: { ...home, facts: { ...home.facts, release } },
+    title: `home with Kubernetes ${release.kubernetes}`,
+  };
+}
+
 export function platformExample(): ClusterPlan {
   return planCluster("sol", readStackFiles(join(examples, "platform")));
 }

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { compareVersions } from "../../../config/compatibility.ts";
 import { problemIf } from "../../../config/problems.ts";
 import { dnsName } from "../../../config/values.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
@@ -81,8 +82,8 @@ export default defineAddon({
   description: "continuous delivery from a Git repository with Argo CD",
   tested: "process",
   sources: [
-    "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2) and argo-cd-10.1.1 (3.4): charts/argo-cd/values.yaml",
-    "https://argo-cd.readthedocs.io/en/release-3.4/operator-manual/tested-kubernetes-versions/",
+    "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2), argo-cd-10.1.1 (3.4) and argo-cd-10.4.0 (3.5): charts/argo-cd/values.yaml",
+    "https://github.com/argoproj/argo-cd, v3.4.7 and v3.5.1: docs/operator-manual/tested-kubernetes-versions.md",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: install/kubernetes/argo-cd/: principal and agents use Redis",
     "https://argo-cd.readthedocs.io/en/stable/operator-manual/declarative-setup/: Application, repository Secret",
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/operator-manual/health.md (health of Application), user-management/index.md (oidc.config), rbac.md, applicationset/Generators-Git.md",
@@ -90,10 +91,21 @@ export default defineAddon({
   chart: {
     repository: "https://argoproj.github.io/argo-helm",
     name: "argo-cd",
-    version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.1.1" }),
+    version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.1.1", "1.36": "10.4.0" }),
   },
-  // These charts have Argo CD 3.2, and 3.3 or 3.4.
-  kubernetes: { "9.1 - 9.3": { from: "1.31", to: "1.34" }, "9.4 - 10.1": { from: "1.32", to: "1.35" } },
+  kubernetes: {
+    // Argo CD 3.2
+    "9.1 - 9.3": { from: "1.31", to: "1.34" },
+    // Argo CD 3.3 or 3.4
+    "9.4 - 10.1": { from: "1.32", to: "1.35" },
+    // Argo CD 3.5
+    "10.3 - 10.11": { from: "1.33", to: "1.36" },
+  },
+  // Source: argoproj/argo-cd, v3.5.1: docs/operator-manual/upgrading/3.4-3.5.md, and issue 29068.
+  stepWarning: (from, to) =>
+    compareVersions(from, "10.3") < 0 && compareVersions(to, "10.3") >= 0
+      ? `from 3.5 on, Argo CD renders charts with Helm 4, which treats null values differently and needs insecureOCIForceHttp for registries without TLS; to postpone the upgrade, set charts.argocd to ${from} in the release`
+      : undefined,
   namespace: { name: namespace, podSecurity: "restricted" },
   namespaceReason: "Orrery creates its objects there",
   settings,

@@ -3,7 +3,7 @@
  * this order: definitions, control plane, CNI plugin and ztunnel, the proxy of each node.
  */
 
-const istioVersion = "1.29.6";
+const istioVersion = "1.29.10";
 
 /**
  * Values of the webhook that validates Istio's resources, in the two charts that contain it. By default it accepts
@@ -19,7 +19,7 @@ export const istioImages = { hub: "docker.io/istio" } as const;
 export function istioEntry({ name, folder }: { name: string; folder: string }, ...sources: string[]) {
   return {
     sources: [
-      `https://github.com/istio/istio, ${istioVersion}: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
+      `https://github.com/istio/istio, release-1.29: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
       "https://istio.io/latest/news/releases/: the announcement of each minor version has its Kubernetes versions",
       "https://istio.io/latest/docs/ambient/install/helm/: order of the charts",
       "https://github.com/istio/istio/issues/61467: where charts and images are published",

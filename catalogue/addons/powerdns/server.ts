@@ -20,7 +20,7 @@ const { name, database, apiSecret, dnsPort, apiPort } = powerdnsNames;
 const podLabels = { ...powerdnsNames.podLabels };
 const server = "docker.io/powerdns/pdns-auth-50:5.0.7";
 /** Provides `psql`, which creates the schema. */
-const databaseTools = "docker.io/library/postgres:17.6-alpine3.22";
+const databaseTools = "docker.io/library/postgres:17.11-alpine3.24";
 
 interface PowerdnsServer {
   replicas: number;

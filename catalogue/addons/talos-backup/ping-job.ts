@@ -18,7 +18,7 @@ export interface ExpectedBackup {
 }
 
 const name = "backup-ping";
-const image = "docker.io/curlimages/curl:8.16.0";
+const image = "docker.io/curlimages/curl:8.21.0";
 
 export const pingSecret: ExpectedSecret = {
   configKey: "backupPingUrl",

@@ -239,16 +239,11 @@ describe("downstream clusters in the lab", () => {
     change(({ clusters }) => Object.assign(clusters.media ?? {}, { release: "next" }));
     const { sol: planned } = await site.succeed("preview sol --only");
     const replaced = "the cluster media replaces machines, one at a time:";
-    const isLimit = (text: string): boolean => text.startsWith("add-on media/capsule: version 0.14.0 supports");
-    assert.equal(planned?.warnings.filter(isLimit).length, 1);
-    assert.deepEqual(
-      planned?.warnings.filter((text) => !isLimit(text)),
-      [
-        "add-on ingress-nginx: the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
-        `${replaced} ${before[0]} (Kubernetes v1.35.12 -> v1.36.8)`,
-        `${replaced} ${before.slice(1).join(", ")} (Kubernetes v1.35.12 -> v1.36.8)`,
-      ],
-    );
+    assert.deepEqual(planned?.warnings, [
+      "add-on ingress-nginx: the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
+      `${replaced} ${before[0]} (Kubernetes v1.35.12 -> v1.36.8)`,
+      `${replaced} ${before.slice(1).join(", ")} (Kubernetes v1.35.12 -> v1.36.8)`,
+    ]);
     change(({ clusters }) => {
       Object.assign(clusters.media ?? {}, { writeAs: "tenant-cluster" });
       // The label for capsule also selects capsule-proxy, which dev must not get.

@@ -25,6 +25,7 @@ const expected = Object.values({
     "update sol-clusterprofile-downstream-cert-manager: spec",
   ],
   "Sveltos gets a new version, and a token that does not expire": ["update sol-sveltos: chart, values, version"],
+  "PowerDNS gets a newer psql": ["update sol-powerdns-deployment-powerdns: spec"],
   "databases use the Barman Cloud plugin": [
     "create sol-cloudnative-pg-barman",
     "update sol-backups-schedule: environment",

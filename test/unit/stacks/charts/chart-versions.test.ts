@@ -14,6 +14,7 @@ import { describe as describeProblem } from "../../../../config/problems.ts";
 import { validPart } from "../../../../config/valid-part.ts";
 import type { Deployed, KubernetesObject } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
+import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { requireHarmless } from "../../../../fleet/render/guards.ts";
 import { renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
@@ -244,7 +245,7 @@ describe("limits of charts", () => {
     assert.deepEqual(warningsOf(cluster), []);
     assert.deepEqual(warningsOf(cluster, { kubernetes: "1.36.8", cilium: "1.19.11" }).sort(), [
       "add-on cilium: version 1.19.11 supports Kubernetes 1.32 to 1.35, not 1.36.8; for that, use version 1.20",
-      "add-on istio-base: version 1.29.6 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 1.30 - 1.31 or 1.32",
+      "add-on istio-base: version 1.29.10 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 1.30 - 1.31 or 1.32",
       "add-on rook-ceph: version v1.19.10 supports Kubernetes 1.30 to 1.35, not 1.36.8; for that, use version 1.20",
     ]);
     assert.deepEqual(warningsOf({}, { kubernetes: "1.37.4", cilium: "1.99.0" }), []);
@@ -254,14 +255,14 @@ describe("limits of charts", () => {
     const media = {
       id: 1,
       release: "next",
-      addons: { "cert-manager": true, capsule: true, "rook-ceph": at("1.20.6") },
+      addons: { "cert-manager": true, capsule: at("0.13.1"), "rook-ceph": at("1.20.6") },
     };
     const releases = { stable, next: { ...stable, kubernetes: "1.36.8" } };
     const site = { ...siteOf(platformConfig({ clusters: { media } })), shared: testShared({ releases }) };
     const plan = planCluster("sol", site, { target: "repository" });
     assert.deepEqual(
       limitWarnings(plannedCharts(plan)).filter((text) => text.includes("supports")),
-      ["add-on media/capsule: version 0.14.0 supports Kubernetes 1.33 to 1.35, not 1.36.8"],
+      ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14"],
     );
     assert.match(
       (await chartStepRefusal("sol", plan, deployedIn({}))) ?? "",
@@ -286,7 +287,35 @@ describe("limits of charts", () => {
     assert.deepEqual(comingFrom("v1.8.3"), []);
   });
 
-  it("include the default version of each add-on, with the release of a new site", () => {
+  it("warn about Helm 4 when Kubernetes 1.36 selects Argo CD 3.5, unless the release postpones it", () => {
+    const argocd = { settings: { repository: { url: "https://git.example.net/clusters.git" } } };
+    const comingFrom = (from: string, release: object): string[] =>
+      stepWarnings(plannedCharts(planOf({ addons: { argocd } }, release)), ({ addon }) =>
+        addon === "argocd" ? from : undefined,
+      );
+    assert.match(comingFrom("10.1.1", { kubernetes: "1.36.8" }).join(), /Helm 4.* set charts.argocd to 10.1.1 in/);
+    assert.deepEqual(comingFrom("10.1.1", { kubernetes: "1.36.8", charts: { argocd: "10.1.1" } }), []);
+    assert.deepEqual(comingFrom("10.3.3", { kubernetes: "1.36.8" }), []);
+    assert.deepEqual(comingFrom("9.3.7", {}), []);
+  });
+
+  it("exclude the Kubernetes of a new site only for the add-ons that docs/reference.md names", () => {
+    const { facts } = planOf({}, firstRelease);
+    const behind = catalogue().filter(
+      (addon) => minorsOutside(firstRelease.kubernetes, kubernetesOf(addon, defaultVersion(addon, facts))) > 0,
+    );
+    assert.deepEqual(behind.map(({ name }) => name).sort(), [
+      "flux",
+      "ingress-nginx",
+      "istio-base",
+      "istio-cni",
+      "istio-ztunnel",
+      "istiod",
+      "rook-ceph",
+    ]);
+  });
+
+  it("include the default version of each add-on, with the release of the examples", () => {
     const { facts } = planOf({});
     for (const addon of catalogue().filter(({ kubernetes }) => kubernetes)) {
       const range = kubernetesOf(addon, defaultVersion(addon, facts));

@@ -2,7 +2,7 @@ sol:
   chart:
     repository: https://blob.istio.io/istio-release/charts
     name: istiod
-    version: 1.29.6
+    version: 1.29.10
   namespace:
     name: istio-system
     podSecurity: privileged

@@ -141,7 +141,7 @@ sol:
                     drop:
                       - ALL
                 name: tables
-                image: docker.io/library/postgres:17.6-alpine3.22
+                image: docker.io/library/postgres:17.11-alpine3.24
                 command:
                   - sh
                   - -c
