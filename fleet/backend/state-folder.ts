@@ -64,6 +64,13 @@ export class StateFolder {
     });
   }
 
+  /** Returns whether the project's folder can be read, and has no file of the stack. */
+  lacks(stack: string): boolean | undefined {
+    // The CLI also accepts names with an organization, and some file systems ignore the case.
+    if (!/^[a-z0-9-]+$/.test(stack)) return undefined;
+    return attempt(() => !readdirSync(this.stacks).some((name) => name.toLowerCase().startsWith(`${stack}.`)));
+  }
+
   /** Returns the same as `pulumi stack tag ls`. */
   tags(stack: string): Record<string, string> | undefined {
     return attempt(() => {

@@ -121,7 +121,9 @@ export class Engine {
 
   async readState(stack: string): Promise<ExportedState | undefined> {
     try {
-      return (await this.stateFolder())?.state(stack) ?? JSON.parse(await this.run(stack, ["stack", "export"]));
+      const folder = await this.stateFolder();
+      if (folder?.lacks(stack)) return undefined;
+      return folder?.state(stack) ?? JSON.parse(await this.run(stack, ["stack", "export"]));
     } catch (error) {
       if (error instanceof Error && /no stack named .* found/.test(error.message)) return undefined;
       throw error;

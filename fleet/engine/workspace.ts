@@ -1,8 +1,12 @@
 /** The workspace and the stacks of the Automation API. They start the CLI less often than the SDK's own. */
 
 import type { automation } from "@pulumi/pulumi";
+import { types } from "../../facts/resource-types.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { noUpdateCheck, runCli } from "../backend/cli.ts";
+import { StateFolder } from "../backend/state-folder.ts";
+import { resourcesOf } from "../state/format.ts";
+import { hasSecret } from "../state/secrets.ts";
 
 type Options = Required<Pick<automation.LocalWorkspaceOptions, "program" | "workDir" | "envVars">> &
   Pick<automation.LocalWorkspaceOptions, "secretsProvider">;
@@ -71,6 +75,9 @@ export async function readOutputs(
   folder: string,
   env: Record<string, string>,
 ): Promise<Record<string, unknown>> {
+  const state = StateFolder.find(folder, { ...process.env, ...env })?.state(stack);
+  const stored = state && resourcesOf(state).find(({ type }) => type === types.stack)?.outputs;
+  if (stored && !hasSecret(stored)) return stored;
   return JSON.parse(
     (await runCli(["stack", "output", "--json", "--show-secrets", "--stack", stack], folder, env)) || "{}",
   );

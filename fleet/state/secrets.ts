@@ -27,9 +27,14 @@ export function revealed<T>(value: unknown): T {
   );
 }
 
+/** Returns whether a value is a secret or contains one. */
+export function hasSecret(value: unknown): boolean {
+  return JSON.stringify(value).includes(secretKey);
+}
+
 /** Returns the outputs of the stack without secrets; undefined if it has none. */
 export function plainOutputs(state: ExportedState): Bag | undefined {
   const outputs = Object.entries(outputsIn(state));
   if (outputs.length === 0) return undefined;
-  return Object.fromEntries(outputs.filter(([, value]) => !JSON.stringify(value).includes(secretKey)));
+  return Object.fromEntries(outputs.filter(([, value]) => !hasSecret(value)));
 }

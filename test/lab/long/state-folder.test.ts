@@ -16,11 +16,12 @@ describe("a file backend, read without the Pulumi CLI", () => {
   before(async () => assert.equal((await run("up shared"))?.result, "changed"));
   after(() => site.remove());
 
-  it("has the same state and tags as the CLI reports", async () => {
+  it("has the same state, outputs and tags as the CLI reports", async () => {
     await site.withEngine("shared", async (stack) => {
       const exported = JSON.parse(await stack.run(["stack", "export"]));
       assert.ok(exported.deployment.resources.length > 1);
       assert.deepEqual(find()?.state("shared"), exported);
+      assert.deepEqual(await stack.outputs(), JSON.parse(await stack.run(["stack", "output", "--json"])));
       assert.deepEqual(find()?.tags("shared"), JSON.parse(await stack.run(["stack", "tag", "ls", "--json"])));
     });
   });
@@ -31,10 +32,10 @@ describe("a file backend, read without the Pulumi CLI", () => {
     }
   });
 
-  it("starts the CLI once for a preview, and twice for an up", async () => {
+  it("starts the CLI once for a preview, and once for an up without secret outputs", async () => {
     const starts = (line: string) => startsDuring(() => site.succeed(line));
     assert.deepEqual(await starts("preview shared"), ["preview"]);
-    assert.deepEqual(await starts("up shared"), ["up", "stack output"]);
+    assert.deepEqual(await starts("up shared"), ["up"]);
   });
 
   it("does not skip a stack after `stack import`, which keeps the time of the last update", async () => {
@@ -85,6 +86,14 @@ describe("a file backend, read without the Pulumi CLI", () => {
     copyFileSync(join(stacks, "shared.json"), join(stacks, "compressed.json"));
     writeFileSync(join(stacks, "compressed.json.gz"), "");
     assert.equal(find()?.state("compressed"), undefined);
+    writeFileSync(join(stacks, "removed.json.bak"), "");
+    const names = ["missing", "share", "shared", "torn", "removed", "organization/orrery/shared"];
+    assert.deepEqual(
+      names.filter((name) => find()?.lacks(name)),
+      ["missing", "share"],
+    );
+    rmSync(stacks, { recursive: true });
+    assert.equal(find()?.lacks("missing"), undefined);
     writeFileSync(join(backend, ".pulumi/meta.yaml"), "version: 2\n");
     assert.equal(find(), undefined);
   });
