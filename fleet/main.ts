@@ -1,18 +1,5 @@
-import { readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
-import { join } from "node:path";
-import { commandName } from "../config/command-name.ts";
-import { ConfigError } from "../config/problems.ts";
-import { projectFolder } from "../tools/setup/places.js";
-import { SetupError, SetupInterrupted } from "../tools/setup/run-quietly.js";
-import { type EngineRequest, UsageError } from "./command-line/arguments.ts";
-import { exitCodes } from "./command-line/command.ts";
-import { printError } from "./command-line/screen-text.ts";
-import { usesPlugins } from "./context/install-tools.ts";
-import { prepare } from "./context/prepare.ts";
-import { commandTable } from "./dispatch/command-table.ts";
-import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./dispatch/parser.ts";
-import { remedyFor } from "./summary/failure.ts";
+import { dispatch } from "./dispatch/dispatch.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();
@@ -20,65 +7,4 @@ enableCompileCache();
 // A run continues after its terminal or pipe was closed.
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
-async function main(argv: string[]): Promise<number> {
-  const { name = "", rest } = splitCommand(argv);
-  if (name === "help") return main([...rest, "--help"]);
-  const entry = commandTable.get(name);
-  try {
-    if (!entry) {
-      if (rest.includes("--help") || rest.includes("-h")) return show(generalHelp());
-      if (name === "" && rest.includes("--version")) return show(`${version()}\n`);
-      throw unknownCommand(name);
-    }
-    const command = await entry.load();
-    const call = parseCall(name, command, rest);
-    if (!call) return show(commandHelp(name, entry.summary, command));
-    // The program and the commands that it starts read the variable, as they do with plain Pulumi.
-    if (call.options.verbose) process.env.ORRERY_VERBOSE = "1";
-    const request = call.options as Partial<EngineRequest>;
-    // A host can have the name of a cluster.
-    const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];
-    await prepare({ ...request, stacks }, command.tools, usesPlugins(name, call.names));
-    return await command.run(call);
-  } catch (error) {
-    return report(error, entry && name);
-  }
-}
-
-function show(text: string): number {
-  process.stdout.write(text);
-  return exitCodes.ok;
-}
-
-function version(): string {
-  return JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8")).version;
-}
-
-function report(error: unknown, command?: string): number {
-  if (error instanceof UsageError) {
-    printError(`${error.message}\nsee ${commandName()} ${command ? `${command} ` : ""}--help\n`);
-    return exitCodes.wrong;
-  }
-  if (error instanceof SetupError) {
-    process.stderr.write(`set-up: ${error.message}\n`);
-    return error instanceof SetupInterrupted ? 130 : exitCodes.failed;
-  }
-  if (error instanceof ConfigError) {
-    printError(`${error.message}\nnothing was started\n`);
-    return exitCodes.wrong;
-  }
-  const text = textOf(error);
-  const remedy = remedyFor([{ message: text }]);
-  printError(`${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
-  return exitCodes.failed;
-}
-
-/** Includes the stack trace for programming errors, for example in custom add-ons. */
-function textOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const isProgrammingError =
-    error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
-  return isProgrammingError ? (error.stack ?? error.message) : error.message;
-}
-
-process.exitCode = await main(process.argv.slice(2));
+process.exitCode = await dispatch(process.argv.slice(2));

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import { projectFolder } from "../../../tools/setup/places.js";
 import { driftOf } from "../../days/conditions.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -21,9 +20,8 @@ describe("commands for a downstream cluster", () => {
       };
     });
   /** Returns all output of a command. */
-  function fleet(line: string, code = 0): string {
-    const args = [join(projectFolder, "fleet/main.ts"), "--lab", "--folder", site.folder, ...line.split(" ")];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  async function fleet(line: string, code = 0): Promise<string> {
+    const { code: status, stdout, stderr } = await runInLab(site.folder, line.split(" "));
     assert.equal(status, code, `${line}\n${stderr}${stdout}`);
     return `${stderr}${stdout}`;
   }
@@ -54,10 +52,10 @@ describe("commands for a downstream cluster", () => {
   });
   after(() => site.remove());
 
-  it("saves its snapshots in its own folder, and shows them with its etcd and versions", () => {
-    assert.match(fleet("backup media"), /as s3:\/\/backups\/etcd\/sol\/downstream\/media\/media-/);
+  it("saves its snapshots in its own folder, and shows them with its etcd and versions", async () => {
+    assert.match(await fleet("backup media"), /as s3:\/\/backups\/etcd\/sol\/downstream\/media\/media-/);
     assert.match(
-      fleet("status media"),
+      await fleet("status media"),
       /^sol: healthy.*media: media-workers-\w+ is ready, Talos v1.*media: etcd: \d.*media: backup: \d+ min old/ms,
     );
   });
@@ -69,31 +67,36 @@ describe("commands for a downstream cluster", () => {
         Object.assign(inside?.workloads["Deployment.apps/kube-system/cilium-operator"] ?? {}, { needsSecrets });
       });
     needSecrets(["gone"]);
-    const text = fleet("status media --strict", 1);
+    const text = await fleet("status media --strict", 1);
     needSecrets([]);
     await site.pass(60);
     assert.match(text, /problem: downstream cluster media: add-on cilium: .* secret "gone" not found/);
   });
 
-  it("drills that snapshot", () => {
-    const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
+  it("drills that snapshot", async () => {
+    const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(await fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
     assert.ok(kinds.namespaces > 0);
   });
 
-  it("issues credentials, defragments, and collects logs", () => {
-    assert.match(fleet("credentials sol/media ann"), /sol\/downstream\/media\/ann\.kubeconfig.*--stack sol\/media/s);
+  it("issues credentials, defragments, and collects logs", async () => {
+    assert.match(
+      await fleet("credentials sol/media ann"),
+      /sol\/downstream\/media\/ann\.kubeconfig.*--stack sol\/media/s,
+    );
     assert.match(namesOf("ClusterRoleBinding", true).join(), /\bann\b/);
-    assert.match(fleet("defragment media"), /defragmented media-control-plane-/);
-    fleet(`support media --to ${join(site.folder, "support.txt")}`);
+    assert.match(await fleet("defragment media"), /defragmented media-control-plane-/);
+    await fleet(`support media --to ${join(site.folder, "support.txt")}`);
     assert.match(site.read("support.txt"), /==> media\/media-control-plane-\w+: logs etcd/);
-    assert.match(fleet("rotate media --talos", 2), /media is a downstream cluster of sol/);
+    assert.match(await fleet("rotate media --talos", 2), /media is a downstream cluster of sol/);
   });
 
-  it("reboots a worker, and ends the pause of an interrupted reboot", () => {
+  it("reboots a worker, and ends the pause of an interrupted reboot", async () => {
     const [worker] = vms("media-workers");
     const patch = '{"metadata":{"annotations":{"orrery/paused-by":"reboot"}},"spec":{"paused":true}}';
-    fleet(`exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`);
-    assert.match(fleet(`reboot media ${worker}`), new RegExp(`rebooted ${worker}`));
+    await fleet(
+      `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`,
+    );
+    assert.match(await fleet(`reboot media ${worker}`), new RegExp(`rebooted ${worker}`));
     assert.equal(isPaused(), false);
   });
 
@@ -101,8 +104,10 @@ describe("commands for a downstream cluster", () => {
     const restore = `restore media --from latest --key ${key}`;
     // An earlier run has stopped before it changed etcd, whose quorum has returned.
     const paused = '{"metadata":{"annotations":{"orrery/paused-by":"restore"}},"spec":{"paused":true}}';
-    fleet(`exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${paused}`);
-    assert.match(fleet(restore, 1), /etcd has a quorum/);
+    await fleet(
+      `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${paused}`,
+    );
+    assert.match(await fleet(restore, 1), /etcd has a quorum/);
     assert.equal(isPaused(), false);
     define({ workers: 2 });
     await site.succeed("up sol --only");
@@ -110,12 +115,12 @@ describe("commands for a downstream cluster", () => {
     // An interrupted `up` has paused their provider.
     const held = "taloscontrolplanes.controlplane.cluster.x-k8s.io media-control-plane --namespace media";
     const patch = JSON.stringify({ metadata: { annotations: { "cluster.x-k8s.io/paused": "orrery" } } });
-    fleet(`exec --stack sol kubectl patch ${held} --type merge --patch ${patch}`);
+    await fleet(`exec --stack sol kubectl patch ${held} --type merge --patch ${patch}`);
     await lose(vms("media-control"));
-    const ofSol = /as s3:\S+\/(sol-\S+)/.exec(fleet("backup sol"))?.[1];
-    assert.match(fleet(`restore media --from ${ofSol} --key ${key}`, 2), /is neither a file nor in/);
+    const ofSol = /as s3:\S+\/(sol-\S+)/.exec(await fleet("backup sol"))?.[1];
+    assert.match(await fleet(`restore media --from ${ofSol} --key ${key}`, 2), /is neither a file nor in/);
     assert.deepEqual(namesOf("Machine"), machines);
-    assert.match(fleet(restore), /replacing media-control-plane-.*restored cluster media.* up sol --refresh/s);
+    assert.match(await fleet(restore), /replacing media-control-plane-.*restored cluster media.* up sol --refresh/s);
     await site.pass(1800);
     assert.deepEqual(vms("media-workers"), workers);
     assert.deepEqual(namesOf("Node", true), vms());
@@ -123,19 +128,19 @@ describe("commands for a downstream cluster", () => {
   });
 
   it("is not created again by recover while its VMs are off, and resumes if they match the snapshot", async () => {
-    fleet("backup sol");
+    await fleet("backup sol");
     const before = vms();
     await lose(["solcp01"]);
     await withLab(site, ({ env }) => stopVms(env, before));
-    assert.match(fleet(recover, 1), new RegExp(`${before[0]}.*start them`, "s"));
+    assert.match(await fleet(recover, 1), new RegExp(`${before[0]}.*start them`, "s"));
     await withLab(site, ({ env }) => startVms(env, before));
     await site.pass(300);
-    fleet(recover);
+    await fleet(recover);
     assert.deepEqual([vms(), namesOf("Machine"), isPaused()], [before, before, false]);
   });
 
   it("stays paused after the restore of older machines, until resume has adopted its VMs", async () => {
-    fleet("backup sol");
+    await fleet("backup sol");
     const old = vms();
     define({ workers: 2, renewal: 1 });
     // The second snapshot of a rollout is that of the management cluster.
@@ -146,23 +151,23 @@ describe("commands for a downstream cluster", () => {
     const mark = site.mark();
     const hint = "resume sol/media";
     assert.match(
-      fleet(recover, 1),
+      await fleet(recover, 1),
       new RegExp(`without a VM: ${old[0]}.*without a machine: .*${live[0]}.*${hint}`, "s"),
     );
-    assert.match(fleet(recover, 1), new RegExp(hint));
+    assert.match(await fleet(recover, 1), new RegExp(hint));
     await site.pass(1800);
     assert.deepEqual([namesOf("Machine"), isPaused()], [old, true]);
-    assert.match(fleet("status sol"), new RegExp(`^sol: degraded.*${hint}`, "ms"));
+    assert.match(await fleet("status sol"), new RegExp(`^sol: degraded.*${hint}`, "ms"));
     assert.match(JSON.stringify(await driftOf(site, "sol")), new RegExp(hint));
     define({ workers: 3, renewal: 1 });
-    assert.match(fleet("up sol --only --yes", 1), new RegExp(hint));
+    assert.match(await fleet("up sol --only --yes", 1), new RegExp(hint));
     define({ workers: 2, renewal: 1 });
 
     assert.match(
-      fleet("resume media"),
+      await fleet("resume media"),
       new RegExp(`removed the machine ${old[0]}.*a machine for the VM ${live[0]}`, "s"),
     );
-    fleet(recover);
+    await fleet(recover);
     await site.succeed("up sol --only --refresh");
     await site.pass(1800);
     assert.deepEqual([vms(), namesOf("Machine"), isPaused()], [live, live, false]);
@@ -177,35 +182,37 @@ describe("commands for a downstream cluster", () => {
     assert.equal(vms().filter((name) => live.includes(name)).length, 2);
   });
 
-  it("is not deleted during a pause, which resume ends although the stack file no longer has it", () => {
+  it("is not deleted during a pause, which resume ends although the stack file no longer has it", async () => {
     const patch = '{"metadata":{"annotations":{"orrery/paused-by":"reboot"}},"spec":{"paused":true}}';
-    fleet(`exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`);
+    await fleet(
+      `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`,
+    );
     site.edit("sol", (config) => {
       Object.assign(config, {
         downstream: { ...config.downstream, clusters: {} },
         allowDataLoss: ["downstream/media"],
       });
     });
-    assert.match(fleet("up sol --only --yes", 1), /resume sol\/media/);
+    assert.match(await fleet("up sol --only --yes", 1), /resume sol\/media/);
     assert.equal(objectsOf("Cluster")[0]?.metadata.deletionTimestamp, undefined);
-    assert.match(fleet("resume sol/media"), /manages sol\/media again/);
-    fleet("up sol --only --yes");
+    assert.match(await fleet("resume sol/media"), /manages sol\/media again/);
+    await fleet("up sol --only --yes");
     assert.deepEqual(vms(), []);
   });
 
   it("is not created beside its VMs if it is newer than the snapshot", async () => {
-    const snapshot = /as s3:\S+\/(sol-\S+)/.exec(fleet("backup sol"))?.[1];
+    const snapshot = /as s3:\S+\/(sol-\S+)/.exec(await fleet("backup sol"))?.[1];
     site.edit("sol", (config) => Object.assign(config, { allowDataLoss: undefined }));
     define({ workers: 1 });
     await site.succeed("up sol --only");
     const live = vms();
     await lose(["solcp01"]);
-    assert.match(fleet(`${recover} sol --etcd ${snapshot}`, 1), new RegExp(`does not know its VMs .*${live[0]}`));
+    assert.match(await fleet(`${recover} sol --etcd ${snapshot}`, 1), new RegExp(`does not know its VMs .*${live[0]}`));
     await site.pass(600);
     assert.deepEqual([vms(), namesOf("Cluster")], [live, []]);
 
     site.edit("sol", (config) => Object.assign(config, { downstream: { ...config.downstream, clusters: {} } }));
-    fleet(recover);
+    await fleet(recover);
     assert.deepEqual(vms(), live);
     await lose(live);
     define({ workers: 1 });
@@ -214,13 +221,16 @@ describe("commands for a downstream cluster", () => {
   });
 
   it("needs its own restore if all its VMs are lost, and only the management cluster gets its snapshot", async () => {
-    fleet("backup media");
-    fleet("backup sol");
+    await fleet("backup media");
+    await fleet("backup sol");
     await lose(["solcp01", ...vms()]);
-    assert.match(fleet(`${recover} sol --etcd latest`, 1), /media has not come back.*restore sol\/media --from latest/);
-    fleet(`restore sol/media --from latest --key ${key}`);
+    assert.match(
+      await fleet(`${recover} sol --etcd latest`, 1),
+      /media has not come back.*restore sol\/media --from latest/,
+    );
+    await fleet(`restore sol/media --from latest --key ${key}`);
     await site.pass(900);
-    assert.match(fleet("status media"), /^sol: healthy/m);
+    assert.match(await fleet("status media"), /^sol: healthy/m);
     assert.deepEqual([vms().length, namesOf("Node", true), isPaused()], [2, vms(), false]);
   });
 });
