@@ -169,8 +169,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
     others?: Readonly<Record<string, unknown>>,
     existingSecrets?: boolean,
   ) => Problem[];
-  /** Chart values, computed from the cluster and the settings without side effects. @default none */
-  values?: (facts: ClusterFacts, settings: z.output<Settings>) => Values;
+  /**
+   * Chart values, computed from the cluster and the settings without side effects. `overrides` has the values of the
+   * stack file, so that a default can be omitted if it does not fit them. @default none
+   */
+  values?: (facts: ClusterFacts, settings: z.output<Settings>, overrides?: Values) => Values;
   /** Paths of chart values, such as `ipam.mode`, that the stack file cannot change, because the cluster would lose its network. @default none */
   fixedValues?: readonly string[];
   /**

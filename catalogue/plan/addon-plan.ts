@@ -171,7 +171,7 @@ function contentFor(
     withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
   return ({ addon, settings, values, omitValues }) => {
     const own = [
-      addon.values?.(facts, settings) ?? {},
+      addon.values?.(facts, settings, values) ?? {},
       ...dnsDomainValues(facts, addon),
       ...(wanted.get(addon.name) ?? []),
     ];

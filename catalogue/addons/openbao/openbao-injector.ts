@@ -1,8 +1,10 @@
 import type { z } from "zod";
 import { type ClusterFacts, defineAddon, type KubernetesObject } from "../../addon.ts";
 import { appRoleProblems, appRoleSettings, vaultUrlWarnings } from "./app-role.ts";
+import { openbaoImage } from "./image.ts";
 import { openbaoPrivileges } from "./server.ts";
 import { clusterGrant, kubernetesLogin, tokenReviewers, vaultAuthority } from "./vault-login.ts";
+import { requiredAgents } from "./webhook.ts";
 
 const settings = appRoleSettings.pick({
   url: true,
@@ -16,7 +18,7 @@ type Settings = z.output<typeof settings>;
 const name = "openbao-injector";
 const metadata = { name, namespace: name };
 const labels = { "app.kubernetes.io/name": name };
-const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: "quay.io/openbao/openbao:2.6.3" };
+const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: openbaoImage };
 
 export default defineAddon({
   description: "injects secrets and dynamic credentials from an OpenBAO or Vault outside the cluster into pods",
@@ -59,7 +61,6 @@ export default defineAddon({
 
 const webhooks = { apiGroups: ["admissionregistration.k8s.io"], resources: ["mutatingwebhookconfigurations"] };
 
-/** Only pods that ask for an agent depend on the injector, and none of them starts without one. */
 const webhook: KubernetesObject = {
   apiVersion: "admissionregistration.k8s.io/v1",
   kind: "MutatingWebhookConfiguration",
@@ -69,16 +70,9 @@ const webhook: KubernetesObject = {
       name: "vault.hashicorp.com",
       admissionReviewVersions: ["v1"],
       sideEffects: "None",
-      failurePolicy: "Fail",
       clientConfig: { service: { ...metadata, path: "/mutate" } },
       rules: [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }],
-      matchConditions: [
-        {
-          name: "asks-for-an-agent",
-          expression:
-            "has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations",
-        },
-      ],
+      ...requiredAgents,
     },
   ],
 };

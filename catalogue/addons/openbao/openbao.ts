@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { type Problem, problemIf } from "../../../config/problems.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
 import { dnsName } from "../../../config/values.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import { nodesForPods } from "../../../facts/scheduling.ts";
@@ -11,10 +12,14 @@ import {
   secretPlaceholder,
   type Values,
 } from "../../addon.ts";
+import { inRange } from "../../charts/version-range.ts";
 import { addressNeed, issuerNeed, storageNeed } from "../../common-needs.ts";
 import { canMoveReplicas, replicasOf, serviceFamilies } from "../../placement.ts";
+import { namedVersion } from "../../versions/chart-version.ts";
+import { openbaoTag } from "./image.ts";
 import { openbaoNames, openbaoPrivileges, openbaoServer } from "./server.ts";
 import { openbaoSetUp } from "./set-up.ts";
+import { requiredAgents } from "./webhook.ts";
 
 const clusterName = z.string().regex(/^[a-z]([a-z0-9-]*[a-z0-9])?$/, "the name of a cluster");
 
@@ -57,6 +62,7 @@ const settings = z.strictObject({
 type Settings = z.output<typeof settings>;
 
 const { name, tlsSecret, setUpMap, unsealSecret, adminSecret } = openbaoNames;
+const chart = { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.6" };
 
 export default defineAddon({
   description: "secret store with certificate authority and injector, highly available, with integrated storage",
@@ -67,7 +73,7 @@ export default defineAddon({
     "https://github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/: seal/static.mdx, self-init.mdx, storage/raft.mdx, audit.mdx; command/server.go: Initialize",
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/user-guide/diffing.md",
   ],
-  chart: { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.6" },
+  chart,
   kubernetes: { "0.29": { from: "1.30" } },
   // An older server may be unable to read the data. Source: openbao/openbao, v2.6.2, upgrade guide.
   upgradePath: { up: "any", down: "patch" },
@@ -76,14 +82,17 @@ export default defineAddon({
   settings,
   example: { selfSetUp: { clusters: ["sol", "luna"] } },
   check,
-  values: (facts, chosen) => ({
+  values: (facts, chosen, overrides) => ({
     global: { tlsDisable: false },
-    injector: chosen.injector ? injector(facts) : { enabled: false },
-    server: openbaoServer({
-      ...chosen,
-      setsItselfUp: chosen.selfSetUp !== undefined,
-      budget: canMoveReplicas(facts, chosen.replicas),
-    }),
+    injector: chosen.injector ? injector(facts, overrides) : { enabled: false },
+    server: {
+      ...openbaoServer({
+        ...chosen,
+        setsItselfUp: chosen.selfSetUp !== undefined,
+        budget: canMoveReplicas(facts, chosen.replicas),
+      }),
+      ...patchedImage(facts, overrides?.server, "image"),
+    },
     ui: {
       enabled: true,
       activeOpenbaoPodOnly: true,
@@ -158,8 +167,31 @@ function publicService({ serviceSubnets }: ClusterFacts["addresses"], host: stri
   };
 }
 
+function hasChart(facts: ClusterFacts, range: string): boolean {
+  return inRange(namedVersion(name, facts)?.version ?? chart.version, range);
+}
+
+/**
+ * Replaces the image of the one chart whose OpenBAO is known to be an earlier patch. With another chart, the tag could
+ * be a downgrade or an unwanted upgrade, and the user's own repository may not have it.
+ */
+function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "agentImage"): Values {
+  const isOwn = ["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]));
+  return hasChart(facts, "=0.29.6") && !isOwn ? { [key]: { tag: openbaoTag } } : {};
+}
+
+/**
+ * A required webhook without Orrery's conditions could block all pods. Older charts ignore them, and the user's own
+ * conditions replace them. Another injector than vault-k8s can use other annotations.
+ */
+function canRequireAgents(facts: ClusterFacts, overrides: unknown): boolean {
+  const repository = String(valueAt(overrides, ["image", "repository"]) ?? "vault-k8s");
+  const hasOwnConditions = valueAt(overrides, ["webhook", "matchConditions"]) !== undefined;
+  return hasChart(facts, ">=0.29.2") && !hasOwnConditions && repository.endsWith("vault-k8s");
+}
+
 /** At most one replica per node. */
-function injector(facts: ClusterFacts): Values {
+function injector(facts: ClusterFacts, overrides: Values = {}): Values {
   const replicas = replicasOf(facts);
   return {
     enabled: true,
@@ -172,6 +204,8 @@ function injector(facts: ClusterFacts): Values {
     ...(canMoveReplicas(facts, replicas) ? { podDisruptionBudget: { maxUnavailable: 1 } } : {}),
     priorityClassName: "system-cluster-critical",
     securityContext: openbaoPrivileges,
+    ...patchedImage(facts, overrides.injector, "agentImage"),
+    ...(canRequireAgents(facts, overrides.injector) ? { webhook: requiredAgents } : {}),
   };
 }
 

@@ -6,6 +6,7 @@
  * the server reviews each token with that token), concepts/policies.mdx (templates), docs/api/secret/pki.
  */
 
+import { openbaoImage as image } from "../../../catalogue/addons/openbao/image.ts";
 import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
 import type { DatabaseAccess } from "../../../config/database-access.ts";
@@ -13,7 +14,6 @@ import type { KubernetesObject } from "../../../facts/facts.ts";
 import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
-const image = "quay.io/openbao/openbao:2.6.3";
 const script = shellScript(new URL("vault.sh", import.meta.url));
 
 /** Name of the job's service account, and of its role and policy on the server. */

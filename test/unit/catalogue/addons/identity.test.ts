@@ -282,8 +282,28 @@ describe("catalogue: openbao", () => {
   it("keeps that authority with Flux, too", () => {
     const injector = (more: object) => at(planned("sol", "openbao", true, { ...others, ...more }).values, "injector");
     const annotations = { "helm.toolkit.fluxcd.io/driftDetection": "disabled" };
-    assert.deepEqual(at(injector({ flux: true }), "webhook"), { annotations });
-    assert.equal(at(injector({}), "webhook"), undefined);
+    assert.deepEqual(at(injector({ flux: true }), "webhook", "annotations"), annotations);
+    assert.equal(at(injector({}), "webhook", "annotations"), undefined);
+  });
+
+  it("raises the images of the default chart only, and keeps the user's image", () => {
+    const tags = (configured: unknown) => {
+      const { values } = planned("sol", "openbao", configured, others);
+      return [at(values, "server", "image", "tag"), at(values, "injector", "agentImage", "tag")];
+    };
+    assert.deepEqual(tags(true), ["2.6.6", "2.6.6"]);
+    for (const version of ["0.29.2", "0.30.0"]) assert.deepEqual(tags({ chart: { version } }), [undefined, undefined]);
+    assert.deepEqual(tags({ values: { server: { image: { tag: "2.7.0" } } } }), ["2.7.0", "2.6.6"]);
+    assert.deepEqual(tags({ values: { server: { image: { repository: "own/bao" } } } }), [undefined, "2.6.6"]);
+  });
+
+  it("only requires its injector together with the conditions that exempt other pods", () => {
+    const policy = (configured: unknown) =>
+      at(planned("sol", "openbao", configured, others).values, "injector", "webhook", "failurePolicy");
+    assert.equal(policy({ chart: { version: "0.29.2" } }), "Fail");
+    assert.equal(policy({ chart: { version: "0.29.1" } }), undefined);
+    for (const injector of [{ webhook: { matchConditions: [] } }, { image: { repository: "openbao/openbao-k8s" } }])
+      assert.equal(policy({ values: { injector } }), undefined);
   });
 
   it("needs only one restart a year to use its renewed certificate", () => {

@@ -119,7 +119,7 @@ sol:
                   - name: AGENT_INJECT_VAULT_AUTH_PATH
                     value: auth/downstream-sol
                   - name: AGENT_INJECT_VAULT_IMAGE
-                    value: quay.io/openbao/openbao:2.6.3
+                    value: quay.io/openbao/openbao:2.6.6
                   - name: AGENT_INJECT_TLS_AUTO
                     value: openbao-injector
                   - name: AGENT_INJECT_TLS_AUTO_HOSTS
@@ -149,7 +149,6 @@ sol:
           admissionReviewVersions:
             - v1
           sideEffects: None
-          failurePolicy: Fail
           clientConfig:
             service:
               name: openbao-injector
@@ -164,9 +163,12 @@ sol:
                 - v1
               resources:
                 - pods
+          failurePolicy: Fail
           matchConditions:
             - name: asks-for-an-agent
-              expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
+              expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations && !(object.metadata.annotations['vault.hashicorp.com/agent-inject'].lowerAscii() in ['false', 'f', '0'])
+            - name: is-new
+              expression: request.operation == 'CREATE'
 luna:
   objects/6/spec/template/spec/containers/0/env/2/value: auth/downstream-luna
 terra:

@@ -34,6 +34,15 @@ sol:
           capabilities:
             drop:
               - ALL
+      agentImage:
+        tag: 2.6.6
+      webhook:
+        failurePolicy: Fail
+        matchConditions:
+          - name: asks-for-an-agent
+            expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations && !(object.metadata.annotations['vault.hashicorp.com/agent-inject'].lowerAscii() in ['false', 'f', '0'])
+          - name: is-new
+            expression: request.operation == 'CREATE'
     server:
       resources:
         requests:
@@ -153,6 +162,8 @@ sol:
                 }
               ]
             }
+      image:
+        tag: 2.6.6
     ui:
       enabled: true
       activeOpenbaoPodOnly: true
