@@ -46,6 +46,7 @@ import { entryOf } from "../versions/upgrade-rules.ts";
 import { automated, cascade, engineNamespace } from "./argocd.ts";
 import { type CauseHooksArgs, causeHooks } from "./cause-hooks.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
+import { credentialsHook } from "./credentials-hook.ts";
 import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { waitForDefinition } from "./late-definitions.ts";
@@ -274,7 +275,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     direct: causes.chart({
       beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
       afterCreate: [awaitStart],
-      beforeUpdate: [...keepsData, recover, newClasses],
+      beforeUpdate: [...keepsData, recover, newClasses, credentialsHook(`${name}-chart-credentials`, kubeconfig)],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
     }),

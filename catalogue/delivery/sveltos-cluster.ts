@@ -1,7 +1,7 @@
 /**
  * The management cluster as a cluster that Sveltos manages.
  * Source: github.com/projectsveltos/register-mgmt-cluster, main.go: a job of the chart registers it as `SveltosCluster`
- * `mgmt` in the namespace `mgmt`, adds labels to existing ones, keeps annotations and rewrites the specification with
+ * `mgmt` in the namespace `mgmt`, adds labels to existing ones, keeps annotations and updates the specification with
  * every upgrade; libsveltos, api/v1beta1/sveltoscluster_type.go.
  */
 import { clusterLabel } from "../../facts/downstream-names.ts";

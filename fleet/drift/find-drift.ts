@@ -1,6 +1,7 @@
 import { describeCanaries } from "../../facts/canaries.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
+import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { clusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
@@ -142,7 +143,11 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   if (canaries && !canaries.isUnfinished) {
     found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];
   }
-  found.certificates.push(...named(expiring(Date.now())));
+  const ofAddons = (noticeDays: number) =>
+    expiringCertificates(files.kubeconfig, run.plan?.addons ?? [], { noticeDays });
+  const soon = await ofAddons(60);
+  found.certificates.push(...named([...expiring(Date.now()), ...soon]));
+  if (soon.length > 0) found.drift.push(...named(await ofAddons(30)));
   const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
   for (const name of offline) found.conditions = [...(found.conditions ?? []), ...named([`${name} is offline`])];
   const stopped = [...offline, ...(run.outcome.conditions ?? []).flatMap(({ stopped = [] }) => stopped)];

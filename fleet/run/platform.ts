@@ -14,6 +14,7 @@ import { stateOf } from "../../operations/picture/platform/causes.ts";
 import { observePlatformAt, unknownPlatform } from "../../operations/picture/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { expectedPlatform } from "../../stacks/read/expected-platform.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { secretsInConfig, secretsInEnvironment } from "../picture/known-secrets.ts";
@@ -52,7 +53,10 @@ function withFailed(platform: PlatformHealth, failed: PlatformHealth["causes"]):
   return { ...platform, causes, state: stateOf(causes) };
 }
 
-/** Sets `platform` of each downstream cluster that has machines. Must be called after `reportDownstreamAddons`. */
+/**
+ * Sets `platform` of each downstream cluster that has machines, and warns of its expiring certificates. Must be called
+ * after `reportDownstreamAddons`.
+ */
 export async function addDownstreamPlatforms(
   run: StackRun,
   stack: EngineStack,
@@ -74,11 +78,13 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
-      const [platform, ofTalos, failed] = await Promise.all([
+      const [platform, ofTalos, failed, expiring] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
+        expiringCertificates(file, downstream?.addons[name] ?? []),
       ]);
+      run.outcome.warnings.push(...expiring.map((text) => `downstream cluster ${name}: ${text}`));
       return withTalosCauses(withFailed(platform, failed), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };

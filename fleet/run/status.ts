@@ -10,6 +10,7 @@ import { factsOfState } from "../../operations/health/node-states.ts";
 import { readNodeVersions } from "../../operations/picture/node-versions.ts";
 import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
+import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus } from "../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../backup/data-status.ts";
@@ -95,6 +96,7 @@ export async function status(run: StackRun): Promise<void> {
     const listed = store && picture && listedItems(run.stack, picture, store);
     summary.data = await dataStatus(isAvailable ? coverageAt(summary.kubeconfig) : undefined, listed, dataTimeMs());
     warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
+    if (isAvailable) warnings.push(...(await expiringCertificates(summary.kubeconfig, run.plan?.addons ?? [])));
   }
   if (run.plan && run.outcome.summary && behind.length === 0) {
     run.outcome.warnings.push(

@@ -1,5 +1,6 @@
 /** Credentials in talosconfigs and kubeconfigs. */
 
+import { X509Certificate } from "node:crypto";
 import { issueCertificate, validFor } from "./client-certificate.ts";
 import type { Authority } from "./record.ts";
 
@@ -37,6 +38,15 @@ export function withCredentials(config: string, { ca, crt, key }: Credentials): 
 /** Returns the PEM text of base64 encoded certificates. */
 export function pemOf(...certificates: string[]): string {
   return certificates.map((each) => Buffer.from(each, "base64").toString()).join("");
+}
+
+/** Parses a base64 encoded certificate; undefined if the text is not one. */
+export function parseCertificate(base64 = ""): X509Certificate | undefined {
+  try {
+    return new X509Certificate(pemOf(base64));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Joins base64 encoded certificates. */

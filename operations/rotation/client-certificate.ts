@@ -64,6 +64,14 @@ export function createAuthority(api: Api): Authority {
   return signed({ subject, keys, extensions, ...validFor(3650) }, subject, keys.privateKey);
 }
 
+/** Returns the same certificate with a new lifetime. @param issuerKey private key of its authority */
+export function extendCertificate({ raw, publicKey }: X509Certificate, issuerKey: string, days: number): string {
+  const x509 = library();
+  const { subject, issuer, extensions = [] } = x509.AsnConvert.parse(raw, x509.Certificate).tbsCertificate;
+  const content = { subject, extensions: [...extensions], ...validFor(days) };
+  return certificateOf(content, publicKey, issuer, privateKeyOf(atob(issuerKey)));
+}
+
 /** Starts five minutes ago, because the clock of a node can be behind. */
 export function validFor(days: number): Pick<Client, "fromMs" | "untilMs"> {
   return { fromMs: Date.now() - 300_000, untilMs: Date.now() + days * 86_400_000 };
@@ -79,13 +87,18 @@ function keyText(key: KeyObject): string {
   return key.export({ type: "pkcs8", format: "pem" }).toString().replaceAll("PRIVATE KEY", "ED25519 PRIVATE KEY");
 }
 
-function signed({ subject, keys, extensions, fromMs, untilMs }: Template, issuer: Name, signer: KeyObject): Authority {
+function signed({ keys, ...content }: Template, issuer: Name, signer: KeyObject): Authority {
+  return { crt: certificateOf(content, keys.publicKey, issuer, signer), key: btoa(keyText(keys.privateKey)) };
+}
+
+function certificateOf(content: Omit<Template, "keys">, key: KeyObject, issuer: Name, signer: KeyObject): string {
+  const { subject, extensions, fromMs, untilMs } = content;
   const x509 = library();
   const { AsnConvert } = x509;
   const { digest, ...identifier } = algorithms[signer.asymmetricKeyType ?? ""] ?? {};
   if (digest === undefined) throw new Error(`cannot sign with a key of the type ${signer.asymmetricKeyType}`);
   const signatureAlgorithm = new x509.AlgorithmIdentifier(identifier);
-  const publicKey = keys.publicKey.export({ type: "spki", format: "der" });
+  const publicKey = key.export({ type: "spki", format: "der" });
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
     // The first byte keeps the number positive.
@@ -101,7 +114,7 @@ function signed({ subject, keys, extensions, fromMs, untilMs }: Template, issuer
     sign(digest, Buffer.from(AsnConvert.serialize(tbsCertificate)), signer),
   ).buffer;
   const der = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }));
-  return { crt: btoa(new X509Certificate(Buffer.from(der)).toString()), key: btoa(keyText(keys.privateKey)) };
+  return btoa(new X509Certificate(Buffer.from(der)).toString());
 }
 
 function nameOf(attributes: Record<string, string>): Name {

@@ -159,7 +159,7 @@ const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_R
   SETUID`.split(/\s+/);
 const cleanCapabilities = ["NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"];
 
-/** The chart reuses its CA and Hubble's certificates in every upgrade, so they must last as long as the cluster's CAs. */
+/** The chart reuses its CA and Hubble's certificates in every upgrade, and `up` only renews them in own clusters. */
 const certificateDays = 3650;
 
 const hubble = {

@@ -5,6 +5,7 @@
  * longer contains are deleted); github.com/projectsveltos/register-mgmt-cluster, main.go.
  */
 import { parse } from "yaml";
+import { valueAt } from "../../../config/schema-tree.ts";
 import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
 import { releasedManifests } from "../../charts/manifests.ts";
 import { manifestsIn } from "../../git/manifests.ts";
@@ -96,9 +97,13 @@ function registerManagementCluster(api: ClusterApi): void {
   }
   const present = api.get(libraryApi, "SveltosCluster", management.name, management.namespace);
   const tokenRequestRenewalOption = { renewTokenRequestInterval: "1h0m0s", tokenDuration: "5h0m0s" };
+  const { values } = newestRevision(api, { name: "sveltos", namespace: "projectsveltos" }) ?? {};
+  const args = valueAt(values, ["registerMgmtClusterJob", "registerMgmtCluster", "args"]);
+  const isPermanent = Array.isArray(args) && args.includes("--service-account-token=true");
   api.apply({
     ...(present ?? { apiVersion: libraryApi, kind: "SveltosCluster", metadata: { ...management } }),
-    spec: { tokenRequestRenewalOption },
+    // With a permanent token, the job keeps an existing renewal.
+    spec: isPermanent ? { ...present?.spec, kubeconfigKeyName: "kubeconfig" } : { tokenRequestRenewalOption },
     status: { ready: true, connectionStatus: "Healthy" },
   });
 }

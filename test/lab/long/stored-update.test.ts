@@ -6,6 +6,9 @@ import { restoreData } from "../../../fleet/backup/restore-data.ts";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { dataOf } from "../../../lab/kubernetes/databases.ts";
 import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
+import { parseCertificate } from "../../../operations/rotation/certificates.ts";
+import { issueCertificate, validFor } from "../../../operations/rotation/client-certificate.ts";
+import { authorityNamed } from "../../support/authority.ts";
 import { byHand } from "../support/by-hand.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
@@ -21,9 +24,9 @@ const expected = Object.values({
   "new versions of charts": [
     "update sol-cert-manager: chart, version",
     "update sol-cluster-api-operator-coreprovider-cluster-api: spec",
-    "update sol-openbao: chart, version",
     "update sol-clusterprofile-downstream-cert-manager: spec",
   ],
+  "OpenBAO gets security fixes, and pods wait for its injector": ["update sol-openbao: chart, values, version"],
   "Sveltos gets a new version, and a token that does not expire": ["update sol-sveltos: chart, values, version"],
   "PowerDNS gets a newer psql": ["update sol-powerdns-deployment-powerdns: spec"],
   "databases use the Barman Cloud plugin": [
@@ -60,11 +63,18 @@ const expected = Object.values({
   .flat()
   .sort();
 
+const hubbleRenewal = /`up` renews the certificates in cilium-ca, hubble-server-certs, which/;
 const keptForm = /Talos v1.14.1 only start with cluster-api-bootstrap-talos up to 0.6.12/;
 
 /** The stored site has no receiver for its alerts, no boot timeout, an older Cluster API, and asks for the wrong form of Talos. */
 function unexpected(warnings: string[] = []): string[] {
-  const known = [/alerts have no receiver/, /^provider cluster-api: the upgrade/, keptForm, /bootTimeoutSeconds/];
+  const known = [
+    /alerts have no receiver/,
+    /^provider cluster-api: the upgrade/,
+    keptForm,
+    hubbleRenewal,
+    /bootTimeoutSeconds/,
+  ];
   return warnings.filter((text) => !known.some((pattern) => pattern.test(text)));
 }
 
@@ -113,6 +123,11 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
         .map(({ metadata, data }) => [`${metadata.namespace}/${metadata.name} ${metadata.uid}`, data]),
     ),
   });
+  const hubbleYears = () =>
+    objectsOf("Secret")
+      .filter(({ metadata }) => ["cilium-ca", "hubble-server-certs"].includes(metadata.name))
+      .map(({ data }) => Number(parseCertificate(data["tls.crt"] ?? data["ca.crt"])?.validToDate))
+      .map((endMs) => Math.round((endMs - Date.now()) / (365 * 86_400_000)));
   let first: Awaited<ReturnType<typeof observe>>;
   let firstMachines: Set<string>;
 
@@ -120,8 +135,22 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     firstMachines = machines();
     first = await observe();
     assert.equal(firstMachines.size, 5);
+    assert.ok(objectsOf("SveltosCluster")[0]?.spec.tokenRequestRenewalOption);
     assert.match(String(first.sol.kubeconfig), /client-key-data/);
     assert.ok(Object.entries(first.secrets).some(([id, data]) => id.startsWith("media/media-ca ") && data));
+    // The lab's chart of Cilium generates no certificates, and the lab only keeps the data of Secrets with this type.
+    const type = "cluster.x-k8s.io/secret";
+    const ca = authorityNamed("Cilium CA", 30);
+    const { crt } = issueCertificate(ca, { user: "server", group: "hubble", ...validFor(30) });
+    const secrets = { "cilium-ca": { "ca.crt": ca.crt, "ca.key": ca.key }, "hubble-server-certs": { "tls.crt": crt } };
+    await byHand(site, "sol", async ({ api }) => {
+      for (const [name, data] of Object.entries(secrets))
+        api.create({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "kube-system" }, type, data });
+    });
+  });
+
+  it("warns that Hubble's certificate expires", async () => {
+    assert.match(String((await site.succeed("status sol")).sol?.warnings), /Hubble's certificate expires on/);
   });
 
   it("has a preview with only the listed changes, which announces the restart of the database", async () => {
@@ -132,6 +161,8 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
     assert.match(String(stacks.sol?.warnings), /upgrade from v1.12.10 to .* cannot be undone; to postpone it/);
     assert.match(String(stacks.sol?.warnings), keptForm);
+    assert.match(String(stacks.sol?.warnings), hubbleRenewal);
+    assert.deepEqual(hubbleYears(), [0, 0]);
   });
 
   it("gets these changes despite an outage, and keeps all nodes and machines", async () => {
@@ -163,6 +194,11 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
       changedPaths(first, await observe()),
       ["cert-manager", "openbao", "sveltos"].map((name) => `sol.addons.${name}.version`),
     );
+  });
+
+  it("has renewed Hubble's certificates, and no longer gives Sveltos tokens that expire", () => {
+    assert.deepEqual(hubbleYears(), [10, 10]);
+    assert.deepEqual(objectsOf("SveltosCluster")[0]?.spec, { kubeconfigKeyName: "kubeconfig" });
   });
 
   it("has no changes afterwards", async () => {

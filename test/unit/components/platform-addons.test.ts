@@ -219,7 +219,10 @@ describe("PlatformAddons", () => {
         ?.updateHooks.filter((hook) => !hook.endsWith("-causes"));
     };
     const checks = ["sol-fixed-claims", "sol-quorum", "sol-used-pools", "sol-new-classes"];
-    assert.deepEqual(await hooksOf("direct", ":Release"), checks.toSpliced(3, 0, "sol-recover"));
+    assert.deepEqual(await hooksOf("direct", ":Release"), [
+      ...checks.toSpliced(3, 0, "sol-recover"),
+      "sol-chart-credentials",
+    ]);
     assert.deepEqual(await hooksOf("argocd", ":Application"), [...checks, "sol-await-argocd"]);
     assert.deepEqual(await hooksOf("flux", ":HelmRelease"), checks);
     assert.deepEqual(await hooksOf("sveltos", ":ConfigMap"), checks);

@@ -1,0 +1,59 @@
+/** Finds certificates of add-ons that expire soon, and that no controller renews. */
+import { readObject } from "../clients/kubectl.ts";
+import type { DataObject } from "../clients/objects.ts";
+import { quickKubectl } from "../clients/query-cluster.ts";
+import { parseCertificate } from "./certificates.ts";
+import { hubbleIssuer, hubbleServerSecret } from "./hubble-certificates.ts";
+
+interface InstalledAddon {
+  name: string;
+  namespace: { name: string };
+  values: unknown;
+}
+
+interface WatchedSecret {
+  secret: string;
+  keys: string[];
+  subject: string;
+  /** The certificate must be renewed this long before it expires. */
+  earlyDays: number;
+  /** Anchor of the steps in the manual. */
+  section: string;
+}
+
+const usual = { keys: ["ca.crt", "tls.crt"], earlyDays: 0 };
+
+function watchedSecret({ name, values }: InstalledAddon): WatchedSecret | undefined {
+  if (name === "envoy-gateway")
+    return { ...usual, secret: name, subject: "Envoy Gateway's internal certificate", section: name };
+  const issuer = name === "cilium" && hubbleIssuer(values);
+  const secret = hubbleServerSecret;
+  if (issuer === "helm") return { ...usual, secret, subject: "Hubble's certificate", section: "hubble" };
+  if (issuer !== "cronJob") return undefined;
+  // The job issues certificates for a year, and fails if the CA expires before them.
+  return { secret, keys: ["ca.crt"], earlyDays: 365, subject: "Hubble's CA", section: "hubble-from-argo-cd" };
+}
+
+/**
+ * Returns a warning for each such certificate; none if the cluster does not answer, which the callers report.
+ * @param kubeconfig path of the file
+ */
+export async function expiringCertificates(
+  kubeconfig: string,
+  addons: readonly InstalledAddon[],
+  { noticeDays = 90, nowMs = Date.now() }: { noticeDays?: number; nowMs?: number } = {},
+): Promise<string[]> {
+  const warnings = addons.map(async (addon) => {
+    const watched = watchedSecret(addon);
+    if (!watched) return [];
+    const place = ["secret", watched.secret, "--namespace", addon.namespace.name];
+    const secret = await readObject<DataObject>(quickKubectl(kubeconfig), ...place).catch(() => undefined);
+    if (!secret || secret.metadata.annotations?.["cert-manager.io/certificate-name"]) return [];
+    const ends = watched.keys.flatMap((key) => parseCertificate(secret.data?.[key])?.validToDate.getTime() ?? []);
+    const endMs = Math.min(...ends);
+    if (endMs - nowMs > (watched.earlyDays + noticeDays) * 86_400_000) return [];
+    const end = `${endMs < nowMs ? "expired" : "expires"} on ${new Date(endMs).toISOString().slice(0, 10)}`;
+    return `${watched.subject} ${end}; to renew it, see docs/replace-credentials.md#${watched.section}`;
+  });
+  return (await Promise.all(warnings)).flat();
+}
