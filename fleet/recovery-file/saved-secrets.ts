@@ -1,10 +1,11 @@
 /**
  * Opens the secrets of a saved state without a backend, so that `recover` can read the backups for its plan.
- * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/resource/config/crypt.go.
+ * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/resource/config/crypt.go and
+ * pkg/resource/stack/deployment.go (`SerializePropertyValue`).
  */
 import { createDecipheriv, pbkdf2Sync } from "node:crypto";
 import type { ExportedState } from "../state/format.ts";
-import { isMarkedSecret, revealed } from "../state/secrets.ts";
+import { hasSecret, isMarkedSecret, revealed } from "../state/secrets.ts";
 import type { RecoveryFile } from "./archive.ts";
 import { saltOf } from "./passphrase.ts";
 
@@ -22,12 +23,20 @@ export async function decryptedState(
   file: Pick<RecoveryFile, "isLab" | "passphrase">,
 ): Promise<ExportedState> {
   const key = await keyOf(state, file);
-  const opened = JSON.stringify(state, (_, value) =>
-    key && isMarkedSecret(value) && typeof value.ciphertext === "string"
-      ? { ...value, ciphertext: undefined, plaintext: decrypt(key, value.ciphertext) }
-      : value,
-  );
-  return JSON.parse(opened);
+  return JSON.parse(key ? withPlaintext(state, (text) => decrypt(key, text)) : JSON.stringify(state));
+}
+
+/**
+ * Returns a value as JSON, with the text of each secret. A secret inside another one, such as the key of a CA, also has
+ * a `ciphertext`, but Pulumi does not encrypt it a second time.
+ */
+function withPlaintext(value: unknown, open: (ciphertext: string) => string): string {
+  return JSON.stringify(value, (_, item) => {
+    if (!isMarkedSecret(item) || typeof item.ciphertext !== "string") return item;
+    const text = open(item.ciphertext);
+    const plaintext = hasSecret(text) ? withPlaintext(JSON.parse(text), (inner) => inner) : text;
+    return { ...item, ciphertext: undefined, plaintext };
+  });
 }
 
 async function keyOf(

@@ -6,6 +6,7 @@ import { cpSync, rmSync } from "node:fs";
 import fc from "fast-check";
 import { realCopies } from "../lab/support/by-hand.ts";
 import { runUntil } from "../lab/support/command-line.ts";
+import { runInLab } from "../lab/support/lab-command.ts";
 import { loseEverything } from "../lab/support/recovery-site.ts";
 import { deployShop, readShop, shopAddon, writeShop } from "../lab/support/shop-site.ts";
 import { TestSite } from "../lab/support/site.ts";
@@ -107,6 +108,9 @@ export class RecoveryDays {
   }
 
   private run(words: string[], killedAfter = Number.POSITIVE_INFINITY): ReturnType<typeof runUntil> {
+    if (!Number.isFinite(killedAfter)) {
+      return runInLab(this.site.folder, words).then(({ code, stdout, stderr }) => ({ code, output: stdout + stderr }));
+    }
     const events = (): number => {
       try {
         return this.site.mark();
@@ -116,7 +120,7 @@ export class RecoveryDays {
       }
     };
     const limit = events() + killedAfter;
-    return runUntil(this.site, words, () => Number.isFinite(limit) && events() >= limit);
+    return runUntil(this.site, words, () => events() >= limit);
   }
 
   /** Returns whether the volume is lost. */

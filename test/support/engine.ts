@@ -1,3 +1,4 @@
+import "./direct-secrets.ts";
 import "./direct-tools.ts";
 import { inTests } from "../../tools/setup/in-tests.js";
 

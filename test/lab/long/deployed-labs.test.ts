@@ -29,6 +29,19 @@ describe("sites that tests deploy", () => {
     await assert.rejects(same.deploy("luna"), /already has a lab/);
   });
 
+  it("are decrypted without the CLI, with the same result", async () => {
+    await same.withEngine("luna", async (stack) => {
+      for (const command of [["export"], ["output", "--json"]]) {
+        const texts: string[] = [];
+        const read = (...flags: string[]) =>
+          startsDuring(async () => texts.push(await stack.run(["stack", ...command, "--show-secrets", ...flags])));
+        assert.deepEqual([await read(), await read("--color=never")], [[], [`stack ${command[0]}`]]);
+        const [direct, reported] = texts.map((text) => JSON.parse(text));
+        assert.deepEqual(direct, reported);
+      }
+    });
+  });
+
   it("only have a copy of shared for another cluster", async () => {
     assert.equal(await deploy(other, { workers: {}, owner: "no-other-test" }), 1);
     assert.equal(vms(other), 1);

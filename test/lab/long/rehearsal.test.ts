@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { LabBucket } from "../../../lab/s3/buckets.ts";
-import { runCommand, runUntil } from "../support/command-line.ts";
+import { runCommand } from "../support/command-line.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { loseEverything } from "../support/recovery-site.ts";
 import { deployShop, readShop, spareSite, writeShop } from "../support/shop-site.ts";
 import { TestSite } from "../support/site.ts";
@@ -16,7 +17,8 @@ describe("a recovery on spare hosts", function () {
   const bucket = () => new LabBucket(join(production.folder, ".orrery/lab"), "backups").list();
   const both = (text: string) => ({ volume: text, database: text });
   async function errorOf(site: TestSite, expected: number, ...words: string[]): Promise<string> {
-    const { code, output } = await runUntil(site, words, () => false);
+    const { code, stdout, stderr } = await runInLab(site.folder, words);
+    const output = stdout + stderr;
     assert.equal(code, expected, output);
     return output;
   }
