@@ -64,6 +64,16 @@ export class StateFolder {
     });
   }
 
+  /** Returns the names that `pulumi stack ls` lists. */
+  names(): string[] | undefined {
+    return attempt(() => {
+      const files = readdirSync(this.stacks).filter((name) => !/\.(attrs|bak|pulumi-tags)$/.test(name));
+      const names = files.map((name) => name.replace(/\.json$/, "")).sort();
+      // The CLI decides about compressed, empty and damaged states.
+      return names.every((name) => this.state(name)) ? names : undefined;
+    });
+  }
+
   /** Returns whether the project's folder can be read, and has no file of the stack. */
   lacks(stack: string): boolean | undefined {
     // The CLI also accepts names with an organization, and some file systems ignore the case.

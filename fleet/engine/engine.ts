@@ -119,6 +119,14 @@ export class Engine {
     return this.folder;
   }
 
+  /** Returns the names of the project's stacks in the backend, without their organization. */
+  async stackNames(): Promise<string[]> {
+    const stored = (await this.stateFolder())?.names();
+    if (stored) return stored;
+    const text = await runCli(["stack", "ls", "--json"], this.folders.work, await this.connect());
+    return (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
+  }
+
   async readState(stack: string): Promise<ExportedState | undefined> {
     try {
       const folder = await this.stateFolder();

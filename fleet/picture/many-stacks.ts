@@ -2,7 +2,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { sharedStack } from "../../stacks/names.ts";
-import { runCli } from "../backend/cli.ts";
 import type { Engine } from "../engine/engine.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { ClusterPicture } from "./cluster-picture.ts";
@@ -31,11 +30,7 @@ export function timeLimit(seconds: number | undefined): Promise<never> {
 /** Returns the stacks of the backend. Without it, returns those whose credentials this machine has. */
 export async function listStacks(engine: Engine, limit: Promise<never>): Promise<string[]> {
   const { folders } = engine;
-  const list = async () => {
-    const text = await runCli(["stack", "ls", "--json"], folders.work, await engine.connect());
-    return (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
-  };
-  const names = await Promise.race([limit, list()]).catch(() =>
+  const names = await Promise.race([limit, engine.stackNames()]).catch(() =>
     readdirSync(folders.root).filter((name) => existsSync(clusterFiles(folders, name).talosconfig)),
   );
   return names.filter((name) => name !== sharedStack);

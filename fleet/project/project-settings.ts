@@ -1,7 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
+import { withRecentResults } from "../../config/recent-results.ts";
 import { readYaml } from "../../config/yaml-text.ts";
+
+const readProjectFile = withRecentResults(readYaml);
 
 /**
  * Returns the content of a project's `Pulumi.yaml`; nothing if the folder only has stack files.
@@ -10,7 +13,7 @@ import { readYaml } from "../../config/yaml-text.ts";
 export function projectSettings(project: string): { name?: unknown; main?: unknown; backend?: { url?: unknown } } {
   const file = "Pulumi.yaml";
   if (!existsSync(join(project, file))) return {};
-  const { content, problems } = readYaml(new TextDecoder().decode(readFileSync(join(project, file))));
+  const { content, problems } = readProjectFile(new TextDecoder().decode(readFileSync(join(project, file))));
   if (problems.length > 0) throw new ConfigError(problems.map((problem) => ({ file, ...problem })));
   return content ?? {};
 }

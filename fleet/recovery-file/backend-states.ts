@@ -1,6 +1,5 @@
 /** Reads all states of a site. */
 import { Readable } from "node:stream";
-import { runCli } from "../backend/cli.ts";
 import { backendUrl } from "../backend/login.ts";
 import type { HistoryEntry } from "../backend/state-folder.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -15,8 +14,7 @@ const parallel = 4;
 
 /** Reads the states of all stacks in the backend, also of those without a stack file. */
 export async function readStates(engine: Engine): Promise<States> {
-  const text = await runCli(["stack", "ls", "--json"], engine.folders.work, await engine.connect());
-  const names = (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
+  const names = await engine.stackNames();
   return mapStacks(names, async (name) => usedState(engine, name, await engine.readState(name)));
 }
 

@@ -22,9 +22,11 @@ export function isDecryptedSecret(value: unknown): value is { plaintext: string 
 
 /** Returns a value of an export with `--show-secrets` without the marks of its secrets. */
 export function revealed<T>(value: unknown): T {
-  return JSON.parse(JSON.stringify(value), (_, item) =>
-    isDecryptedSecret(item) ? revealed(JSON.parse(item.plaintext)) : item,
-  );
+  if (Array.isArray(value)) return value.map(revealed) as T;
+  if (!isObject(value)) return value as T;
+  if (isDecryptedSecret(value)) return revealed(JSON.parse(value.plaintext));
+  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
+  return Object.fromEntries(entries.map(([key, item]) => [key, revealed(item)])) as T;
 }
 
 /** Returns whether a value is a secret or contains one. */

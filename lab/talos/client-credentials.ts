@@ -1,4 +1,5 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
+import { withRecentResults } from "../../config/recent-results.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { privateKeyOf } from "../../operations/rotation/client-certificate.ts";
 import { TalosError } from "./errors.ts";
@@ -13,6 +14,11 @@ export interface ClientCredentials {
 /** Results by content, so that a certificate is only checked once. */
 const checked = new Map<string, TalosError | undefined>();
 const issuers = new Map<string, boolean>();
+
+/** Reads a certificate: PEM, base64 encoded. */
+export const certificateOf: (base64: string) => X509Certificate = withRecentResults(
+  (base64) => new X509Certificate(decode(base64)),
+);
 
 /**
  * Simulates the TLS handshake with mutual certificates.
@@ -75,11 +81,11 @@ export function issuedBy(certificatePem: string, ca: string): boolean {
 /** Returns whether a certificate expires within 30 days. This uses real time, because it is a real certificate. */
 export function expiresSoon(certificate: string | undefined): boolean {
   if (!certificate) return false;
-  return new X509Certificate(decode(certificate)).validToDate.getTime() < Date.now() + 30 * 24 * 3_600_000;
+  return certificateOf(certificate).validToDate.getTime() < Date.now() + 30 * 24 * 3_600_000;
 }
 
 export function isExpired(certificate: string): boolean {
-  return new X509Certificate(decode(certificate)).validToDate.getTime() < Date.now();
+  return certificateOf(certificate).validToDate.getTime() < Date.now();
 }
 
 export function decode(base64: string): string {

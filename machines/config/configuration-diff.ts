@@ -1,27 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
+import { withRecentResults } from "../../config/recent-results.ts";
 import { documentContent } from "../../config/yaml-errors.ts";
 import { folded } from "./forms/fold.ts";
 import { parseConfiguration } from "./talos-yaml.ts";
 
 type Documents = Record<string, unknown>[];
 
-/** Latest results of {@link documentsOf} by text. Each configuration is read several times while its node changes. */
-const parsed = new Map<string, Documents>();
-
 /**
  * Returns the documents of a machine configuration. The one without a kind is the main document. Callers share the
  * result and must not change it.
  */
-export function documentsOf(text: string): Documents {
-  const documents = parsed.get(text) ?? parseDocuments(text);
-  parsed.delete(text);
-  parsed.set(text, documents);
-  const [oldest = ""] = parsed.keys();
-  if (parsed.size > 50) parsed.delete(oldest);
-  return documents;
-}
+export const documentsOf: (text: string) => Documents = withRecentResults(parseDocuments);
 
 /** @throws Error without the text, which can contain secrets */
 export function parseDocuments(text: string): Documents {

@@ -6,6 +6,7 @@ import { addonSummaries, type StackPlan, versionsOf } from "../../components/sta
 import { setWiring } from "../../components/wiring.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { withShortTraces } from "../../machines/tools/short-traces.ts";
 import { HeldResources } from "../../operations/guards/held-resources.ts";
 import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
 import type { Compose } from "../options.ts";
@@ -35,7 +36,7 @@ export async function composeCluster(
     const outputs = ownOutputs(compose(shown));
     const components = wiring.components();
     const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
-    if (downstream) new DownstreamClusters(name, downstream, place(types.downstreamClusters));
+    if (downstream) withShortTraces(() => new DownstreamClusters(name, downstream, place(types.downstreamClusters)));
     await held.run();
     plan.own?.onComponents(components);
     return { ...components, canaries: wiring.canaries, outputs };

@@ -4,6 +4,7 @@
  * siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: controllers/secrets.go.
  */
 import { parse, stringify } from "yaml";
+import { withRecentResults } from "../../../config/recent-results.ts";
 import { type ClientCredentials, decode, encode } from "../../talos/client-credentials.ts";
 import { talosconfigOf } from "../../talos/generate.ts";
 import type { Guests } from "../../talos/guests.ts";
@@ -12,6 +13,8 @@ import { kubeconfigOf, partsOf } from "../../talos/kubeconfig.ts";
 import type { World } from "../../world/world.ts";
 import type { ClusterApi } from "../api.ts";
 import { downstreamKey } from "../cluster-keys.ts";
+
+const parseTalosconfig = withRecentResults((text) => parse(text));
 
 /** A cluster that is created again has other credentials. */
 const placeholder = (what: string, { metadata }: KubernetesObject) => encode(`${what} of ${metadata.uid}`);
@@ -43,7 +46,7 @@ export function writeTalosconfig(
 ): void {
   const { name } = cluster.metadata;
   const bundle = read(api, cluster, "talos", "bundle");
-  const stored = parse(read(api, cluster, "talosconfig", "talosconfig") ?? "{}").contexts?.[name];
+  const stored = parseTalosconfig(read(api, cluster, "talosconfig", "talosconfig") ?? "{}").contexts?.[name];
   if (!bundle || String(stored?.endpoints) === String(endpoints)) return;
   write(api, cluster, "talosconfig", { talosconfig: talosconfigOf(name, guests.credentials(bundle), endpoints) });
 }

@@ -1,7 +1,10 @@
 import { parse } from "yaml";
+import { withRecentResults } from "../../../config/recent-results.ts";
 import { addressesOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import { ToolFailure } from "../tool.ts";
+
+const parseKubeconfig = withRecentResults((text) => parse(text));
 
 /**
  * Returns the name of the control plane whose API server gets a request.
@@ -29,7 +32,7 @@ export function serverOf({ api, apiServers }: TalosLab, clusterId: string, endpo
  * @param chosen value of `--context`. @default the current context
  */
 export function contextOf(kubeconfig: string, chosen?: string): string {
-  const config = parse(kubeconfig) ?? {};
+  const config = parseKubeconfig(kubeconfig) ?? {};
   const name: string | undefined = chosen ?? config["current-context"];
   if (!name) throw new ToolFailure("error: current-context is not set");
   const { context } = config.contexts?.find((entry: { name: string }) => entry.name === name) ?? {};

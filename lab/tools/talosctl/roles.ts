@@ -1,6 +1,5 @@
 /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/machined.go (`rules`). */
-import { X509Certificate } from "node:crypto";
-import { decode } from "../../talos/client-credentials.ts";
+import { certificateOf } from "../../talos/client-credentials.ts";
 import { TalosError } from "../../talos/errors.ts";
 
 const reads =
@@ -14,7 +13,7 @@ const allowed: Record<string, RegExp[]> = {
 
 /** @throws TalosError if the role in a client certificate does not allow a command */
 export function requireRole(certificate: string, words: string[]): void {
-  const role = /^O=(.*)$/m.exec(new X509Certificate(decode(certificate)).subject)?.[1] ?? "";
+  const role = /^O=(.*)$/m.exec(certificateOf(certificate).subject)?.[1] ?? "";
   if (allowed[role]?.some((commands) => commands.test(words.join(" ")))) return;
   throw new TalosError("PermissionDenied", "not authorized");
 }

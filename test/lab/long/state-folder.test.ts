@@ -16,11 +16,16 @@ describe("a file backend, read without the Pulumi CLI", () => {
   before(async () => assert.equal((await run("up shared"))?.result, "changed"));
   after(() => site.remove());
 
-  it("has the same state, outputs and tags as the CLI reports", async () => {
+  it("has the same stacks, state, outputs and tags as the CLI reports", async () => {
     await site.withEngine("shared", async (stack) => {
       const exported = JSON.parse(await stack.run(["stack", "export"]));
       assert.ok(exported.deployment.resources.length > 1);
       assert.deepEqual(find()?.state("shared"), exported);
+      const listed: { name: string }[] = JSON.parse(await runCli(["stack", "ls", "--json"], "."));
+      assert.deepEqual(
+        find()?.names(),
+        listed.map(({ name }) => name),
+      );
       assert.deepEqual(await stack.outputs(), JSON.parse(await stack.run(["stack", "output", "--json"])));
       assert.deepEqual(find()?.tags("shared"), JSON.parse(await stack.run(["stack", "tag", "ls", "--json"])));
     });
@@ -81,6 +86,7 @@ describe("a file backend, read without the Pulumi CLI", () => {
     assert.equal(find()?.state("missing"), undefined);
     writeFileSync(join(stacks, "torn.json"), "{");
     assert.equal(find()?.state("torn"), undefined);
+    assert.equal(find()?.names(), undefined);
     writeFileSync(join(stacks, "later.json"), JSON.stringify({ version: 5, checkpoint: { latest: {} } }));
     assert.equal(find()?.state("later"), undefined);
     copyFileSync(join(stacks, "shared.json"), join(stacks, "compressed.json"));
