@@ -48,6 +48,18 @@ const stopped = [
   /\b(1 CANCELLED|14 UNAVAILABLE): /,
 ];
 
+/**
+ * Helm's error for a wait that has only timed out. Other reasons, such as a failed hook, have the same beginning.
+ * Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/helm_release.go (`releaseFailedError`).
+ */
+const helmTimeout =
+  /Use Helm CLI to investigate.* Helm Release \S+: (client rate limiter Wait returned an error: )?(context deadline exceeded|timed out waiting for the condition|rate: .* would exceed context deadline)$/;
+
+/** Returns whether an error is only Helm's timeout, and another error of the same release names the cause. */
+function isExplained({ urn, message }: Cause, all: Cause[]): boolean {
+  return helmTimeout.test(message) && all.some((other) => other.urn === urn && !helmTimeout.test(other.message));
+}
+
 /** Suggestions for errors without a useful suggestion from the engine. */
 const remedies = () => [
   {
@@ -134,7 +146,8 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
     .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
     .map(({ urn, text }) => causeOf(withoutOrigin(text), urn))
     // The engine also ends the connection after any other failure.
-    .filter(({ reason }) => reason !== "lost-engine");
+    .filter(({ reason }) => reason !== "lost-engine")
+    .filter((cause, _, all) => !isExplained(cause, all));
   const reported = [...new Map(causes.map((cause) => [`${cause.resource}/${cause.message}`, cause])).values()];
   const last = errorLines(error);
   const isOnlyStop =

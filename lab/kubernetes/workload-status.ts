@@ -27,10 +27,13 @@ const eventReasons: [RegExp, string][] = [
 
 export function eventsOf(api: ClusterApi, running: RunningNode[]): KubernetesObject[] {
   return podsOf(api, running).flatMap((pod) => {
-    const { name, namespace } = pod.metadata;
+    const { name, namespace, creationTimestamp } = pod.metadata;
     const message = conditionsOf(pod)[0]?.message ?? "";
     const [, reason] = eventReasons.find(([pattern]) => pattern.test(message)) ?? [];
-    const about = { metadata: { name, namespace }, involvedObject: { kind: "Pod", name, namespace } };
+    const about = {
+      metadata: { name, namespace, creationTimestamp },
+      involvedObject: { kind: "Pod", name, namespace },
+    };
     return reason ? [{ apiVersion: "v1", kind: "Event", ...about, type: "Warning", reason, message }] : [];
   });
 }

@@ -30,6 +30,14 @@ const columnsByKind: Record<string, Columns> = {
     RESTARTS: () => "0",
     AGE,
   },
+  // Source: github.com/kubernetes/kubernetes, pkg/printers/internalversion/printers.go (`printEvent`).
+  Event: {
+    "LAST SEEN": AGE,
+    TYPE: ({ type }: Yaml) => type,
+    REASON: ({ reason }: Yaml) => reason,
+    OBJECT: ({ involvedObject: about }: Yaml) => [about?.kind?.toLowerCase(), about?.name].filter(Boolean).join("/"),
+    MESSAGE: ({ message }: Yaml) => message,
+  },
   Machine: {
     CLUSTER: ({ spec }) => spec.clusterName,
     "NODE NAME": ({ status }) => status?.nodeRef?.name,
@@ -64,7 +72,7 @@ export function printTable(
   const kind = objects[0]?.kind ?? "";
   const columns: Columns = {
     ...(namespaces && objects[0]?.metadata.namespace ? { NAMESPACE: ({ metadata }) => metadata.namespace } : {}),
-    NAME: ({ metadata }) => metadata.name,
+    ...(kind === "Event" ? {} : { NAME: ({ metadata }) => metadata.name }),
     ...(columnsByKind[kind] ?? { AGE }),
     ...(wide ? wideColumns[kind] : {}),
   };

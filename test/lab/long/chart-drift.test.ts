@@ -6,6 +6,7 @@ import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision } from "../../../lab/kubernetes/helm.ts";
 import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
 import { World } from "../../../lab/world/world.ts";
+import { runCommand as runInLab } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { silent, TestSite } from "../support/site.ts";
 
@@ -126,6 +127,12 @@ describe("a chart with real files in the lab", () => {
     site.edit("luna", ({ addons }) => Object.assign(addons.shop, { values: { existingSecret: "login" } }));
     const { stacks } = await site.run("up luna --only");
     assert.match(stacks[0].failure.causes[0].message, /Deployment shop\/web: FailedMount: .*secret "login" not found/);
+    assert.equal(stacks[0].failure.causes.length, 1);
+    const events = await runInLab(site, "exec --stack luna", "kubectl get events -n shop");
+    assert.match(
+      events.text,
+      /^LAST SEEN +TYPE +REASON +OBJECT +MESSAGE\n\w+ +Warning +FailedMount +pod\/web.*"login" not found/m,
+    );
 
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" } };
     const stringData = { password: `\${secret:shopPassword}` };

@@ -21,8 +21,9 @@ export async function ageCertificates(stack: string, work: string, env: Record<s
 }
 
 /** Runs a command of the fleet program in a separate process, and returns both of its outputs. */
-export function runCommand(site: TestSite, line: string): Promise<{ code: number; text: string }> {
+export function runCommand(site: TestSite, line: string, program?: string): Promise<{ code: number; text: string }> {
   const args = ["tools/run.js", "fleet/main.ts", ...line.split(" "), "--lab", "--folder", site.folder];
+  if (program) args.push(...program.split(" "));
   const cwd = resolve(import.meta.dirname, "../../..");
   return new Promise((done) => {
     execFile(process.execPath, args, { cwd }, (error, stdout, stderr) =>

@@ -271,6 +271,24 @@ describe("fleet/progress", () => {
     assert.equal(cause?.message, "b was not changed");
   });
 
+  it("omits Helm's timeout only if another error of the release names the cause", () => {
+    const release = (name: string) => `urn:pulumi:luna::orrery::kubernetes:helm.sh/v3:Release::${name}`;
+    const helm = (reason: string) =>
+      `Helm release "a/a" failed to initialize completely. Use Helm CLI to investigate: failed to become available within allocated timeout. Error: Helm Release a/a: ${reason}`;
+    const cause = "add-on a: Deployment a/web: FailedMount";
+    const shown = (error: string, name = "a") => {
+      const wrapped = `1 error occurred:\n\t* ${error}\n\n`;
+      const tracker = track([say("error", cause, release("a")), say("error", wrapped, release(name))]);
+      return failureOf(new Error(), { ...failed, tracker }).causes.map(({ message }) => message);
+    };
+    const timeout = helm("context deadline exceeded");
+    const hook = helm("pre-upgrade hooks failed: timed out waiting for the condition");
+    assert.deepEqual(shown(timeout), [cause]);
+    assert.deepEqual(shown(helm("client rate limiter Wait returned an error: context deadline exceeded")), [cause]);
+    assert.deepEqual(shown(timeout, "b"), [cause, timeout]);
+    assert.deepEqual(shown(hook), [cause, hook]);
+  });
+
   it("shortens long commands in errors", () => {
     const command = `set -eu\\necho \\"${"x".repeat(200)}\\"`;
     const tracker = track([say("error", `exit status 1: running "${command}"\ndocker: no space left`, vm("b"))]);
