@@ -1,13 +1,9 @@
 import { isAbsolute, relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import { cliWithoutStack, orrery } from "../../config/command-name.ts";
-import { shellWord } from "../../facts/shell-word.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { isRefused } from "./findings-text.ts";
 import type { FleetOutcome } from "./outcome.ts";
 
-const kubectl = fileURLToPath(new URL("../../lab/bin/kubectl", import.meta.url));
-
-export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
+export function nextSteps(outcome: FleetOutcome): string[] {
   if (!outcome.ok) return [];
   const only = outcome.only ? ["--only"] : [];
   if (outcome.verb === "preview") {
@@ -26,23 +22,10 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   if (first?.summary?.kind !== "cluster") return [];
   const preview = orrery(["preview", first.stack, ...only].join(" "));
   const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;
-  if (outcome.lab) {
-    const status = outcome.verb === "status" ? [] : [orrery("status")];
-    // The lab's kubectl reads the data of the current checkout.
-    const look =
-      outcome.folder === undefined
-        ? [`${shortPath(kubectl, folder)} --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`]
-        : [];
-    return [change, ...look, ...status];
-  }
-  // With --folder, `exec` runs the tool in that folder.
-  const pathOf = (file: string) => shellWord(outcome.folder === undefined ? shortPath(file, folder) : file);
-  return [
-    `${cliWithoutStack("kubectl")} --kubeconfig ${pathOf(first.summary.kubeconfig)} get pods -A`,
-    // The talosconfig names no nodes.
-    `${cliWithoutStack("talosctl")} --talosconfig ${pathOf(first.summary.talosconfig)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
-    change,
-  ];
+  const pods = `${cli("kubectl", first.stack)} get pods -A`;
+  if (outcome.lab) return [change, pods, ...(outcome.verb === "status" ? [] : [orrery("status")])];
+  // The talosconfig names no nodes.
+  return [pods, `${cli("talosctl", first.stack)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`, change];
 }
 
 export function shortPath(path: string, folder: string): string {

@@ -29,7 +29,7 @@ export function renderOutcome(outcome: FleetOutcome, folder: string): string {
   if (problem) parts.push(`warning: ${problem.message}; ${problem.fix}`);
   else if (location) parts.push(`recovery file: ${location}`);
   parts.push(...exposures.map(({ message, fix }) => `warning: ${message}; ${fix}`));
-  const next = nextSteps(outcome, folder);
+  const next = nextSteps(outcome);
   if (next.length > 0) parts.push(["next steps:", ...next.map((line) => `  ${line}`)].join("\n"));
   return printable(`${parts.filter((part) => part !== "").join("\n\n")}\n`);
 }

@@ -133,23 +133,20 @@ describe("fleet/summary", () => {
     assert.deepEqual(next({ verb: "preview" }, { result: "planned" }), ["npm run fleet -- up luna --only --lab"]);
     assert.deepEqual(next({}, { result: "changed", summary }), [
       "npm run fleet -- preview luna --only --lab",
+      "npm run fleet -- exec --stack luna --lab kubectl get pods -A",
       "npm run fleet -- status --lab",
     ]);
   });
 
-  it("suggests commands; for the lab, its own tools", () => {
+  it("suggests tools through `exec`, which selects the cluster", () => {
     const stack: StackOutcome = { ...emptyOutcome("luna"), result: "changed", summary };
-    const next = (extra: Partial<FleetOutcome>) =>
-      renderOutcome(outcomeOf(stack, extra), "/p").split("next steps:\n")[1]?.trimEnd().split("\n");
-    const commands = next({})?.map((line) => line.trim());
-    assert.match(commands?.[1] ?? "", /lab\/bin\/kubectl --kubeconfig .orrery\/lab\/luna\/kubeconfig get pods -A$/);
-    assert.equal(commands?.length, 3);
-    assert.equal(next({ folder: "/p" })?.length, 2, "the lab of another folder is not used");
-    assert.match(next({ lab: false })?.[0] ?? "", /^ {2}kubectl --kubeconfig /);
-    assert.equal(
-      next({ lab: false })?.[1],
-      "  talosctl --talosconfig .orrery/lab/luna/talosconfig -n fd00:102::11 dashboard",
-    );
+    const next = (called: { lab: boolean; folder?: string }) =>
+      calledWith(called, () => renderOutcome(outcomeOf(stack, called), "/p")).match(/exec .*/g);
+    assert.deepEqual(next({ lab: true, folder: "/p" }), ["exec --stack luna --lab --folder /p kubectl get pods -A"]);
+    assert.deepEqual(next({ lab: false }), [
+      "exec --stack luna kubectl get pods -A",
+      "exec --stack luna talosctl -n fd00:102::11 dashboard",
+    ]);
   });
 
   it("lists resources that only Git manages in one line", () => {
