@@ -1,9 +1,16 @@
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, canBeCloud, hasLogin } from "../backend/login.ts";
 import type { NewSite } from "./interview.ts";
+
+/** The work that `init` does itself if it has an endpoint. */
+const beforeRealHosts = [
+  "No host was contacted. Before you use real hosts, check the hosts, storages and network in the stack files.",
+  "Also trust their certificates: node_modules/orrery/docs/first-cluster.md#certificates",
+];
 
 /** Returns the lines with which `init` ends. They only have the steps that are still missing before `up`. */
 export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS.ProcessEnv = process.env): string[] {
@@ -13,11 +20,18 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
     ...(site?.steps ?? []),
     ...(hasLogin(folder, env) ? [] : [`${orrery("exec")} pulumi login`]),
     ...(hasPassphrase || canBeCloud(backendUrl(folder, env)) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),
+    orrery("doctor"),
     orrery("up"),
   ];
+  const isUnconnected = site?.isConnected === false;
+  const lab = ["Try the cluster in a simulated data center, without hosts or a login:", `  ${orrery("start")}`];
   return [
     "",
     ...(site?.summary ?? []),
+    ...(hasOrrery(folder)
+      ? []
+      : [`First install Orrery in ${folder}, because index.ts imports it: docs/site.md#installation`, ""]),
+    ...(isUnconnected ? [...lab, "", ...beforeRealHosts] : []),
     local
       ? `Back up ${local}: the state in it will have the keys of your clusters.`
       : `The state will be in the backend of your Pulumi login${hasLogin(folder, env) ? "" : ", once you have one"}: node_modules/orrery/docs/state.md`,
@@ -29,7 +43,12 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
     "",
     "Deploy the cluster on your hosts:",
     ...steps.map((step) => `  ${step}`),
-    "",
-    `Before that, \`${orrery("doctor")}\` can check the hosts, and \`${orrery("start")}\` can try the cluster in a simulated data center.`,
+    ...(isUnconnected ? [] : ["", ...lab]),
   ];
+}
+
+/** With `--folder`, `init` can run from a clone or from another site. */
+function hasOrrery(folder: string): boolean {
+  const places = createRequire(join(folder, "index.ts")).resolve.paths("orrery") ?? [];
+  return places.some((place) => existsSync(join(place, "orrery")));
 }

@@ -106,7 +106,7 @@ const {
     hosts = addresses
       .split(",")
       .map((address, index) => ({ ...target, api: new Client(`https://${address}:8006`, tokens[index]) }));
-    assert.match(screen, new RegExp(`on your hosts:\n  ${up}\n`));
+    assert.match(screen, new RegExp(`on your hosts:\n  npx orrery doctor\n  ${up}\n`));
     const committed = execFileSync("sh", ["-c", "git init -q && git add --all && git diff --cached"], {
       cwd: site,
       encoding: "utf8",
