@@ -34,6 +34,7 @@ import {
 import { NodeHooks } from "../operations/nodes/node-hooks.ts";
 import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
+import { isExpired } from "../operations/rotation/valid-credentials.ts";
 import type { PlannedSystems } from "../operations/upgrade/catch-up.ts";
 import type { Network } from "./network.ts";
 import { type ClusterVersions, type ComposedArgs, type ComposedOptions, versionsOf } from "./stack-plan.ts";
@@ -387,13 +388,20 @@ export class TalosCluster extends pulumi.ComponentResource {
 /**
  * Returns credentials as a secret. In the month before they expire, a preview does not know the renewed ones, and every
  * add-on would appear to change. It uses the current ones, with the same dependency.
+ *
+ * A saved plan therefore cannot contain a renewal. An unknown kubeconfig would not help: the engine then skips the
+ * provider's `Check`, and the defaults that it adds to each Helm release during `up` violate the plan.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/provider_plugin.go (`Check`).
  */
 function knownCredentials(
   renewed: pulumi.Output<string>,
   source: pulumi.Resource,
   current?: () => string,
 ): pulumi.Output<string> {
-  return pulumi.secret(current && pulumi.runtime.isDryRun() ? source.urn.apply(current) : renewed);
+  if (!current) return pulumi.secret(renewed);
+  if (pulumi.runtime.isDryRun()) return pulumi.secret(source.urn.apply(current));
+  // A refresh and a destroy also run the program, but renew nothing.
+  return pulumi.secret(renewed.apply((text) => (isExpired(text) ? current() : text)));
 }
 
 /** The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark. */

@@ -4,8 +4,9 @@ import { refusalOf } from "../../operations/conditions/table.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import { clusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { expiryNotices } from "../picture/expiry.ts";
 import { labeled } from "../progress/labels.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
@@ -13,7 +14,6 @@ import { reportGit } from "../run/git-status.ts";
 import { runFleet } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { hasPendingOperations } from "../state/format.ts";
-import { expiryNotice } from "../summary/differences.ts";
 import type { Cause } from "../summary/failure.ts";
 import { type ClusterHealth, readHealth } from "./cluster-health.ts";
 import { type Difference, differencesOf, undeployedOf } from "./differences.ts";
@@ -42,8 +42,8 @@ export interface Drift {
   conditions?: string[];
 }
 
-/** `up` renews certificates in their last 30 days, which is this much later than they are reported. */
-const untilRenewalMs = 30 * 86_400_000;
+/** `up` renews certificates in their last days. */
+const renewalDays = 30;
 
 /** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
 export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
@@ -133,11 +133,9 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   if (!stack || !talos) return;
   const picture = await ClusterPicture.read(stack);
   if (!picture.isDeployed) return;
-  // The certificates in the state are checked, so they are not renewed.
-  writeClusterFiles(folders, run.stack, picture.outputs);
+  await picture.saveCredentials();
   const files = clusterFiles(folders, run.stack);
-  const { state } = picture;
-  const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
+  const { state, outputs } = picture;
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   const { canaries, nodes } = stack.deployed;
   if (canaries && !canaries.isUnfinished) {
@@ -146,13 +144,13 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const ofAddons = (noticeDays: number) =>
     expiringCertificates(files.kubeconfig, run.plan?.addons ?? [], { noticeDays });
   const soon = await ofAddons(60);
-  found.certificates.push(...named([...expiring(Date.now()), ...soon]));
+  found.certificates.push(...named([...expiryNotices(run.stack, outputs), ...soon]));
   if (soon.length > 0) found.drift.push(...named(await ofAddons(30)));
   const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
   for (const name of offline) found.conditions = [...(found.conditions ?? []), ...named([`${name} is offline`])];
   const stopped = [...offline, ...(run.outcome.conditions ?? []).flatMap(({ stopped = [] }) => stopped)];
   const manual = await machineDrift(state, talos, files.talosconfig, stopped);
-  found.drift.push(...named([...manual, ...expiring(Date.now() - untilRenewalMs)]));
+  found.drift.push(...named([...manual, ...expiryNotices(run.stack, outputs, renewalDays)]));
   // Before the first `up` with downstream clusters, Cluster API can be missing.
   if (!picture.outputs.downstream) return;
   const { clusters = {} } = run.fleet.selection.files.clusters[run.stack]?.downstream ?? {};

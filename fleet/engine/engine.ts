@@ -4,6 +4,7 @@ import type { StackFiles } from "../../config/load.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Lab } from "../../lab/lab.ts";
+import { isExpired } from "../../operations/rotation/valid-credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Purpose } from "../../stacks/options.ts";
 import { backendFolder, runCli } from "../backend/cli.ts";
@@ -225,11 +226,15 @@ export class EngineStack {
     this.purpose.afterShared = afterShared;
     this.purpose.afterRefresh = refresh;
     const stack = await this.stack();
+    // A refresh configures the Kubernetes provider with the stored kubeconfig, unless it runs the program, which issues
+    // a valid one. That is not the default, because the engine then only refreshes what the program still registers.
+    // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/deployment_executor.go (`RefreshProgram`).
+    const runsProgram = refresh && this.deployed.hasSecrets && isExpired((await this.outputs()).kubeconfig);
     // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
     // Do not use PULUMI_ENABLE_LEGACY_DIFF instead: it would hide differences after a refresh.
     stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
     try {
-      await stack.preview({ ...options, ...common, refresh });
+      await stack.preview({ ...options, ...common, refresh, ...(runsProgram && { runProgram: true }) });
     } finally {
       delete this.purpose.afterRefresh;
       delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;

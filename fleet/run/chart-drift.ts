@@ -16,7 +16,8 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { secretsOf } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -44,7 +45,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const outputs = stack.deployed.outputs?.();
   if (!plan || !outputs) return drift;
   const { folders } = run.fleet.engine;
-  if (!hasClusterFiles(folders, run.stack, stack.opened)) writeClusterFiles(folders, run.stack, await stack.outputs());
+  await (await ClusterPicture.read(stack)).saveCredentials();
   const own = (): Promise<string> => readFile(clusterFiles(folders, run.stack).kubeconfig, "utf8");
   let applications: Promise<object[]> | undefined;
 

@@ -6,7 +6,6 @@ import { sharedStack } from "../../stacks/names.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { expiryProblem } from "../picture/expired.ts";
 import { labelOf } from "../progress/labels.ts";
 import { plannedEffects } from "../review/planned-effects.ts";
 import { plainOutputs } from "../state/secrets.ts";
@@ -51,13 +50,9 @@ export async function preview(run: StackRun): Promise<void> {
       `an update of ${label} has not finished, so \`up\` can change or restart it even if this plan does not`,
     );
   if (request.lab && plan) await setLabSecrets(run.stack, engine.folders, plan);
-  await previewStack(run, stack, afterShared).catch(async (error: unknown) => {
+  await previewStack(run, stack, afterShared).catch((error: unknown) => {
     if (hasRefusedPlan(run, error)) addPlan(run, stack);
-    const expired = request.refresh && expiryProblem(run.stack, await stack.outputs());
-    if (!expired) throw error;
-    // The Kubernetes provider reports each object, and recommends deleting it from the state.
-    run.tracker.clearFailures();
-    throw new Error(`cannot refresh the add-ons: ${expired}`);
+    throw error;
   });
   addPlan(run, stack);
   outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";

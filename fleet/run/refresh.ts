@@ -19,7 +19,7 @@ const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
 
 /**
  * Refreshes and deploys a stack. If Kubernetes is down, it first does both for the machines alone, which starts them or
- * reports that etcd is lost.
+ * reports that etcd is lost. The same steps renew a stored kubeconfig that Kubernetes no longer accepts.
  */
 export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
   stack.purpose.isRefreshed = true;
@@ -43,7 +43,7 @@ export async function refreshMachines(run: StackRun, stack: EngineStack): Promis
   const resources = resourcesOf(await stack.state.read());
   const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
   const urns = machines.map(({ urn }) => urn);
-  await refreshResources(run, stack, urns, "refreshing the machines, because Kubernetes is down");
+  await refreshResources(run, stack, urns, "refreshing the machines, because the add-ons cannot be read yet");
 }
 
 /**

@@ -17,7 +17,7 @@ import { dataStatus, dataTimeMs, listedItems } from "../backup/data-status.ts";
 import { checkoutVerdicts } from "../conditions/checkout.ts";
 import { clusterFiles, storeOf } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { expiryProblem } from "../picture/expired.ts";
+import { expiryNotices } from "../picture/expiry.ts";
 import { resourcesOf } from "../state/format.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { healthOf } from "../summary/health.ts";
@@ -42,8 +42,7 @@ export async function status(run: StackRun): Promise<void> {
   addOverrides(run, stack?.opened);
   const picture = stack && (await ClusterPicture.read(stack));
   const outputs = picture?.outputs ?? {};
-  const expired = expiryProblem(run.stack, outputs);
-  if (expired) run.outcome.warnings.push(expired);
+  run.outcome.warnings.push(...expiryNotices(run.stack, outputs));
   await picture?.saveCredentials();
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   const { upgradingTo, canaries } = stack?.deployed ?? {};

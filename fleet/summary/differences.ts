@@ -1,15 +1,10 @@
-/** Finds differences between a running cluster and its stack file, and certificates that expire soon. */
-import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import { parse } from "yaml";
+/** Finds differences between a running cluster and its stack file. */
+import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import { reportedVersions } from "../../operations/clients/running-kubelet.ts";
 import type { StoredNode } from "../../operations/picture/stored.ts";
-
-/** Certificates are reported this long before they expire. */
-const noticeDays = 60;
 
 const nodeList = z.object({
   items: z.array(
@@ -26,13 +21,12 @@ const nodeList = z.object({
 /** Returns the differences of a cluster as text; none if it does not answer. */
 export async function readDifferences(
   facts: ClusterFacts,
-  files: { kubeconfig: string; talosconfig: string },
+  files: { kubeconfig: string },
   stored: readonly StoredNode[],
 ): Promise<string[]> {
   if (!existsSync(files.kubeconfig)) return [];
   const nodes = await queryCluster(files.kubeconfig, "nodes");
-  const expiring = Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, Date.now()));
-  return [...(nodes === undefined ? [] : differences(nodes, facts, stored)), ...expiring];
+  return nodes === undefined ? [] : differences(nodes, facts, stored);
 }
 
 /** A restart only applies what Proxmox VE has received, so the size of a node is compared with the state. */
@@ -72,22 +66,4 @@ function hardwareDifferences(
     ...(cpu === undefined || Number(cpu) === cores ? [] : [`${cpu} cores instead of ${cores}`]),
     ...(hasMemory ? [] : [`${Math.round(runningMiB)} MiB of memory instead of ${memoryMiB}`]),
   ];
-}
-
-export function expiryNotice(name: string, path: string, nowMs: number): string[] {
-  if (!existsSync(path)) return [];
-  try {
-    const config = parse(readFileSync(path, "utf8"));
-    const certificate: string | undefined =
-      config.users?.[0]?.user?.["client-certificate-data"] ?? config.contexts?.[config.context]?.crt;
-    if (certificate === undefined) return [];
-    const end = new X509Certificate(Buffer.from(certificate, "base64")).validTo;
-    if (Date.parse(end) - nowMs > noticeDays * 86_400_000) return [];
-    return [
-      `the certificate in the ${name} expires on ${new Date(end).toISOString().slice(0, 10)}; \`up\` renews it in its last month`,
-    ];
-  } catch {
-    // Certificates of the lab's clusters can be placeholders.
-    return [];
-  }
 }

@@ -7,13 +7,19 @@ import type { Api } from "./record.ts";
 
 const adminGroups: Record<Api, string> = { talos: "os:admin", kubernetes: "system:masters" };
 
-export function isExpired(config: unknown): boolean {
+/** Returns when the client certificate in a talosconfig or a kubeconfig expires; undefined if there is none. */
+export function expiryOf(config: unknown): Date | undefined {
   try {
-    return new X509Certificate(pemOf(credentialsIn(String(config)).crt)).validToDate.getTime() < Date.now();
+    return new X509Certificate(pemOf(credentialsIn(String(config)).crt)).validToDate;
   } catch {
     // The stack `shared` has no credentials.
-    return false;
+    return undefined;
   }
+}
+
+export function isExpired(config: unknown): boolean {
+  const end = expiryOf(config);
+  return end !== undefined && end.getTime() < Date.now();
 }
 
 /**

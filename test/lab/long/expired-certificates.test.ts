@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { World } from "../../../lab/world/world.ts";
+import { withPulumi } from "../support/automation.ts";
 import { ageCertificates, runCommand } from "../support/certificates.ts";
 import { type credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
 import { TestSite } from "../support/site.ts";
@@ -10,7 +13,8 @@ describe("a cluster that was left alone for 13 months", () => {
   let old: ReturnType<typeof credentialsOf>;
 
   before(async () => {
-    const settings = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: { cilium: true } };
+    const addons = { cilium: true, coredns: true };
+    const settings = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons };
     site.edit("luna", (config) => Object.assign(config, settings));
     await site.deploy("luna");
   });
@@ -29,7 +33,7 @@ describe("a cluster that was left alone for 13 months", () => {
     assert.equal((await site.succeed("preview luna --only --refresh")).luna?.result, "unchanged");
   }
 
-  it("refuses the old credentials, and commands that change no state work or name `up`", async () => {
+  it("refuses the old credentials, and commands that change no state work", async () => {
     const refused = ["tls: expired certificate", "tls: expired certificate", "Unauthorized"];
     assert.deepEqual(await errorsOf(site, addresses, old), refused);
     const { luna } = await site.succeed("status luna");
@@ -49,14 +53,11 @@ describe("a cluster that was left alone for 13 months", () => {
     assert.deepEqual(await errorsOf(site, addresses, merged), ["", "", ""]);
 
     assert.equal((await site.succeed("preview luna --only")).luna?.result, "planned");
-    const { stacks } = await site.run("preview luna --only --refresh");
-    assert.equal(stacks[0]?.failure?.causes.length, 1);
-    assert.match(stacks[0].failure.causes[0]?.message ?? "", expired);
   });
 
   it("gets new ones from `up`, which also deploys changes to nodes and add-ons", async () => {
     site.edit("luna", (config) => {
-      const addons = { cilium: { values: { debug: { enabled: true } } }, reloader: true };
+      const addons = { cilium: { values: { debug: { enabled: true } } }, reloader: true, coredns: true };
       Object.assign(config, { addons, machine: { patches: [{ machine: { sysctls: { "vm.swappiness": "1" } } }] } });
     });
     const { code, text } = await runCommand(site, "preview luna --only");
@@ -73,7 +74,18 @@ describe("a cluster that was left alone for 13 months", () => {
     await assertRenewed();
   });
 
-  it("gets new ones from `up --refresh`, without a change to a node", async () => {
+  it("shows its drift, and gets new ones from `up --refresh`, without a change to a node", async () => {
+    site.changeWorld((state) => {
+      const [cluster = assert.fail()] = Object.values(state.parts.kubernetes?.clusters ?? {});
+      const api = new ClusterApi(new World(state, () => undefined), cluster);
+      api.delete("v1", "Secret", "sh.helm.release.v1.coredns.v1", "kube-system");
+    });
+    const { code, text } = await runCommand(site, "drift luna");
+    assert.equal(code, 3, text);
+    assert.match(text, expired);
+    assert.match(text, /Release luna-coredns/);
+    assert.doesNotMatch(text, /expired certificate|Unauthorized|unreachable|luna-cilium/);
+
     const mark = site.mark();
     const { luna } = await site.succeed("up luna --only --refresh", undefined, true);
     assert.deepEqual(luna?.warnings, []);
@@ -86,5 +98,10 @@ describe("a cluster that was left alone for 13 months", () => {
     await rotateLuna(site, { apis: ["talos", "kubernetes"], reboot: false });
     assert.deepEqual(site.recordsSince(mark, "node.reboot"), []);
     await assertRenewed();
+  });
+
+  it("can be read by `pulumi refresh --run-program`", async () => {
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.refresh({ ...options, runProgram: true }));
+    assert.deepEqual(errors, []);
   });
 });

@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { differences, expiryNotice } from "../../../../fleet/summary/differences.ts";
-import { issueCertificate } from "../../../../operations/rotation/client-certificate.ts";
+import { differences } from "../../../../fleet/summary/differences.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
 
 describe("differences between a cluster and its stack file", () => {
   const luna = testCluster({ id: 102, controlPlanes: { count: 1 }, workers: { wk: { count: 2, cores: 6 } } }, "luna");
@@ -32,24 +27,5 @@ describe("differences between a cluster and its stack file", () => {
       "lunawk01 runs with 4096 MiB of memory instead of 8192: it must be restarted",
       "lunawk02 runs with 4 cores instead of 6 and 8392 MiB of memory instead of 8192: it must be restarted",
     ]);
-  });
-
-  it("include certificates that expire within 60 days", () => {
-    const folder = mkdtempSync(join(tmpdir(), "orrery-certificates-"));
-    try {
-      const path = join(folder, "kubeconfig");
-      assert.deepEqual(expiryNotice("kubeconfig", path, 0), []);
-      const client = { user: "admin", group: "system:masters", fromMs: 0, untilMs: Date.now() + 90 * 86_400_000 };
-      const data = issueCertificate({ crt: btoa(certificate), key: btoa(key) }, client).crt;
-      writeFileSync(path, JSON.stringify({ users: [{ user: { "client-certificate-data": data } }] }));
-      assert.deepEqual(expiryNotice("kubeconfig", path, Date.now()), []);
-      const later = Date.now() + 40 * 86_400_000;
-      assert.match(
-        expiryNotice("kubeconfig", path, later).join(),
-        /^the certificate in the kubeconfig expires on 20\d\d-/,
-      );
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
   });
 });

@@ -1,0 +1,19 @@
+import { orrery } from "../../config/command-name.ts";
+import { expiryOf, isExpired } from "../../operations/rotation/valid-credentials.ts";
+import type { StackOutputs } from "../engine/engine.ts";
+
+const names = ["kubeconfig", "talosconfig"];
+
+/** Reports the credentials in the state that have expired, or expire within a number of days. */
+export function expiryNotices(stack: string, outputs: StackOutputs, days = 60): string[] {
+  const expired = names.filter((name) => isExpired(outputs[name]));
+  const expiring = names.flatMap((name) => {
+    const end = expiryOf(outputs[name]);
+    if (!end || expired.includes(name) || end.getTime() - Date.now() > days * 86_400_000) return [];
+    return `the certificate in the ${name} expires on ${end.toISOString().slice(0, 10)}; \`up\` renews it in its last month`;
+  });
+  if (expired.length === 0) return expiring;
+  const [verb, pronoun] = expired.length > 1 ? ["have", "them"] : ["has", "it"];
+  const remedy = `to renew ${pronoun}, run ${orrery(`up ${stack}`)}`;
+  return [`the ${expired.join(" and the ")} in the state ${verb} expired; ${remedy}`, ...expiring];
+}
