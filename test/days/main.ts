@@ -15,6 +15,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { mochaGlobalSetup, mochaGlobalTeardown } from "../support/run-folder.ts";
 import { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
 import { DownstreamDays, type DownstreamStep, downstreamDayOf } from "./downstream.ts";
@@ -131,6 +132,7 @@ function stepsOf(seed: number, run: number): Omit<Task, "options"> {
 
 /** Plays days from the main process. */
 async function work(): Promise<void> {
+  mochaGlobalSetup();
   const cluster = new DaysCluster();
   const downstreamDays = new DownstreamDays();
   const recoveryDays = new RecoveryDays();
@@ -138,6 +140,7 @@ async function work(): Promise<void> {
     recoveryDays.remove();
     cluster.remove();
     downstreamDays.remove();
+    mochaGlobalTeardown();
     process.exit(0);
   };
   process.on("disconnect", end);
