@@ -7,12 +7,13 @@ import { withOutputs } from "../../../fleet/recover/forget.ts";
 import { findExposures } from "../../../fleet/recovery-file/exposure.ts";
 import { openRecoveryFile } from "../../../fleet/recovery-file/open.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { oneNodeSite } from "../support/common-sites.ts";
 import { addBucket } from "../support/recovery-site.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the backup key of one of two clusters", function () {
   this.timeout(600_000);
-  const site = new TestSite(["shared", "luna", "terra"]);
+  const site = oneNodeSite();
   const place = { lab: true, folder: site.folder };
   const bucket = { endpoint: "https://s3.example.net", bucket: "development", accessKeyId: "orrery", publicKey: "" };
   const files = (pattern = "development/recovery/*/*"): string[] =>
@@ -28,9 +29,9 @@ describe("the backup key of one of two clusters", function () {
   before(async () => {
     key = await generateIdentity();
     bucket.publicKey = await identityToRecipient(key);
-    setBucket("luna");
+    await site.deploy("luna");
+    site.addStack("terra");
     setBucket("terra", bucket);
-    await site.succeed("up luna");
   });
   after(() => site.remove());
 

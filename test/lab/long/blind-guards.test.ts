@@ -82,7 +82,7 @@ describe("a guard without an answer, in the lab", () => {
   let file = "";
   before(async () => {
     // The volume stays on the first worker.
-    await site.succeed("up x");
+    await site.deploy("x");
     edit({ workers: { wk: { count: 2 } }, rollout: { healthTimeoutSeconds: 300 } });
     await site.succeed("up x --only");
     file = site.read("Pulumi.x.yaml");

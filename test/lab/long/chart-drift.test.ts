@@ -11,7 +11,7 @@ import { runCommand } from "../support/command-line.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("a chart with real files in the lab", () => {
-  const site = new TestSite().withoutBackups();
+  const site = new TestSite();
   const shop = { name: "shop", namespace: "shop" };
 
   function byHand<T>(work: (api: ClusterApi) => T): T {

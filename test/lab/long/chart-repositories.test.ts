@@ -24,7 +24,8 @@ describe("a cluster while all chart repositories are down", () => {
       config.workers = { wk: { count: 1 } };
     });
     choose({});
-    await site.succeed("up luna");
+    await site.deploy("shared");
+    await site.succeed("up luna --only");
     requestsOfFirstUp = requests();
   });
   after(() => site.remove());

@@ -81,7 +81,7 @@ describe("a cluster that differs from its last successful `up`", function () {
   const failed = "the last `up` has failed; to continue, run up x";
   const undeployed = (change: string) =>
     `the stack file has changes that are not deployed (${change}); to deploy them, run up x`;
-  before(() => site.succeed("up x"));
+  before(() => site.deploy("x"));
 
   it("needs an `up` and no restart after an edit, in `status` and in the report", async () => {
     cpSync(join(site.folder, "next.yaml"), join(site.folder, "Pulumi.x.yaml"));

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
+import { oneNodeSite } from "../support/common-sites.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
-import { TestSite } from "../support/site.ts";
 
 describe("Ctrl-C in plain `pulumi up`", () => {
-  const site = new TestSite();
+  const site = oneNodeSite();
   after(() => site.remove());
 
   it("ends a gate that waits with one message, and the next `up` continues", async () => {
-    site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
     await site.deploy("luna");
     site.edit("luna", (config) => {
       const extraArgs = { "oidc-issuer-url": "http://login.example.net" };

@@ -24,7 +24,7 @@ describe("a total loss with the setting databases of talos-backup", () => {
 
   it("is preceded by a status that lists the PVC without a backup", async () => {
     configure({ generation: 1 });
-    await site.succeed("up luna");
+    await site.deploy("luna");
     await site.succeed("status luna");
     site.changeWorld(({ parts }) => Object.values(parts.databases ?? {})[0]?.rows.push("zone"));
     await site.pass(3 * 3600);

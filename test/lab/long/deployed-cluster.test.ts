@@ -16,7 +16,7 @@ describe("a deployed cluster in the lab", () => {
       config.workers = { wk: { count: 1 } };
       config.addons = {};
     });
-    return site.succeed("up luna");
+    return site.deploy("luna");
   });
   after(() => site.remove());
 

@@ -4,7 +4,7 @@ import { driftOf } from "../../days/conditions.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the control planes of a downstream cluster", () => {
-  const site = new TestSite(["shared", "sol"]).withoutBackups();
+  const site = new TestSite(["shared", "sol"]);
   const define = (media: object): void =>
     site.edit("sol", (config) => {
       Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, overrides: {}, allowDataLoss: [] });

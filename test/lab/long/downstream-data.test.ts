@@ -9,7 +9,7 @@ import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 
 describe("a downstream cluster with a local volume", () => {
-  const site = new TestSite(["shared", "sol"]).withoutBackups();
+  const site = new TestSite(["shared", "sol"]);
   const machines = (): string[] =>
     Object.values(site.world().parts.proxmox?.vms ?? {})
       .flatMap(({ config }) => (config.name.startsWith("media-") ? config.name : []))

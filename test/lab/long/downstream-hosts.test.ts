@@ -17,7 +17,7 @@ describe("the machines of downstream clusters in the commands for hosts", () => 
         clusters: { media: { id: 1, controlPlanes: 1, workers: 1 } },
       };
     });
-    await site.succeed("up sol");
+    await site.deploy("sol");
   });
   after(() => site.remove());
 

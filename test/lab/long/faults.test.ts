@@ -49,7 +49,7 @@ describe("faults during the first up and during destroy in the lab", () => {
       config.workers = { wk: { count: 1 } };
       config.addons = { coredns: true, "kubelet-csr-approver": true };
     });
-    return site.succeed("up shared");
+    return site.deploy("shared");
   });
   after(() => site.remove());
 

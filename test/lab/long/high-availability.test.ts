@@ -10,7 +10,7 @@ describe("a cluster with high availability in the lab", () => {
   const place = { lab: true, folder: site.folder };
   before(async () => {
     cpSync(join(import.meta.dirname, "../cases/ha"), site.folder, { recursive: true });
-    await site.succeed("up x");
+    await site.deploy("x");
   });
   after(() => site.remove());
 

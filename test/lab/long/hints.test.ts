@@ -33,7 +33,7 @@ describe("hints in the lab", () => {
   });
 
   it("include the way to run their tools", async () => {
-    await site.succeed("up luna");
+    await site.succeed("up luna --only");
     const text = await fleet("credentials luna ada");
     const [, prefix, hint] =
       /To revoke the kubeconfig: .* (exec --stack luna --lab .*) (kubectl .*)/.exec(text) ?? assert.fail(text);

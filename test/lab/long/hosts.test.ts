@@ -15,7 +15,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
   before(async () => {
     cpSync(join(import.meta.dirname, "../cases", "ha-moved-vm"), site.folder, { recursive: true });
     site.edit("x", (config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 200 } }));
-    await site.succeed("up x");
+    await site.deploy("x");
   });
   after(() => site.remove());
 

@@ -21,7 +21,8 @@ describe("an up that is killed while Helm installs an add-on", () => {
     const faults: FaultRule[] = [
       { provider: "helm", operation: "pending-install", subject: "metrics-server", kind: "kill" },
     ];
-    assert.equal((await site.run("up luna", undefined, { faults })).ok, false);
+    await site.deploy("shared");
+    assert.equal((await site.run("up luna --only", undefined, { faults })).ok, false);
     await hooksEnded();
     assert.equal(newestRecord(), "pending-install");
 

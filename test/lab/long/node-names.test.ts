@@ -20,10 +20,10 @@ describe("nodes whose names have a domain in the lab", () => {
     cpSync(caseFolder("fqdn-node-names"), site.folder, { recursive: true });
     setControlPlanes(3);
     await site.succeed("up x");
-    assert.equal((await site.succeed("preview x")).x?.result, "unchanged");
+    assert.equal((await site.succeed("preview x --only")).x?.result, "unchanged");
     site.edit("x", (config) => Object.assign(config, { workers: { wk: { count: 1, kernelArguments: ["quiet"] } } }));
     const mark = site.mark();
-    await site.succeed("up x");
+    await site.succeed("up x --only");
     assert.deepEqual(subjects(mark, "node.drain"), ["w1.k8s.example.net"]);
     assert.deepEqual(subjects(mark, "node.reboot"), ["w1.k8s.example.net"]);
   });
@@ -31,7 +31,7 @@ describe("nodes whose names have a domain in the lab", () => {
   it("leave etcd, which omits the domain, before their VMs are deleted", async () => {
     setControlPlanes(1);
     const mark = site.mark();
-    await site.succeed("up x");
+    await site.succeed("up x --only");
     assert.deepEqual(subjects(mark, "etcd.leave").sort(), ["cp2", "cp3"]);
     assert.deepEqual(subjects(mark, "node.drain").sort(), ["cp2.k8s.example.net", "cp3.k8s.example.net"]);
   });

@@ -17,7 +17,7 @@ describe("a worker that waits for repair while the state is lost, in the lab", (
 
   before(async () => {
     set({ addons: {}, workers: { wk: { count: 1, hosts: ["pve2"] } } });
-    await site.succeed("up x");
+    await site.deploy("x");
     await withLab(site, ({ env }) => stopVms(env, ["xwk01"]));
     await site.pass(120);
     set({ overrides: { xwk01: { offline: true } } });

@@ -13,7 +13,7 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
   before(async () => {
     cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
     site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox, { hosts: { pve1: {}, pve2: {} } }));
-    await site.succeed("up");
+    await site.deploy("x");
     setOffline("pve2");
   });
   after(() => site.remove());
@@ -172,8 +172,8 @@ describe("a refresh of a cluster with a VM on a host that is off, in the lab", (
   it("fails and keeps the VM, so that up works without a refresh", async () => {
     cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
     site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox, { hosts: { pve1: {}, pve2: {} } }));
-    site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { host: "pve2" } } }));
-    await site.succeed("up");
+    site.edit("x", (config) => Object.assign(config, { workers: { wk: { count: 1, hosts: ["pve2"] } } }));
+    await site.deploy("x");
     setOffline("pve2");
     for (const line of ["preview x --refresh", "up x --refresh"]) {
       await assert.rejects(site.succeed(line), /HTTP 595 response - Reason: No route to host/);

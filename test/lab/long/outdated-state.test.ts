@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { ExportedState } from "../../../fleet/state/format.ts";
-import { TestSite } from "../support/site.ts";
+import { oneNodeSite } from "../support/common-sites.ts";
 
 describe("a state that does not describe the running cluster in the lab", () => {
-  const site = new TestSite();
+  const site = oneNodeSite();
   const controlPlanes = (...suffixes: number[]) =>
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { suffixes }, workers: {}, addons: {} }));
   const restore = (state: ExportedState) =>
@@ -18,7 +18,6 @@ describe("a state that does not describe the running cluster in the lab", () => 
   const failureOf = async (line: string) => (await site.run(line)).stacks[0]?.failure?.causes[0]?.message ?? "";
   let first: ExportedState;
   before(async () => {
-    controlPlanes(11);
     await site.deploy("luna");
     first = await save();
   });

@@ -22,12 +22,12 @@ describe("Calico as an own add-on in the lab", () => {
     site.edit("x", ({ addons }) => Object.assign(addons as object, { shop: undefined }));
     const original = site.read("Pulumi.x.yaml");
     site.edit("x", ({ addons }) => Object.assign(addons as object, { calico: undefined }));
-    await assert.rejects(site.succeed("up x"), /addons\.calico: is the network plugin of the running cluster/);
+    await assert.rejects(site.succeed("up x --only"), /addons\.calico: is the network plugin of the running cluster/);
     writeFileSync(join(site.folder, "Pulumi.x.yaml"), original);
     site.edit("x", ({ addons }) =>
       Object.assign((addons as { calico: object }).calico, { provides: ["cni"], manifests }),
     );
-    await site.succeed("up x");
+    await site.succeed("up x --only");
     const replace = (name: string) =>
       withPulumi(site, "x", (stack, options) => stack.up({ ...options, replace: [`**::${name}`] }));
     const workloads = () =>
@@ -40,6 +40,6 @@ describe("Calico as an own add-on in the lab", () => {
     assert.equal(site.recordsSince(mark, "helm.install").length, 1);
     assert.deepEqual(workloads(), before);
     site.edit("x", ({ addons }) => Object.assign(addons as object, { calico: undefined }));
-    await assert.rejects(site.succeed("up x"), /addons\.calico: is the network plugin of the running cluster/);
+    await assert.rejects(site.succeed("up x --only"), /addons\.calico: is the network plugin of the running cluster/);
   });
 });

@@ -169,7 +169,7 @@ new Cluster("a", { id: 1, release: "stable", network: { mode: "vlan" } });
     it("takes over the stacks of a fork without a change", async () => {
       const fork = new TestSite(["shared", "luna"]);
       try {
-        await fork.succeed("up luna");
+        await fork.deploy("luna");
         for (const name of ["node_modules", "package.json"]) renameSync(join(folder, name), join(fork.folder, name));
         rmSync(join(fork.folder, "Pulumi.yaml"));
         orrery(fork.folder, "init");

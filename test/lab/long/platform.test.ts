@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withPulumi } from "../support/automation.ts";
+import { twoNodeSite } from "../support/common-sites.ts";
 import { changed } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -77,7 +78,8 @@ describe("a platform in the lab", () => {
       // OpenBAO requires three nodes, and only the router can resolve the names in PowerDNS.
       config.machine = { scheduleOnControlPlanes: true, dnsServers: ["10.102.0.254"] };
     });
-    await site.succeed("up luna");
+    await site.deploy("shared");
+    await site.succeed("up luna --only");
     const { workloads: present, objects } = kubernetes();
     for (const workload of workloads) assert.ok(present[workload]?.readyAtMs !== undefined, workload);
     for (const object of [
@@ -148,68 +150,6 @@ describe("a platform in the lab", () => {
     assert.deepEqual(dns(), before);
   });
 
-  describe("keeps its network plugin", () => {
-    const patch = { cluster: { network: { cni: { name: "none" } }, proxy: { disabled: true } } };
-    const provide = (...patches: object[]) =>
-      site.edit("luna", (config) => {
-        config.provided = ["cni", "load-balancer"];
-        config.addons = { ...(config.addons as object), cilium: false, "network-policies": false };
-        config.machine = { ...(config.machine as object), patches };
-      });
-    const refusal = async () => JSON.stringify((await site.run("up luna --only")).stacks[0]);
-    const ofCilium = () => {
-      const { workloads: running, objects } = kubernetes();
-      const kept = /^(DaemonSet.*\/cilium$|Cilium(LoadBalancer|L2|BGP)|Secret.*helm\.release\.v1\.cilium)/;
-      const found = Object.entries({ ...objects, ...running }).filter(([name]) => kept.test(name));
-      // Helm's records get another label for a moment.
-      return JSON.stringify(found, (key, value) => (key === "resourceVersion" ? undefined : value), 1);
-    };
-    let original = "";
-    const restore = () => writeFileSync(join(site.folder, "Pulumi.luna.yaml"), original);
-    before(() => {
-      original = site.read("Pulumi.luna.yaml");
-    });
-    after(restore);
-
-    it("if Talos would start another one", async () => {
-      provide();
-      assert.match(await refusal(), /provided: would make Talos start its own network plugin or kube-proxy/);
-    });
-
-    it("if another tool takes Cilium over", async () => {
-      const [before, mark] = [ofCilium(), site.mark()];
-      for (const kind of ["DaemonSet", "CiliumLoadBalancerIPPool", "Secret"])
-        assert.ok(before.includes(`"${kind}.`), kind);
-      provide(patch);
-      const { luna } = await site.succeed("up luna --only");
-      assert.ok(luna?.warnings.some((text) => text.startsWith("Orrery no longer manages Cilium")));
-      await site.succeed("up luna --only");
-      assert.equal(ofCilium(), before);
-      assert.deepEqual(
-        site.recordsSince(mark).filter(({ kind }) => kind.startsWith("node.")),
-        [],
-      );
-    });
-
-    it("if its patch is removed afterwards", async () => {
-      provide();
-      assert.match(
-        await refusal(),
-        /would change under running pods, from cni `none` without kube-proxy to cni `flannel`/,
-      );
-    });
-
-    it("until the stack file allows Orrery's Cilium again", async () => {
-      restore();
-      assert.match(await refusal(), /provided: no longer contains cni, so Cilium would be installed over/);
-      site.edit("luna", (config) => {
-        config.allowNetworkPluginChange = true;
-      });
-      const { luna } = await site.succeed("up luna --only");
-      assert.ok(changed(luna, "create").includes("Release luna-cilium"));
-    });
-  });
-
   describe("keeps data", () => {
     const objects = (kind: string) => Object.values(kubernetes().objects).filter((object) => object.kind === kind);
     const claimsIn = (namespace: string) =>
@@ -238,7 +178,7 @@ describe("a platform in the lab", () => {
         config.addons = { ...(config.addons as object), minio: false };
       });
       const mark = site.mark();
-      const [preview] = (await site.run("preview luna")).stacks.filter(({ stack }) => stack === "luna");
+      const [preview] = (await site.run("preview luna --only")).stacks.filter(({ stack }) => stack === "luna");
       assert.deepEqual(withoutRetired(preview?.warnings), [refusal]);
       const outcome = await site.run("up luna --only", undefined, { previewFirst: false });
       assert.match(JSON.stringify(outcome.stacks.at(-1)?.failure), /cannot delete add-on minio: 4 claims would lose/);
@@ -278,5 +218,69 @@ describe("a platform in the lab", () => {
       assert.deepEqual(errors, []);
       assert.deepEqual(site.world().parts.proxmox?.vms, {});
     });
+  });
+});
+
+describe("a cluster keeps its network plugin", () => {
+  const site = twoNodeSite();
+  const patch = { cluster: { network: { cni: { name: "none" } }, proxy: { disabled: true } } };
+  const provide = (...patches: object[]) =>
+    site.edit("luna", (config) => {
+      config.provided = ["cni", "load-balancer"];
+      config.addons = { cilium: false };
+      config.machine = { ...(config.machine as object), patches };
+    });
+  const refusal = async () => JSON.stringify((await site.run("up luna --only")).stacks[0]);
+  const ofCilium = () => {
+    const { workloads: running, objects } = Object.values(site.world().parts.kubernetes?.clusters ?? {})[0];
+    const kept = /^(DaemonSet.*\/cilium$|Cilium(LoadBalancer|L2|BGP)|Secret.*helm\.release\.v1\.cilium)/;
+    const found = Object.entries({ ...objects, ...running }).filter(([name]) => kept.test(name));
+    // Helm's records get another label for a moment.
+    return JSON.stringify(found, (key, value) => (key === "resourceVersion" ? undefined : value), 1);
+  };
+  let original = "";
+  const restore = () => writeFileSync(join(site.folder, "Pulumi.luna.yaml"), original);
+  before(async () => {
+    await site.deploy("luna");
+    original = site.read("Pulumi.luna.yaml");
+  });
+  after(() => site.remove());
+
+  it("if Talos would start another one", async () => {
+    provide();
+    assert.match(await refusal(), /provided: would make Talos start its own network plugin or kube-proxy/);
+  });
+
+  it("if another tool takes Cilium over", async () => {
+    const [before, mark] = [ofCilium(), site.mark()];
+    for (const kind of ["DaemonSet", "CiliumLoadBalancerIPPool", "Secret"])
+      assert.ok(before.includes(`"${kind}.`), kind);
+    provide(patch);
+    const { luna } = await site.succeed("up luna --only");
+    assert.ok(luna?.warnings.some((text) => text.startsWith("Orrery no longer manages Cilium")));
+    await site.succeed("up luna --only");
+    assert.equal(ofCilium(), before);
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => kind.startsWith("node.")),
+      [],
+    );
+  });
+
+  it("if its patch is removed afterwards", async () => {
+    provide();
+    assert.match(
+      await refusal(),
+      /would change under running pods, from cni `none` without kube-proxy to cni `flannel`/,
+    );
+  });
+
+  it("until the stack file allows Orrery's Cilium again", async () => {
+    restore();
+    assert.match(await refusal(), /provided: no longer contains cni, so Cilium would be installed over/);
+    site.edit("luna", (config) => {
+      config.allowNetworkPluginChange = true;
+    });
+    const { luna } = await site.succeed("up luna --only");
+    assert.ok(changed(luna, "create").includes("Release luna-cilium"));
   });
 });

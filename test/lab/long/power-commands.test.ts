@@ -3,7 +3,7 @@ import { runCommand } from "../support/command-line.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the commands `shutdown` and `power-on` in the lab", () => {
-  const site = new TestSite(["shared", "luna", "terra"]);
+  const site = new TestSite();
   const outcome = { ok: true, done: ["lunacp01", "lunawk01"], failed: [] };
   const states = () =>
     Object.values(site.world().parts.proxmox?.vms ?? {}).map(
@@ -15,7 +15,8 @@ describe("the commands `shutdown` and `power-on` in the lab", () => {
   before(async () => {
     const workers = { wk: { count: 1, hosts: ["pve02"] } };
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers, addons: {} }));
-    await site.succeed("up luna");
+    await site.deploy("luna");
+    site.addStack("terra");
   });
   after(() => site.remove());
 

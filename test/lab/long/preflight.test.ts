@@ -34,7 +34,7 @@ describe("the preflight of plain Pulumi", () => {
   }
 
   before(async () => {
-    await site.succeed("up shared");
+    await site.deploy("shared");
     assert.equal(await site.pulumi("up", () => luna()), "");
     await site.pass(600);
   });

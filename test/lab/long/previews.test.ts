@@ -27,7 +27,7 @@ describe("previews of changes to running nodes", function () {
     });
 
   it("show the restarts after disks were moved to another storage", async () => {
-    await site.succeed("up x");
+    await site.deploy("x");
     set({ nodes: { storage: "tank" } });
     await assert.rejects(
       site.succeed("preview x --only --refresh"),
@@ -63,7 +63,7 @@ describe("previews of changes to running nodes", function () {
   it("show old and new values, but no secret that has left the stack file, also after a failed up", async () => {
     const patches = (sysctls: object) => ({ machine: { patches: [{ machine: { sysctls } }] } });
     set({ workers: {}, ...patches({ "vm.swappiness": "60", "kernel.domainname": referenceTo("word") }) });
-    await site.succeed("up x");
+    await site.deploy("x");
     set(patches({ "vm.swappiness": "10" }));
     const outcome = await site.run("preview x --only");
     const secret = /domainname"\]: \[hidden\] -> nothing/;
@@ -81,7 +81,7 @@ describe("previews of changes to running nodes", function () {
       machine: { patches: [{ machine: { sysctls: { "kernel.domainname": name } } }] },
     });
     set({ workers: {}, ...domain("sesame") });
-    await site.succeed("up x");
+    await site.deploy("x");
     await withPulumi(site, "x", (stack) => stack.setConfig("orrery:word", { value: "sesame", secret: true }));
     set(domain(referenceTo("word")));
     assert.equal((await site.succeed("up x --only", undefined, true)).x?.result, "unchanged");

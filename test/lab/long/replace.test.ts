@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { runReplace } from "../../../fleet/run/replace.ts";
-import { silent, TestSite } from "../support/site.ts";
+import { twoNodeSite } from "../support/common-sites.ts";
+import { silent } from "../support/site.ts";
 
 describe("the replacement of a node in the lab", () => {
-  const site = new TestSite();
+  const site = twoNodeSite();
   before(async () => {
-    site.edit("luna", (config) => {
-      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} });
-    });
     await site.deploy("luna");
     site.changeWorld(({ parts }) => {
       const [cluster] = Object.values(parts.kubernetes?.clusters ?? {});

@@ -134,9 +134,10 @@ describe("the report in Chromium", () => {
 
   it("is written by the command for a fleet in the lab, without secrets", async function () {
     this.timeout(600_000);
-    const site = new TestSite(["shared", "luna", "terra"]);
+    const site = new TestSite();
     try {
-      await site.succeed("up luna");
+      await site.deploy("luna");
+      site.addStack("terra");
       site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 4 } } }));
       const root = join(import.meta.dirname, "../../..");
       const args = [

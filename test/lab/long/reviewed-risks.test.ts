@@ -11,7 +11,7 @@ describe("the risks that a preview names", () => {
     site.edit("luna", (config) =>
       Object.assign(config, { controlPlanes: { count: 1, watchdog: true }, workers: {}, addons: {}, labels: {} }),
     );
-    await site.succeed("up luna");
+    await site.deploy("luna");
   });
   after(() => site.remove());
 

@@ -36,7 +36,7 @@ async function assertUnchanged(site: TestSite) {
 }
 
 describe("rotation with three control planes", () => {
-  const site = deployed({ addons: { cilium: true }, rollout: { healthTimeoutSeconds: 200 } });
+  const site = deployed({ addons: {}, rollout: { healthTimeoutSeconds: 200 } });
   const addresses = [11, 12, 13, 21].map((suffix) => `fd00:102::${suffix}`);
 
   it("changes nothing if a node is down, or without an API", async () => {

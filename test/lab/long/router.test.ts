@@ -87,7 +87,7 @@ describe("the router of a cluster in the lab", () => {
 
   it("gets a new node and no other changes", async () => {
     workers(2);
-    const { terra: planned } = await site.succeed("preview terra");
+    const { terra: planned } = await site.succeed("preview terra --only");
     assert.ok(changed(planned, "update").includes("Command terra-router"));
     const [summary, ...lines] =
       planned?.changes.find(({ urn }) => urn.endsWith("terra-router"))?.effect?.split("\n") ?? [];

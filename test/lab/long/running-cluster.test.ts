@@ -15,7 +15,7 @@ describe("changes to a running cluster in the lab", () => {
       config.workers = { wk: { count: 2 } };
       config.addons = {};
     });
-    return site.succeed("up luna");
+    return site.deploy("luna");
   });
   after(() => site.remove());
 

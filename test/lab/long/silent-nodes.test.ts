@@ -39,7 +39,7 @@ describe("a silent VM whose data disk is locked to its system disk", () => {
       patches: [{ apiVersion: "v1alpha1", kind: "UserVolumeConfig", name: "data", provisioning, encryption }],
     };
     site.edit("x", (config) => Object.assign(config, { addons: {}, workers: { wk } }));
-    await site.succeed("up x");
+    await site.deploy("x");
     await byHand(site, "x", ({ api }) => {
       const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: ["xwk01"] }];
       const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };

@@ -152,7 +152,7 @@ describe("a host that leaves its Proxmox cluster in the lab", () => {
       site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox.hosts, { pve1, pve2: {} }));
     setHosts({});
     site.edit("x", (config) => Object.assign(config, { workers: { wk: { count: 1, hosts: ["pve2"] } } }));
-    await site.succeed("up");
+    await site.deploy("x");
     const mark = site.mark();
     setHosts({ endpoint: "https://pve1.example.net:8006" });
     const { stacks } = await site.run("up x --only --refresh");

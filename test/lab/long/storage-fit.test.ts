@@ -28,7 +28,7 @@ describe("a cluster of three nodes with Longhorn, in the lab", () => {
     const firewall = { enabled: true, managementRanges: ["10.0.0.0/8"] };
     site.edit("shared", (config) => Object.assign(config, { firewall }));
     set({ controlPlanes: { count: 3 }, workers: {}, rollout: { healthTimeoutSeconds: 240 } });
-    await site.succeed("up x");
+    await site.deploy("x");
   });
   after(() => site.remove());
 

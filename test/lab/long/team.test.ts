@@ -7,12 +7,12 @@ import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { git } from "../../support/dated-git.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runCommand } from "../support/command-line.ts";
+import { oneNodeSite } from "../support/common-sites.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
-import { TestSite } from "../support/site.ts";
 
 describe("a site that a team deploys from Git", () => {
   keepCheckpoints();
-  const site = new TestSite();
+  const site = oneNodeSite();
   const inGit = (line: string): string => git(site.folder, line);
   const set = (settings: object): void => site.edit("luna", (config) => Object.assign(config, settings));
   const run = async (line: string, mishaps = {}) => (await site.run(line, undefined, mishaps)).stacks.at(-1);
@@ -27,7 +27,6 @@ describe("a site that a team deploys from Git", () => {
   }
 
   before(async () => {
-    set({ controlPlanes: { count: 1 }, workers: {}, addons: {} });
     await site.deploy("luna");
     writeFileSync(join(site.folder, ".gitignore"), ".orrery/\n");
     for (const line of ["init -b main", "add --all", "commit -m first"]) inGit(line);

@@ -14,7 +14,7 @@ describe("the output for people", function () {
     site.edit("luna", (config) =>
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons }),
     );
-    await site.succeed("up shared");
+    await site.deploy("shared");
     // Creates the stack and its secrets.
     await site.succeed("preview luna --only");
     const { code, output } = await pulumiCli(site, ["up", "--stack", "luna", "--skip-preview"]);

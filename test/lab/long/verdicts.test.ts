@@ -22,7 +22,7 @@ describe("verdicts of guards in the lab", () => {
       .filter(({ kind }) => /^(vm|node|helm|etcd)\./.test(kind))
       .map(({ kind }) => kind);
   before(async () => {
-    await site.succeed("up x");
+    await site.deploy("x");
     await site.pass(600);
     site.changeWorld(({ parts }) => {
       const vm = parts.proxmox.vms[50021];

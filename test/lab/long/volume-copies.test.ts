@@ -17,7 +17,7 @@ describe("the last replica of a Longhorn volume in the lab", () => {
   before(() => {
     const firewall = { enabled: true, managementRanges: ["10.0.0.0/8"] };
     site.edit("shared", (config) => Object.assign(config, { firewall }));
-    return site.succeed("up x");
+    return site.deploy("x");
   });
   after(() => site.remove());
 
@@ -65,7 +65,7 @@ describe("Ceph on four workers and three hosts in the lab", () => {
   const site = new TestSite(["shared", "x"], "../test/lab/cases/ceph-copies-on-one-host");
   before(async () => {
     site.edit("x", (config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 180 } }));
-    await site.succeed("up x");
+    await site.deploy("x");
   });
   after(() => site.remove());
 

@@ -1,16 +1,24 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { runFolder } from "../../support/run-folder.ts";
 
 interface Site {
   folder: string;
   edit(stack: string, change: (config: object) => void): void;
 }
 
+/** Returns the first key that any worker has generated, so that sites with a bucket can have the same files. */
+async function keyOfRun(): Promise<string> {
+  const file = join(runFolder(), "backup-keys");
+  appendFileSync(file, `${await generateIdentity()}\n`);
+  return readFileSync(file, "utf8").replace(/\n.*/s, "");
+}
+
 /** Gives a site a bucket in the lab, and returns the file with its private key. */
 export async function addBucket(site: Site): Promise<string> {
-  const [key, file] = [await generateIdentity(), join(site.folder, "key.txt")];
+  const [key, file] = [await keyOfRun(), join(site.folder, "key.txt")];
   writeFileSync(file, key);
   const backup = {
     endpoint: "https://s3.example.net",

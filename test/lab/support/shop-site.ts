@@ -35,7 +35,7 @@ export async function deployShop(site: TestSite, workers: object = {}): Promise<
     config.backup = { volumes: ["shop/files"], databases: ["shop/orders"] };
     config.addons = { openebs: { settings: { defaultClass: true } }, "cloudnative-pg": true, shop: shopAddon() };
   });
-  await site.succeed("up luna");
+  await site.deploy("luna");
   return key;
 }
 

@@ -56,9 +56,8 @@ export class TestSite {
    */
   constructor(stacks = ["shared", "luna"], example = "fleet", folder = mkdtempSync(join(tmpdir(), "orrery-lab-"))) {
     this.folder = folder;
-    const copy = (from: string, name: string) => copyFileSync(join(from, name), join(this.folder, name));
-    copy(project, "Pulumi.yaml");
-    for (const stack of stacks) copy(join(examples, example), `Pulumi.${stack}.yaml`);
+    copyFileSync(join(project, "Pulumi.yaml"), join(folder, "Pulumi.yaml"));
+    for (const stack of stacks) this.addStack(stack, example);
   }
 
   /** Returns examples/home for a test that sets its own machines and add-ons. */
@@ -166,6 +165,12 @@ export class TestSite {
     };
     const signal = neverStopped.engine;
     await withPlainStack(this.folder, name, { mustExist: true }, (stack) => work(stack, { onEvent, signal }, messages));
+  }
+
+  /** Copies a stack file from a folder in `examples`. */
+  addStack(stack: string, example = "fleet"): void {
+    const name = `Pulumi.${stack}.yaml`;
+    copyFileSync(join(examples, example, name), join(this.folder, name));
   }
 
   /** Changes a stack file. */
