@@ -8,10 +8,11 @@ import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
 import { World } from "../../../lab/world/world.ts";
 import { runCommand as runInLab } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
-import { silent, TestSite } from "../support/site.ts";
+import { oneNodeSite } from "../support/common-sites.ts";
+import { silent } from "../support/site.ts";
 
 describe("a chart with real files in the lab", () => {
-  const site = new TestSite();
+  const site = oneNodeSite();
   const shop = { name: "shop", namespace: "shop" };
 
   function byHand<T>(work: (api: ClusterApi) => T): T {
@@ -66,7 +67,9 @@ describe("a chart with real files in the lab", () => {
   }
 
   before(async () => {
-    await site.deploy("luna");
+    await site.deploy("shared");
+    const addons = { coredns: true, "kubelet-csr-approver": true, "metrics-server": true };
+    site.edit("luna", (config) => Object.assign(config, { addons }));
     setChart("1.0.0", { size: "s" }, { type: "NodePort" });
     await site.succeed("up luna --only");
     assert.equal(byHand(service).spec.type, "NodePort");
