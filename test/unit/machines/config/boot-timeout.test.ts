@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { readStackFiles } from "../../../../config/load.ts";
 import { bootTimeoutWarning, downstreamTimeoutWarnings } from "../../../../machines/config/boot-timeout.ts";
 import { earlierForms } from "../../../../machines/config/earlier-forms.compat.ts";
 import { clusterPatches } from "../../../../machines/config/patches.ts";
+import { fleet } from "../../../support/fleet.ts";
 import { testCluster } from "../../../support/site.ts";
 import { exampleCluster } from "../../components/downstream-clusters/example.ts";
 import { plan as planTenants } from "../../stacks/plan/downstream/tenant-plan.ts";
@@ -45,6 +47,14 @@ describe("`bootTimeoutSeconds` of a downstream cluster", () => {
 
   it("has no default, which would replace deployed machines", () => {
     assert.deepEqual(timeoutsOf(), []);
+  });
+
+  it("is not in the stack files of a clone, where a pull would replace deployed machines", () => {
+    const clusters = Object.values(readStackFiles(fleet).clusters.sol?.downstream?.clusters ?? {});
+    assert.deepEqual(
+      clusters.map(({ bootTimeoutSeconds }) => bootTimeoutSeconds),
+      [undefined, undefined],
+    );
   });
 
   it("applies to control planes and workers, unless they have a patch", () => {
