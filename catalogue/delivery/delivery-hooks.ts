@@ -32,6 +32,7 @@ import {
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
 import { waitForStart } from "../../operations/addons/start-check.ts";
+import { endTokenRenewal } from "../../operations/addons/sveltos-token.compat.ts";
 import { waitForProfile } from "../../operations/addons/sveltos-wait.ts";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
@@ -130,8 +131,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const { definitions = {} } = catalogue().find((entry) => entry.name === place.name) ?? {};
     const versions = Object.keys(definitions);
     const found = versions.length > 0 ? await groups() : undefined;
-    // Another delivery or an earlier installation has left them, and Helm does not update them.
-    if (versions.some((version) => found?.has(groupOf(version)))) await updateChartDefinitions(newInputs, config);
+    if (versions.some((version) => found?.has(groupOf(version)))) {
+      // Another delivery or an earlier installation has left them, and Helm does not update them.
+      await updateChartDefinitions(newInputs, config);
+      if (place.name === "sveltos") await endTokenRenewal(config, managementReference, releaseIn(newInputs).values);
+    }
     // Otherwise Flux would treat the new release as its own and change it during the installation. It can be among the
     // removed add-ons.
     await removeRecords(place, () => suspend(place.name, config));

@@ -11,6 +11,7 @@ import { ownDefinitionsNotice, updateOwnDefinitions } from "../../../../catalogu
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { planned } from "../addons/planned.ts";
 import { newPlatform } from "../facts.ts";
 
 describe("definitions in a chart", () => {
@@ -47,22 +48,32 @@ describe("definitions in a chart", () => {
     );
   });
 
-  it("are also updated before an installation, if an earlier one has left them", async () => {
-    const args = { ...newPlatform(), addons: [], folder };
-    const install = async (found: string) => {
+  describe("that an earlier installation has left", () => {
+    const prefix = "customresourcedefinition.apiextensions.k8s.io";
+    const install = async (found: string, verb: string, inputs = {}) => {
+      const args = { ...newPlatform(), addons: [], folder };
       kubectl.commands.length = 0;
       kubectl.respond = (command) => (command.startsWith("get customresourcedefinitions ") ? found : "");
       const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
       const takeOver = (result as DeliveryHooks).direct.beforeCreate?.find(({ name }) =>
         name.endsWith("-take-over"),
       ) as pulumi.ResourceHook;
-      const newInputs = { name: "envoy-gateway", namespace: "envoy-gateway", chart: "gateway-helm-v2.tgz" };
+      const newInputs = { name: "envoy-gateway", namespace: "envoy-gateway", chart: "gateway-helm-v2.tgz", ...inputs };
       await takeOver.callback({ newInputs } as unknown as pulumi.ResourceHookArgs);
-      return kubectl.commands.filter((command) => command.startsWith("apply ")).length;
+      return kubectl.commands.filter((command) => command.startsWith(verb)).length;
     };
-    const prefix = "customresourcedefinition.apiextensions.k8s.io";
-    assert.equal(await install(`${prefix}/a.example.net\n${prefix}/backends.gateway.envoyproxy.io\n`), 1);
-    assert.equal(await install(`${prefix}/a.example.net\n`), 0);
+
+    it("are updated before the next installation", async () => {
+      assert.equal(await install(`${prefix}/a.example.net\n${prefix}/backends.gateway.envoyproxy.io\n`, "apply"), 1);
+      assert.equal(await install(`${prefix}/a.example.net\n`, "apply"), 0);
+    });
+
+    it("reveal an adopted Sveltos, which must stop renewing its token", async () => {
+      const sveltos = { name: "sveltos", namespace: "projectsveltos", values: planned("sol", "sveltos").values };
+      const patches = (found: string) => install(`${prefix}/${found}\n`, "patch sveltosclusters", sveltos);
+      assert.equal(await patches("sveltosclusters.lib.projectsveltos.io"), 1);
+      assert.equal(await patches("a.example.net"), 0);
+    });
   });
 
   describe("of the user", () => {
