@@ -3,11 +3,11 @@
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/resource/config/crypt.go and
  * pkg/resource/stack/deployment.go (`SerializePropertyValue`).
  */
-import { createDecipheriv, pbkdf2Sync } from "node:crypto";
+import { createDecipheriv } from "node:crypto";
 import type { ExportedState } from "../state/format.ts";
 import { hasSecret, isMarkedSecret, revealed } from "../state/secrets.ts";
 import type { RecoveryFile } from "./archive.ts";
-import { saltOf } from "./passphrase.ts";
+import { derivedKey, saltOf } from "./passphrase.ts";
 
 /** The file has the secrets of other providers in plain text. @throws Error if its passphrase does not fit */
 export async function revealedState(
@@ -44,8 +44,8 @@ async function keyOf(
   { isLab, passphrase }: Pick<RecoveryFile, "isLab" | "passphrase">,
 ): Promise<Buffer | undefined> {
   if (passphrase === undefined) return undefined;
-  const salt = saltOf(state)?.split(":")[1];
-  if (salt) return pbkdf2Sync(passphrase, Buffer.from(salt, "base64"), 1_000_000, 32, "sha256");
+  const salt = saltOf(state);
+  if (salt) return derivedKey(passphrase, salt);
   const { encryptedkey } = (state.deployment?.secrets_providers as { state?: { encryptedkey?: string } })?.state ?? {};
   if (!isLab || !encryptedkey) return undefined;
   return (await import("../../lab/vault/transit.ts")).dataKeyOf(Buffer.from(passphrase, "base64url"), encryptedkey);
