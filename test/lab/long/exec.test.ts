@@ -12,9 +12,18 @@ describe("exec in a site that has deployed nothing", function () {
   let site: string;
 
   function fleet(line: string, ...words: string[]): string {
-    const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS } = process.env;
+    const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
     const own = { HOME: home, KUBECONFIG: join(home, "kubeconfig"), TALOSCONFIG: join(home, ".talos/config") };
-    const env = { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, ORRERY_LAB: "", PULUMI_HOME: join(home, ".pulumi"), ...own };
+    const env = {
+      PATH,
+      ORRERY_TOOLS,
+      ORRERY_IN_TESTS,
+      GOGC,
+      GOMEMLIMIT,
+      ORRERY_LAB: "",
+      PULUMI_HOME: join(home, ".pulumi"),
+      ...own,
+    };
     const args = [join(projectFolder, "fleet/main.ts"), "--folder", site, ...line.split(" "), ...words];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
     return `${status} ${stdout}${stderr}`;

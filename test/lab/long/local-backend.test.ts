@@ -23,12 +23,14 @@ describe("a site with the local backend", function () {
   let site: string;
 
   function fleet(line: string, more: NodeJS.ProcessEnv = {}, folder = site) {
-    const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS } = process.env;
+    const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
     // With ORRERY_LAB, the tools of the lab are enough.
     const env = {
       PATH,
       ORRERY_TOOLS,
       ORRERY_IN_TESTS,
+      GOGC,
+      GOMEMLIMIT,
       ORRERY_LAB: "",
       HOME: home,
       PULUMI_HOME: join(home, ".pulumi"),

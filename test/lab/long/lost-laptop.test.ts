@@ -40,10 +40,16 @@ describe("a site whose laptop is lost", function () {
 
   async function orrery(code: number, line: string, more: NodeJS.ProcessEnv = {}, typed = ""): Promise<string> {
     const { PROXMOX_VE_API_TOKEN: _, ...servers } = lab.env;
-    const { ORRERY_TOOLS, ORRERY_IN_TESTS } = process.env;
-    const variables = Object.entries({ ...servers, ORRERY_TOOLS, ORRERY_IN_TESTS, HOME: home, ...more }).map(
-      ([name, value = ""]) => `${name}=${value}`,
-    );
+    const { ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
+    const variables = Object.entries({
+      ...servers,
+      ORRERY_TOOLS,
+      ORRERY_IN_TESTS,
+      GOGC,
+      GOMEMLIMIT,
+      HOME: home,
+      ...more,
+    }).map(([name, value = ""]) => `${name}=${value}`);
     const args = [process.execPath, join(projectFolder, "fleet/main.ts"), "--folder", site.folder, ...line.split(" ")];
     const answer = await run("sh", ["-c", 'echo "$0" | env -i "$@"', typed, ...variables, ...args], {
       timeoutSeconds: 500,

@@ -1,9 +1,8 @@
-import { execFile } from "node:child_process";
-import { resolve } from "node:path";
 import { runCli } from "../../../fleet/backend/cli.ts";
 import type { DeploymentResource } from "../../../fleet/state/format.ts";
 import { authorityIn, withClient } from "../../../fleet/state/key-edits.ts";
 import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
+import { runInLab } from "./lab-command.ts";
 import type { TestSite } from "./site.ts";
 
 /** Gives a state the client certificates that it would have after 13 months. Certificates use real time. */
@@ -20,14 +19,8 @@ export async function ageCertificates(stack: string, work: string, env: Record<s
   await runCli(["stack", "import", "--stack", stack], work, env, JSON.stringify(state));
 }
 
-/** Runs a command of the fleet program in a separate process, and returns both of its outputs. */
-export function runCommand(site: TestSite, line: string, program?: string): Promise<{ code: number; text: string }> {
-  const args = ["tools/run.js", "fleet/main.ts", ...line.split(" "), "--lab", "--folder", site.folder];
-  if (program) args.push(...program.split(" "));
-  const cwd = resolve(import.meta.dirname, "../../..");
-  return new Promise((done) => {
-    execFile(process.execPath, args, { cwd }, (error, stdout, stderr) =>
-      done({ code: Number(error?.code ?? 0), text: stdout + stderr }),
-    );
-  });
+/** Runs a command of the fleet program, and returns both of its outputs. */
+export async function runCommand(site: TestSite, line: string): Promise<{ code: number; text: string }> {
+  const { code, stdout, stderr } = await runInLab(site.folder, line.split(" "));
+  return { code, text: stdout + stderr };
 }
