@@ -6,7 +6,7 @@ import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision } from "../../../lab/kubernetes/helm.ts";
 import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
 import { World } from "../../../lab/world/world.ts";
-import { runCommand as runInLab } from "../support/certificates.ts";
+import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { silent } from "../support/site.ts";
@@ -131,7 +131,7 @@ describe("a chart with real files in the lab", () => {
     const { stacks } = await site.run("up luna --only");
     assert.match(stacks[0].failure.causes[0].message, /Deployment shop\/web: FailedMount: .*secret "login" not found/);
     assert.equal(stacks[0].failure.causes.length, 1);
-    const events = await runInLab(site, "exec --stack luna", "kubectl get events -n shop");
+    const events = await runAsText(site, "exec --stack luna kubectl get events -n shop");
     assert.match(
       events.text,
       /^LAST SEEN +TYPE +REASON +OBJECT +MESSAGE\n\w+ +Warning +FailedMount +pod\/web.*"login" not found/m,
