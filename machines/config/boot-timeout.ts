@@ -24,12 +24,16 @@ export function bootTimeoutPatch(context: OwnCluster, node: NodePlan): MachinePa
 
 /** @param configurations that the nodes get, in the order of the nodes */
 export function bootTimeoutWarning(context: OwnCluster, configurations: readonly string[]): string | undefined {
-  if (context.config.machine.bootTimeoutSeconds !== undefined) return undefined;
+  const seconds = context.config.machine.bootTimeoutSeconds;
+  if (seconds === 0) return undefined;
   const names = context.facts.nodes
     .filter((node, index) => !/^ *bootTimeout:/m.test(configurations[index] ?? "") && followsSetting(context, node))
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
   const subject = names.length === configurations.length ? "the nodes" : names.join(", ");
+  if (seconds !== undefined) {
+    return `${subject} ${risk}, because a patch deletes the limit; in a later patch, set machine.time.bootTimeout to ${seconds}s, or to 0s to keep waiting`;
+  }
   return `${subject} ${risk}; set machine.bootTimeoutSeconds to ${defaultSeconds}, which needs no reboot, or to 0 to keep waiting`;
 }
 

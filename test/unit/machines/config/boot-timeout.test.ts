@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stringify } from "yaml";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { bootTimeoutWarning, downstreamTimeoutWarnings } from "../../../../machines/config/boot-timeout.ts";
@@ -35,6 +36,22 @@ describe("`machine.bootTimeoutSeconds`", () => {
     assert.deepEqual(outcome({}, {}), [["2m0s"], undefined]);
     assert.deepEqual(outcome({ bootTimeoutSeconds: 0 }, {}), [[], undefined]);
     assert.deepEqual(outcome({ bootTimeoutSeconds: 120, patches }, {}), [["0s"], undefined]);
+  });
+
+  it("still has a warning if a patch deletes the limit, until a later one sets it", () => {
+    const withTime = (...times: object[]) => {
+      const machine = { bootTimeoutSeconds: 120, patches: times.map((time) => ({ machine: { time } })) };
+      const text = stringify(generated({ release: "next", machine }));
+      return [
+        timeoutsIn(text),
+        bootTimeoutWarning(planned({ release: "next", machine }).plan ?? assert.fail(), [text]),
+      ];
+    };
+    assert.deepEqual(withTime({ $patch: "delete" }), [
+      [],
+      "the nodes cannot start after a power failure until a time server answers, because a patch deletes the limit; in a later patch, set machine.time.bootTimeout to 120s, or to 0s to keep waiting",
+    ]);
+    assert.deepEqual(withTime({ $patch: "delete" }, { bootTimeout: "120s" }), [["2m0s"], undefined]);
   });
 
   it("is a duration for Talos", () => {
