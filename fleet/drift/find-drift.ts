@@ -141,11 +141,8 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   if (canaries && !canaries.isUnfinished) {
     found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];
   }
-  const ofAddons = (noticeDays: number) =>
-    expiringCertificates(files.kubeconfig, run.plan?.addons ?? [], { noticeDays });
-  const soon = await ofAddons(60);
-  found.certificates.push(...named([...expiryNotices(run.stack, outputs), ...soon]));
-  if (soon.length > 0) found.drift.push(...named(await ofAddons(30)));
+  const ofAddons = await expiringCertificates(files.kubeconfig, run.plan?.addons ?? []);
+  found.certificates.push(...named([...expiryNotices(run.stack, outputs), ...ofAddons]));
   const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
   for (const name of offline) found.conditions = [...(found.conditions ?? []), ...named([`${name} is offline`])];
   const stopped = [...offline, ...(run.outcome.conditions ?? []).flatMap(({ stopped = [] }) => stopped)];

@@ -21,6 +21,8 @@ interface WatchedSecret {
   section: string;
 }
 
+const noticeDays = 90;
+
 const usual = { keys: ["ca.crt", "tls.crt"], earlyDays: 0 };
 
 function watchedSecret({ name, values }: InstalledAddon): WatchedSecret | undefined {
@@ -41,7 +43,7 @@ function watchedSecret({ name, values }: InstalledAddon): WatchedSecret | undefi
 export async function expiringCertificates(
   kubeconfig: string,
   addons: readonly InstalledAddon[],
-  { noticeDays = 90, nowMs = Date.now() }: { noticeDays?: number; nowMs?: number } = {},
+  nowMs: number = Date.now(),
 ): Promise<string[]> {
   const warnings = addons.map(async (addon) => {
     const watched = watchedSecret(addon);

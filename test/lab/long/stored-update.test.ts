@@ -8,6 +8,7 @@ import { dataOf } from "../../../lab/kubernetes/databases.ts";
 import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
 import { parseCertificate } from "../../../operations/rotation/certificates.ts";
 import { issueCertificate, validFor } from "../../../operations/rotation/client-certificate.ts";
+import { driftOf } from "../../days/conditions.ts";
 import { authorityNamed } from "../../support/authority.ts";
 import { byHand } from "../support/by-hand.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
@@ -151,6 +152,9 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
 
   it("warns that Hubble's certificate expires", async () => {
     assert.match(String((await site.succeed("status sol")).sol?.warnings), /Hubble's certificate expires on/);
+    const { certificates, drift } = await driftOf(site, "sol");
+    assert.match(String(certificates), /Hubble's certificate expires on/);
+    assert.doesNotMatch(String(drift), /Hubble's certificate/);
   });
 
   it("has a preview with only the listed changes, which announces the restart of the database", async () => {

@@ -73,7 +73,7 @@ describe("certificates of add-ons", () => {
     const end = server("ca.crt").validToDate;
     const envoy = { name: "envoy-gateway", namespace: { name: "gateways" }, values: {} };
     const warnings = (daysLeft: number, values = {}) =>
-      expiringCertificates("kubeconfig", [cilium(values), envoy], { nowMs: end.getTime() - daysLeft * dayMs });
+      expiringCertificates("kubeconfig", [cilium(values), envoy], end.getTime() - daysLeft * dayMs);
     const hint = `on ${end.toISOString().slice(0, 10)}; to renew it, see docs/replace-credentials.md`;
     assert.deepEqual(await warnings(91), []);
     assert.deepEqual(await warnings(89), [
