@@ -39,7 +39,7 @@ describe("add-ons that do not work", () => {
     const outcome = await site.run("up luna --only", undefined, { previewFirst: false });
     const text = renderOutcome(outcome, site.folder);
     assert.match(text, /error: .* monitoring\/.*secret "grafana\S*" not found\n +next: create the Secret /);
-    assert.equal(outcome.stacks.at(-1)?.failure?.causes.length, 2, text);
+    assert.equal(outcome.stacks.at(-1)?.failure?.causes.length, 1, text);
     await site.withEngine("luna", async ({ opened }) => {
       const release = opened.deployment?.resources?.find(({ urn }) => urn.endsWith("::luna-kube-prometheus-stack"));
       assert.equal(release?.inputs?.timeout, 90);
