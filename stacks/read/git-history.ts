@@ -1,6 +1,6 @@
 /** Reads the Git history of a site. It never contacts a remote, and changes nothing in the repository. */
-import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { Commit, SiteCommit } from "../../facts/checkout.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
@@ -26,6 +26,7 @@ export class GitHistory {
 
   /** Returns undefined without Git, and for a site that only lies inside another repository, such as a home folder. */
   async head(): Promise<SiteCommit | undefined> {
+    if (!this.hasRepository()) return undefined;
     if (!(await this.git("ls-files", "--", "Pulumi*.yaml"))) return undefined;
     const [[commit], branches, uncommitted] = await Promise.all([
       this.log("-1", "HEAD"),
@@ -44,7 +45,7 @@ export class GitHistory {
    * read it, or if there is no repository.
    */
   async problem(): Promise<string | undefined> {
-    if (!isInRepository(resolve(this.folder))) return undefined;
+    if (!this.hasRepository()) return undefined;
     const { code, stderr } = await this.call("rev-parse", "--git-dir");
     return code === 0 ? undefined : stderr.trim().replace(/\s+/g, " ");
   }
@@ -68,6 +69,11 @@ export class GitHistory {
     if (await this.git("for-each-ref", `--contains=${wanted.id}`, ...defaultBranches)) return "no";
     const hasMerge = later.some(({ id }) => id === (head.base ?? head.id) && id !== wanted.base);
     return hasMerge ? "perhaps" : "no";
+  }
+
+  /** Looks for a repository where Git would, without starting Git. */
+  private hasRepository(): boolean {
+    return Boolean(process.env.GIT_DIR) || (existsSync(this.folder) && isInRepository(realpathSync(this.folder)));
   }
 
   private async changesBetween(base: string, id: string): Promise<SiteCommit["changes"]> {

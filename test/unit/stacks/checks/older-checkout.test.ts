@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { overridesIn } from "../../../../config/overrides.ts";
@@ -62,6 +62,13 @@ describe("a checkout, compared with the deployed one", () => {
     assert.equal(await result(stale), "refused");
     git(stale, "pull --rebase");
     assert.equal(await result(stale), "allowed");
+  });
+
+  it("is refused through a link to a folder inside the repository", async () => {
+    mkdirSync(join(stale, "inner"));
+    commit(join(stale, "inner"));
+    symlinkSync(join(stale, "inner"), join(root, "link"));
+    assert.equal(await result(join(root, "link")), "refused");
   });
 
   it("can revert, but not undo a revert", async () => {
