@@ -3,7 +3,7 @@
  * clone and push to them, and simulated engines read them with `git`.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { publishedFiles } from "../charts/manifests.ts";
 
@@ -52,6 +52,8 @@ export class Repositories {
   commitOf(url: string, revision: string): string {
     // Projects on GitHub tag their releases.
     if (publishedFiles(url, "") && /^v\d+\.\d+\.\d+$/.test(revision)) return revision;
+    const loose = looseBranch(join(this.folder, repositoryPath(url)), revision);
+    if (loose) return loose;
     try {
       return this.git(url, ["rev-parse", "--verify", "--quiet", `${revision}^{commit}`])
         .toString("utf8")
@@ -107,6 +109,21 @@ export class Repositories {
       stdio: ["pipe", "pipe", "ignore"],
       maxBuffer: 64 * 1024 * 1024,
     });
+  }
+}
+
+/**
+ * Returns the commit of a branch that has its own file. Engines poll every minute, and Git is slow to start. Returns
+ * undefined where only Git can tell: for packed refs, and for a name that is also a tag.
+ */
+function looseBranch(repository: string, revision: string): string | undefined {
+  const [, branch] = /^(?:refs\/heads\/)?([a-z][\w-]*)$/.exec(revision) ?? [];
+  if (!branch || ["packed-refs", `refs/tags/${branch}`].some((file) => existsSync(join(repository, file))))
+    return undefined;
+  try {
+    return /^[0-9a-f]+$/m.exec(readFileSync(join(repository, "refs/heads", branch), "utf8"))?.[0];
+  } catch {
+    return undefined;
   }
 }
 

@@ -33,6 +33,9 @@ import { networkRuns, refreshWorkloads } from "./workloads.ts";
 /** Event that runs Cluster API's controllers periodically. */
 const reconcile = "clusterApi.reconcile";
 const reconcileMs = 10_000;
+/** After this time without a request, the controllers run less often, so that a day passes in seconds. */
+const unattendedMs = 2 * 3_600_000;
+const unattendedReconcileMs = 300_000;
 
 /** APIs of all clusters in the lab. */
 export class Clusters {
@@ -50,13 +53,16 @@ export class Clusters {
   /** Running nodes without Talos, by the key of a downstream cluster. */
   private readonly downstreamNodes = new Map<string, RunningNode[]>();
 
+  private lastRequestMs: number;
+
   private readonly repositories: Repositories | undefined;
 
   constructor(world: World, machines: ClusterMachines, repositories?: Repositories) {
     this.world = world;
     this.machines = machines;
     this.repositories = repositories;
-    world.clock.handle(reconcile, (clusterId) => this.refresh(clusterId));
+    this.lastRequestMs = world.clock.nowMs;
+    world.clock.handle(reconcile, (clusterId) => this.settle(clusterId));
   }
 
   /** Returns the API of a cluster, even if it is not available. */
@@ -68,8 +74,12 @@ export class Clusters {
 
   /** Runs the controllers of a cluster, as of the current time. */
   refresh(id: string): void {
+    if (this.busy.size === 0) this.lastRequestMs = this.world.clock.nowMs;
     // The management cluster runs those of its downstream clusters.
-    const { clusterId } = parseClusterKey(id);
+    this.settle(parseClusterKey(id).clusterId);
+  }
+
+  private settle(clusterId: string): void {
     const present = () => `${this.world.clock.nowMs} ${this.world.revision}`;
     const before = present();
     if (this.settled.get(clusterId) === before || this.busy.has(clusterId)) return;
@@ -116,11 +126,17 @@ export class Clusters {
       ...made.map(({ cluster }) => downstreamKey(clusterId, cluster.metadata.name)),
     ]);
     this.forget((key, home) => home === clusterId && !kept.has(key));
+    if (made.length > 0) this.scheduleControllers(clusterId);
+  }
+
+  /** Controllers also run if no client sends requests. */
+  private scheduleControllers(clusterId: string): void {
     const { clock, state } = this.world;
-    // Controllers also run if no client sends requests.
-    if (made.length > 0 && !state.events.some(({ kind, subject }) => kind === reconcile && subject === clusterId)) {
-      clock.schedule(reconcileMs, reconcile, clusterId);
-    }
+    const afterMs = clock.nowMs - this.lastRequestMs > unattendedMs ? unattendedReconcileMs : reconcileMs;
+    const next = state.events.find(({ kind, subject }) => kind === reconcile && subject === clusterId);
+    if (next && next.atMs <= clock.nowMs + afterMs) return;
+    clock.cancel(reconcile, clusterId);
+    clock.schedule(afterMs, reconcile, clusterId);
   }
 
   private runningNodes(key: string): RunningNode[] {

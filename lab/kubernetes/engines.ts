@@ -92,7 +92,7 @@ const hashes = new WeakMap<object, { values: unknown; hash: string }>();
 
 function hashOf(spec: object, values: unknown): string {
   const known = hashes.get(spec);
-  if (known && known.values === values) return known.hash;
+  if (known && isDeepStrictEqual(known.values, values)) return known.hash;
   const hash = sha256(JSON.stringify([spec, values]));
   hashes.set(spec, { values, hash });
   return hash;
