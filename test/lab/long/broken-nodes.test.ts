@@ -7,7 +7,7 @@ import { TestSite } from "../support/site.ts";
 
 describe("`up` with a change that breaks nodes, or with broken nodes", () => {
   const site = new TestSite(["shared", "x"], "../test/lab/cases/wrong-gateway-reaches-all-nodes");
-  /** Stands for a name server that forwards to a pod, and so gives no answers while the cluster is off. */
+  /** Stands for a name server that forwards to a pod, and so does not respond when the cluster is off. */
   const nameServer = "192.168.7.53";
   const set = (keys: object) => site.edit("x", (config) => Object.assign(config, keys));
   const change = (work: (talos: TalosPart) => void) =>
