@@ -11,6 +11,7 @@ import { proxmoxOf } from "../engine/proxmox.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { requireRightEndpoints, urnsInOfflineGroups, withEndpoints, withoutMisreadVms } from "./endpoints.ts";
+import { withValidProviders } from "./expired-providers.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type Repair, removeForeignObjects, repair, withInterruptedUpdates, withUnfinishedInstall } from "./repair.ts";
@@ -132,7 +133,7 @@ async function settleState(
     ) ?? [];
   if (open.length > 0) writeNotes(stack.notesFile, open);
   const refreshed = await stack.state.search(stored, {
-    state,
+    state: await withValidProviders(state, adopting, stack.state),
     urns: adopting,
     refresh: (urns) => stack.refresh(urns, options),
     // The result is still unknown, so the next run must search again.

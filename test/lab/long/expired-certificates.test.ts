@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { writeNotes } from "../../../fleet/state-repair/pending-creations.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
 import { withPulumi } from "../support/automation.ts";
 import { ageCertificates, runCommand } from "../support/certificates.ts";
+import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
 import { type credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -103,5 +105,32 @@ describe("a cluster that was left alone for 13 months", () => {
   it("can be read by `pulumi refresh --run-program`", async () => {
     const errors = await withPulumi(site, "luna", (stack, options) => stack.refresh({ ...options, runProgram: true }));
     assert.deepEqual(errors, []);
+  });
+
+  describe("after an `up` that was killed while Helm installed an add-on", () => {
+    keepCheckpoints();
+
+    it("finds that add-on, and gets new credentials", async () => {
+      site.edit("luna", ({ addons }) => Object.assign(addons as object, { "kubelet-csr-approver": true }));
+      const faults = [{ provider: "helm", operation: "pending-install", kind: "kill" as const }];
+      assert.equal((await site.run("up luna --only", undefined, { faults })).ok, false);
+      await hooksEnded();
+      await site.withEngine("luna", async (stack) => {
+        // The import of the old certificates discards pending operations.
+        const pending = stack.opened.deployment?.pending_operations ?? [];
+        assert.match(String(pending.map(({ resource }) => resource.urn)), /Release::luna-kubelet-csr-approver/);
+        writeNotes(stack.notesFile, pending);
+        await stack.cancel();
+        await ageCertificates("luna", process.cwd());
+      });
+
+      const { luna } = await site.succeed("up luna --only");
+      assert.deepEqual(
+        luna?.changes.filter(({ operation }) => operation === "replace" || operation === "delete"),
+        [],
+      );
+      assert.doesNotMatch(site.read(".orrery/lab/state/.pulumi/stacks/orrery/luna.json"), /client-key-data/);
+      await assertRenewed();
+    });
   });
 });

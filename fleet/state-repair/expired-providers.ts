@@ -1,0 +1,34 @@
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { fullTypeOf } from "../../facts/urn.ts";
+import { credentialsIn } from "../../operations/rotation/certificates.ts";
+import { isExpired, validCredentials } from "../../operations/rotation/valid-credentials.ts";
+import { type Bag, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
+import { authorityIn, machineSecretsIn, withClient } from "../state/key-edits.ts";
+import { revealed } from "../state/secrets.ts";
+import type { StackState } from "../state/stack-state.ts";
+
+/**
+ * Gives the cluster's Kubernetes providers a new certificate if theirs has expired. The search for the objects of a
+ * killed run comes before the renewal by `up`, and would otherwise block it. All other credentials stay as they are, so
+ * that `up` still renews them.
+ * @param urns resources that the providers will read
+ */
+export async function withValidProviders(
+  state: ExportedState,
+  urns: string[],
+  stored: StackState,
+): Promise<ExportedState> {
+  if (!urns.some((urn) => isOfFamily(fullTypeOf(urn), "kubernetes"))) return state;
+  const decrypted = resourcesOf(await stored.read({ showSecrets: true }));
+  const machineSecrets = machineSecretsIn<Bag>(decrypted);
+  if (!machineSecrets.certs) return state;
+  const providers = decrypted.filter(({ type }) => type === types.kubernetesProvider);
+  const resources = resourcesOf(state).map((resource) => {
+    const provider = providers.find(({ urn, id }) => urn === resource.urn && id === resource.id);
+    const { kubeconfig } = revealed<Bag>(provider?.inputs ?? {});
+    if (!provider || !isExpired(kubeconfig)) return resource;
+    const valid = validCredentials(String(kubeconfig), "kubernetes", { machineSecrets });
+    return withClient(provider, authorityIn(decrypted, "kubernetes").crt, credentialsIn(valid));
+  });
+  return withResources(state, resources);
+}
