@@ -41,7 +41,7 @@ function textProblems(text: string, path: PropertyKey[], root: unknown): Problem
   const canRefer = inSecret || referencePaths.test(place);
   const key = String(path.findLast((segment) => typeof segment === "string") ?? "");
   // These are secrets of the cluster itself, which the plan rejects regardless of their value.
-  if (/atches\[\d+\]\.(machine\.token|cluster\.(token|secret))$/.test(place)) return [];
+  if (/[pP]atches\[\d+\]\.(machine\.token|cluster\.(token|secret))$/.test(place)) return [];
   const isSecret = isPlainSecret(key, text) || (inSecret && text.includes("AGE-SECRET-KEY-"));
   if (isSecret) return [{ path: place, message: "is a secret in plain text", hint: remedy(place, canRefer) }];
   const mistaken = text.replace(secretReference, "").match(/\$\{?\s*secrets?\s*[:.][^}]*\}?/i);

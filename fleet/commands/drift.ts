@@ -13,8 +13,8 @@ Exit codes
   1  a stack could not be checked; with --strict, also if there is no drift,
      but a cluster is not healthy
   2  the command line or a stack file is invalid
-  3  drift was found, changes are not deployed yet, or a certificate expires
-     within 30 days`,
+  3  drift was found, changes are not deployed yet, or the kubeconfig or the
+     talosconfig expires within 30 days`,
   examples: [
     ["Check all stacks", "drift"],
     ["Check the cluster luna, and print the result as Markdown for an issue", "drift luna --format markdown"],

@@ -33,7 +33,7 @@ export interface Drift {
   unseen?: string[];
   /** Why Git was not compared. This does not change the exit code. Absent if it was. */
   unreadRepositories?: string[];
-  /** Certificates that expire within 60 days. */
+  /** Credentials that expire within 60 days, and certificates of add-ons that must be renewed within 90. */
   certificates: string[];
   newerVersions: string[];
   /** Absent if no checked cluster is deployed. */
