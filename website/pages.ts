@@ -17,6 +17,8 @@ interface Page {
 /** Adds a file to the website, and returns its address. */
 type Include = (file: string) => string;
 
+const firstHeading = /^# (.*)/m;
+
 export function writePages(): void {
   const [pages, images] = [join(import.meta.dirname, "src/content/docs"), join(import.meta.dirname, "public")];
   for (const folder of [pages, images]) rmSync(folder, { recursive: true, force: true });
@@ -48,7 +50,7 @@ function pageOf(file: string, include: Include): Page {
     const fence = "`".repeat(10);
     return { title: file, text: `${fence}${extname(file).slice(1) || "text"}\n${source}\n${fence}`, pagefind: false };
   }
-  const [heading = "", title = file] = /^# (.*)/m.exec(source) ?? [];
+  const [heading = "", title = file] = firstHeading.exec(source) ?? [];
   let text = withAddresses(source.replace(heading, ""), file, include);
   // GitHub shows the files of an example next to its README.
   if (file.startsWith("examples/")) text += `\n## All files\n\n${listOf(dirname(file), include)}`;
@@ -64,6 +66,11 @@ function listOf(folder: string, include: Include): string {
     .join("\n");
 }
 
+function titleOf(file: string): string | undefined {
+  if (!file.endsWith(".md") || !existsSync(join(root, file))) return undefined;
+  return firstHeading.exec(readFileSync(join(root, file), "utf8"))?.[1];
+}
+
 function linksIn(node: Nodes): (Link | Image)[] {
   const inner = "children" in node ? node.children.flatMap(linksIn) : [];
   return node.type === "link" || node.type === "image" ? [...inner, node] : inner;
@@ -75,7 +82,12 @@ function withAddresses(markdown: string, file: string, include: Include): string
     const [path = ""] = url.split("#");
     if (path === "" || URL.canParse(url)) return text;
     const start = text.lastIndexOf(`](${url}`, position?.end.offset) + "](".length;
-    const address = include(relative(root, resolve(root, dirname(file), path)));
-    return text.slice(0, start) + address + text.slice(start + path.length);
+    const target = relative(root, resolve(root, dirname(file), path));
+    // Readers of the website know a page by its title, and not by the name of its file.
+    const label = `[${path}](`;
+    const before = text.slice(0, start);
+    const title = before.endsWith(label) ? titleOf(target) : undefined;
+    const opening = title ? `${before.slice(0, -label.length)}[${title}](` : before;
+    return opening + include(target) + text.slice(start + path.length);
   }, markdown);
 }
