@@ -22,11 +22,16 @@ export async function withValidProviders(
   const decrypted = resourcesOf(await stored.read({ showSecrets: true }));
   const machineSecrets = machineSecretsIn<Bag>(decrypted);
   if (!machineSecrets.certs) return state;
+  // A user's own provider can have a certificate with fewer rights, and must not get that of an administrator.
+  const adminCertificates = decrypted
+    .filter(({ type }) => type === types.kubeconfig)
+    .map(({ outputs }) => credentialsIn(revealed<string>(outputs?.kubeconfigRaw ?? "")).crt);
   const providers = decrypted.filter(({ type }) => type === types.kubernetesProvider);
   const resources = resourcesOf(state).map((resource) => {
     const provider = providers.find(({ urn, id }) => urn === resource.urn && id === resource.id);
     const { kubeconfig } = revealed<Bag>(provider?.inputs ?? {});
     if (!provider || !isExpired(kubeconfig)) return resource;
+    if (!adminCertificates.includes(credentialsIn(String(kubeconfig)).crt)) return resource;
     const valid = validCredentials(String(kubeconfig), "kubernetes", { machineSecrets });
     return withClient(provider, authorityIn(decrypted, "kubernetes").crt, credentialsIn(valid));
   });

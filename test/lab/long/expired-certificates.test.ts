@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
+import { types } from "../../../facts/resource-types.ts";
+import { resourcesOf, withResources } from "../../../fleet/state/format.ts";
+import { authorityIn, withClient } from "../../../fleet/state/key-edits.ts";
+import { withValidProviders } from "../../../fleet/state-repair/expired-providers.ts";
 import { writeNotes } from "../../../fleet/state-repair/pending-creations.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
+import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
 import { withPulumi } from "../support/automation.ts";
 import { ageCertificates, runCommand } from "../support/certificates.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
@@ -109,6 +114,21 @@ describe("a cluster that was left alone for 13 months", () => {
 
   describe("after an `up` that was killed while Helm installed an add-on", () => {
     keepCheckpoints();
+
+    it("keeps the certificate of a user's own provider", () =>
+      site.withEngine("luna", async (stack) => {
+        const stored = await stack.state.read({ showSecrets: true });
+        const all = resourcesOf(stored);
+        const provider = all.find(({ type }) => type === types.kubernetesProvider);
+        const authority = authorityIn(all, "kubernetes");
+        const reader = issueCertificate(authority, { user: "kim", group: "readers", fromMs: 0, untilMs: 1000 });
+        const own = withClient({ ...provider, id: "own" }, authority.crt, { ca: authority.crt, ...reader });
+        const state = withResources(stored, [...all, own]);
+        const urns = all.map(({ urn }) => urn);
+        const result = resourcesOf(await withValidProviders(state, urns, { read: async () => state }));
+        assert.notDeepEqual(result[all.indexOf(provider)], provider);
+        assert.deepEqual(result.at(-1), own);
+      }));
 
     it("finds that add-on, and gets new credentials", async () => {
       site.edit("luna", ({ addons }) => Object.assign(addons as object, { "kubelet-csr-approver": true }));
