@@ -4,7 +4,7 @@ import { lossReader, lossVerdict } from "../../catalogue/delivery/deletion-hook.
 import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
-import { decided, type GuardName } from "../../facts/guards.ts";
+import { decided, waitsForGit } from "../../facts/guards.ts";
 import { type ReportedVerdict, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { observe } from "../../operations/picture/observation.ts";
@@ -12,36 +12,6 @@ import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { FileChanges } from "./repository.ts";
-
-/**
- * Guards that refuse a step of `up` until Argo CD or Flux has applied the commit. They must not block the push, which
- * resolves them. `up` runs them again afterwards.
- */
-const waitingForGit: readonly string[] = [
-  "left-in-git",
-  "taken-back",
-  "downstream-deletion",
-  "downstream-namespace",
-] satisfies GuardName[];
-
-export function waitsForGit(verdict: ReportedVerdict): boolean {
-  return stopsRun(verdict) && waitingForGit.includes(verdict.guard ?? "");
-}
-
-const dataGuards: readonly string[] = [
-  "addon-deletion",
-  "claim-changes",
-  "addon-quorum",
-  "used-pools",
-] satisfies GuardName[];
-
-/**
- * Returns whether a guard against data loss could not decide. That must stop a push: `up` would run the guard again
- * before the step, but Argo CD and Flux apply a commit without any guard.
- */
-export function isUncheckedData(verdict: ReportedVerdict): boolean {
-  return verdict.kind === "unknown" && !verdict.losesData && dataGuards.includes(verdict.guard ?? "");
-}
 
 /** Returns the refusals of a preview that pushing the commit would not resolve. */
 export function lastingRefusals(verdicts: readonly ReportedVerdict[]): ReportedVerdict[] {

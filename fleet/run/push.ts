@@ -1,11 +1,11 @@
 /** `up --push`: deploys a cluster together with its files in Git. */
-import { reasonsIn } from "../../facts/guards.ts";
+import { needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enforce } from "../../facts/verdict.ts";
 import { run as runTool } from "../../machines/tools/run-tool.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
-import { isUncheckedData, prunedDataVerdicts, unappliedFiles, waitsForGit } from "../render/live-guards.ts";
+import { prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
 import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
 import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
@@ -158,7 +158,7 @@ async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<vo
   await previewStack(run, stack, false, false);
   dropWaitingRefusals(run.tracker);
   stopIfRefused(run);
-  const unchecked = reasonsIn(verdictsIn(run.tracker.reported).filter(isUncheckedData));
+  const unchecked = reasonsIn(verdictsIn(run.tracker.reported).filter(needsAnswerBeforePush));
   if (unchecked && hasEngine(stack))
     throw new Error(`${unchecked}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
   await confirmDeployment(run, stack);

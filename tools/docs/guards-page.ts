@@ -34,6 +34,16 @@ A guard that gets no answer is listed, but does not count as a refusal.
 With \`--json\`, an entry of \`verdicts\` has the name of its guard in \`guard\`. The field is absent for changes of VMs and machine configurations, and for most refusals that end a preview.
 The plan of plain Pulumi can list a command \`${probePrefix}<stack>-<guard>\`, which is never created. Pulumi ends such a preview with \`BAIL: run bailed\`, below the reasons.
 
+## Before a push
+
+Argo CD and Flux apply a commit without asking any guard, so [\`up --push\`](gitops.md#what-up---push-does) asks first. The column "push" says what stops it:
+
+| push | after a refusal | if the guard gets no answer |
+| --- | --- | --- |
+| needs its consent | nothing is pushed | nothing is pushed, unless \`allowDataLoss\` names the data |
+| stops if refused | nothing is pushed | the push happens, and \`up\` asks again before its step |
+| comes first | the push happens, because it resolves the refusal; \`up\` then asks again | the same |
+
 ## Changes of the stack file
 
 ${table(settings)}
@@ -65,11 +75,22 @@ ${table(recover)}
 }
 
 function table(group: Record<string, GuardEntry>): string {
-  const head = ["guard", "refuses", ...(Object.values(group).some(({ preview }) => preview) ? ["preview"] : [])];
-  const rows = Object.entries(group).map(([name, { refuses, preview = "does not check it" }]) => [
+  const head = [
+    "guard",
+    "refuses",
+    ...(Object.values(group).some(({ preview }) => preview) ? ["preview", "push"] : []),
+  ];
+  const rows = Object.entries(group).map(([name, entry]) => [
     `\`${name}\``,
-    refuses,
-    preview,
+    entry.refuses,
+    entry.preview ?? "does not check it",
+    effectOnPush(entry),
   ]);
   return [head, head.map(() => "---"), ...rows].map((row) => `| ${row.slice(0, head.length).join(" | ")} |`).join("\n");
+}
+
+function effectOnPush({ preview, refusal, unknown }: GuardEntry): string {
+  if (!preview) return "does not check it";
+  if (refusal === "waitsForGit") return "comes first";
+  return unknown === "stops" ? "needs its consent" : "stops if refused";
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { decided, guardGroups } from "../../../facts/guards.ts";
-import { refused } from "../../../facts/verdict.ts";
+import { decided, guardGroups, needsAnswerBeforePush, waitsForGit } from "../../../facts/guards.ts";
+import { refused, unknown } from "../../../facts/verdict.ts";
 import { guardsPage } from "../../../tools/docs/guards-page.ts";
 import { assertAllows, assertRefuses } from "../../support/guards.ts";
 
@@ -33,6 +33,19 @@ describe("the list of guards", () => {
       /not reached/,
     );
     await assert.rejects(assertAllows("destroy", () => decided("destroy", refused("no"))));
+  });
+
+  it("lets no commit pass that could lose or hide data without an answer, unless the loss is allowed", () => {
+    for (const guard of ["addon-deletion", "claim-changes", "addon-quorum", "used-pools", "empty-data", "unlisted"]) {
+      assert.ok(needsAnswerBeforePush({ ...unknown("no answer"), guard }), guard);
+      assert.ok(!needsAnswerBeforePush({ ...unknown("no answer"), guard, losesData: true }), guard);
+      assert.ok(!waitsForGit({ ...refused("no"), guard }), guard);
+    }
+  });
+
+  it("lets a commit pass beside a silent node or downstream cluster, which it can repair", () => {
+    for (const guard of [undefined, "offline-nodes", "node-removal", "downstream-machines"])
+      assert.ok(!needsAnswerBeforePush({ ...unknown("no answer"), guard }), guard);
   });
 
   it("matches docs/guards.md", () => {
