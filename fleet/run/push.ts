@@ -2,7 +2,7 @@
 import { needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enforce } from "../../facts/verdict.ts";
-import { run as runTool } from "../../machines/tools/run-tool.ts";
+import { gitInSite } from "../../machines/tools/git.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
 import { prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
@@ -166,7 +166,7 @@ async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<vo
 
 async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: string[]): Promise<void> {
   run.begin("pushing");
-  const { code, stdout } = await runTool("git", ["rev-parse", "HEAD"], { cwd: run.fleet.engine.folders.project });
+  const { code, stdout } = await gitInSite(run.fleet.engine.folders.project, ["rev-parse", "HEAD"]);
   // The repository can be the site itself, whose workflow must not start again.
   const message = `Render ${run.stack} [skip ci]${code === 0 ? `\n\nOrrery-Source: ${stdout.trim()}` : ""}`;
   const commit = await clone.push(changes, message, folders);

@@ -44,6 +44,8 @@ export interface RunOptions {
   signal?: AbortSignal;
   /** Working directory. @default that of this process */
   cwd?: string;
+  /** @default {@link toolEnvironment} */
+  env?: NodeJS.ProcessEnv;
   /** Command and node, for the message of a timeout. @default the program */
   what?: string;
   /** The node or the API that the program calls. @default none */
@@ -78,8 +80,17 @@ export function throwIfStopped(): void {
 const withheld =
   /^(PULUMI_CONFIG_PASSPHRASE|PULUMI_ACCESS_TOKEN|PROXMOX_VE_|VAULT_SERVER_TOKEN|ORRERY_TALOSCONFIG|ORRERY_KUBECONFIG|ORRERY_BACKUP_KEY)/;
 
+/**
+ * Variables with which Helm overrides its kubeconfig, searches for releases elsewhere, or adds a stack trace to errors.
+ * Source: github.com/helm/helm, v3.20.2: pkg/cli/environment.go, and cmd/helm/helm.go.
+ */
+const helmPreferences = /^HELM_(KUBE|DRIVER|DEBUG)/;
+
+/** Returns the environment of Orrery's own calls. The user's commands, as in `orrery exec`, must not get it. */
 export function toolEnvironment(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !withheld.test(name)));
+  const kept = Object.entries(process.env).filter(([name]) => !withheld.test(name) && !helmPreferences.test(name));
+  // A kuberc sets defaults for any flag. With an interactive `delete`, kubectl deletes nothing and exits with 0.
+  return { ...Object.fromEntries(kept), KUBERC: "off" };
 }
 
 /**
@@ -94,7 +105,7 @@ export async function run(program: string, args: string[], options: RunOptions =
 
 function runNow(program: string, args: string[], options: RunOptions): Promise<ToolResult> {
   const timeoutSeconds = options.timeoutSeconds ?? 60;
-  const env = toolEnvironment();
+  const env = options.env ?? toolEnvironment();
   const signal = options.signal ?? signals.getStore();
   return new Promise((resolve, reject) => {
     // Ctrl-C in a terminal must not interrupt a drain or an upgrade. In a program that Pulumi starts, the tools stay in
