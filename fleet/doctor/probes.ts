@@ -1,12 +1,11 @@
 /** The requests that the doctor sends to other systems than the API of Proxmox VE. None of them changes anything. */
-import { execFile } from "node:child_process";
 import { Resolver } from "node:dns/promises";
 import { mkdtempSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, rootCertificates } from "node:tls";
-import { promisify } from "node:util";
+import { gitInClone } from "../../machines/tools/git.ts";
 import { type Answer, probePort } from "./addresses.ts";
 
 /** A resolver answers `failed` if it forwards the question to a server that is down. */
@@ -65,18 +64,21 @@ function certificate(url: string, authority: string | undefined): Promise<string
 
 async function files({ url, revision, username }: Repository): Promise<string[]> {
   const cwd = mkdtempSync(join(tmpdir(), "orrery-doctor-"));
-  const env = { GIT_SSH_COMMAND: "ssh -o BatchMode=yes", ...process.env, GIT_TERMINAL_PROMPT: "0" };
-  const git = async (...args: string[]) =>
-    (await promisify(execFile)("git", args, { cwd, env, timeout: 60_000, maxBuffer: 2 ** 26 })).stdout;
+  const env: NodeJS.ProcessEnv = { GIT_TERMINAL_PROMPT: "0" };
+  const git = async (...args: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await gitInClone(cwd, args, { env });
+    if (code === 0) return stdout;
+    throw new Error((stderr.trim() || `git ended with ${code}`).replace(/^fatal: /, "").split("\n")[0]);
+  };
   try {
-    await git("init", "--quiet", "--bare");
+    await git("init", "--quiet");
+    const { GIT_SSH_COMMAND, GIT_SSH } = process.env;
+    const ownSsh = GIT_SSH_COMMAND || GIT_SSH || (await git("config", "--default=", "core.sshCommand")).trim();
+    if (!ownSsh) env.GIT_SSH_COMMAND = "ssh -o BatchMode=yes";
     // Without a user name, Argo CD has no credentials either.
     const login = username ? [] : ["-c", "credential.helper="];
     await git(...login, "fetch", "--quiet", "--depth=1", "--", url, revision);
     return (await git("ls-tree", "-r", "-z", "--name-only", "FETCH_HEAD")).split("\0").filter(Boolean);
-  } catch (reason) {
-    const { stderr, message } = reason as Error & { stderr?: string };
-    throw new Error((stderr?.trim() || message).replace(/^fatal: /, "").split("\n")[0]);
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }

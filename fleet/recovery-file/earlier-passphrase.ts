@@ -1,13 +1,14 @@
 /** Opens a recovery file from before a change of the site's passphrase. */
-import { run } from "../../machines/tools/run-tool.ts";
+import { gitInSite } from "../../machines/tools/git.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { fitsSalt, saltOf } from "./passphrase.ts";
 import { decryptedState } from "./saved-secrets.ts";
 
 /** Returns whether the file's passphrase fits a salt that the stack files have had in Git. */
 export async function hasEarlierPassphrase({ passphrase, stacks }: RecoveryFile, project: string): Promise<boolean> {
-  const args = ["-C", project, "log", "--format=", "--patch", "-G", "encryptionsalt", "--", "Pulumi.*.yaml"];
-  const { stdout } = await run("git", args, { timeoutSeconds: 60 }).catch(() => ({ stdout: "" }));
+  // An attribute can mark the stack files as binary.
+  const args = ["log", "--format=", "--patch", "--text", "-G", "encryptionsalt", "--", "Pulumi.*.yaml"];
+  const { stdout } = await gitInSite(project, args).catch(() => ({ stdout: "" }));
   const salts = Object.values(stacks).flatMap(({ state }) => saltOf(state) ?? []);
   return passphrase !== undefined && salts.some((salt) => stdout.includes(salt) && fitsSalt(passphrase, salt));
 }

@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { repositoryName } from "../../facts/repository-name.ts";
+import { configOptions, gitInClone, keepLineEndings } from "../../machines/tools/git.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
-import { run } from "../../machines/tools/run-tool.ts";
 
 export interface Remote {
   url: string;
@@ -72,6 +72,7 @@ export class Clone {
   static async open(remote: Remote, folder: string): Promise<Clone> {
     const clone = new Clone(remote, folder, await addressOf(remote.url));
     await clone.git("init", "--quiet");
+    keepLineEndings(folder);
     clone.head = await clone.fetchNewest();
     if (clone.head) await clone.git("reset", "--quiet", "--hard", clone.head);
     return clone;
@@ -153,15 +154,12 @@ export class Clone {
   }
 
   private async git(...args: string[]): Promise<string> {
-    // The token stays out of arguments and files. Links become plain files, so that no write leaves the clone.
+    // The token stays out of arguments and files.
     const token = tokenVariableFor(this.name);
     const helper = `!f() { echo username=x-access-token; echo "password=$${token}"; }; f`;
     const login = token ? ["credential.helper=", `credential.helper=${helper}`] : [];
-    const settings = ["core.symlinks=false", "core.autocrlf=false", ...login].flatMap((each) => ["-c", each]);
-    const place = ["--git-dir=.git", "--work-tree=."];
     const timeoutSeconds = args[0] === "ls-remote" ? 30 : 300;
-    const { code, stdout, stderr } = await run("git", [...place, ...settings, ...args], {
-      cwd: this.folder,
+    const { code, stdout, stderr } = await gitInClone(this.folder, [...configOptions(...login), ...args], {
       timeoutSeconds,
     });
     if (code === 0) return stdout.trim();

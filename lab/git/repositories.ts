@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { configOptions, ownRepositoryEnvironment, ownRepositoryOptions } from "../../machines/tools/git.ts";
 import { publishedFiles } from "../charts/manifests.ts";
 
 export class GitError extends Error {}
@@ -36,7 +37,7 @@ export class Repositories {
     const folder = join(this.folder, repositoryPath(url));
     if (existsSync(folder)) return folder;
     try {
-      execFileSync("git", ["init", "--quiet", "--bare", "--initial-branch", "main", folder], { stdio: "ignore" });
+      runGit(["init", "--quiet", "--bare", "--initial-branch", "main", folder]);
       if (content !== undefined && existsSync(content)) commitFolder(folder, content);
     } catch (error) {
       // Without Git, there is no repository. Engines report that, and the rest of the lab works.
@@ -104,12 +105,17 @@ export class Repositories {
   private git(url: string, args: string[], input = ""): Buffer {
     const folder = join(this.folder, repositoryPath(url));
     if (!existsSync(folder)) throw new GitError("repository not found");
-    return execFileSync("git", ["--git-dir", folder, ...args], {
-      input,
-      stdio: ["pipe", "pipe", "ignore"],
-      maxBuffer: 64 * 1024 * 1024,
-    });
+    return runGit(["--git-dir", folder, ...args], input);
   }
+}
+
+function runGit(args: string[], input = ""): Buffer {
+  return execFileSync("git", [...ownRepositoryOptions, ...configOptions("core.hooksPath=/dev/null"), ...args], {
+    input,
+    env: ownRepositoryEnvironment(),
+    stdio: ["pipe", "pipe", "ignore"],
+    maxBuffer: 64 * 1024 * 1024,
+  });
 }
 
 /**
@@ -129,11 +135,8 @@ function looseBranch(repository: string, revision: string): string | undefined {
 
 function commitFolder(repository: string, folder: string): void {
   const options = ["--git-dir", repository, "--work-tree", folder];
-  const settings = ["user.name=lab", "user.email=lab@example.net", "commit.gpgSign=false"].flatMap((one) => [
-    "-c",
-    one,
-  ]);
-  const git = (...args: string[]) => execFileSync("git", [...options, ...settings, ...args], { stdio: "ignore" });
+  const settings = configOptions("user.name=lab", "user.email=lab@example.net", "commit.gpgSign=false");
+  const git = (...args: string[]) => runGit([...options, ...settings, ...args]);
   git("add", "--all");
-  git("commit", "--no-verify", "--allow-empty", "--message", "first commit");
+  git("commit", "--allow-empty", "--message", "first commit");
 }

@@ -1,10 +1,9 @@
 /** Reads the Git history of a site. It never contacts a remote, and changes nothing in the repository. */
-import { existsSync, realpathSync } from "node:fs";
-import { dirname, join } from "node:path";
 import type { Commit, SiteCommit } from "../../facts/checkout.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { run, type ToolResult } from "../../machines/tools/run-tool.ts";
+import { gitInSite, hasRepository } from "../../machines/tools/git.ts";
+import type { ToolResult } from "../../machines/tools/run-tool.ts";
 
 /** Whether a checkout contains a commit. `perhaps`: the commit's branch may have been squash-merged since. */
 export type Inclusion = "yes" | "perhaps" | "no";
@@ -26,7 +25,7 @@ export class GitHistory {
 
   /** Returns undefined without Git, and for a site that only lies inside another repository, such as a home folder. */
   async head(): Promise<SiteCommit | undefined> {
-    if (!this.hasRepository()) return undefined;
+    if (!hasRepository(this.folder)) return undefined;
     if (!(await this.git("ls-files", "--", "Pulumi*.yaml"))) return undefined;
     const [[commit], branches, uncommitted] = await Promise.all([
       this.log("-1", "HEAD"),
@@ -45,7 +44,7 @@ export class GitHistory {
    * read it, or if there is no repository.
    */
   async problem(): Promise<string | undefined> {
-    if (!this.hasRepository()) return undefined;
+    if (!hasRepository(this.folder)) return undefined;
     const { code, stderr } = await this.call("rev-parse", "--git-dir");
     return code === 0 ? undefined : stderr.trim().replace(/\s+/g, " ");
   }
@@ -69,11 +68,6 @@ export class GitHistory {
     if (await this.git("for-each-ref", `--contains=${wanted.id}`, ...defaultBranches)) return "no";
     const hasMerge = later.some(({ id }) => id === (head.base ?? head.id) && id !== wanted.base);
     return hasMerge ? "perhaps" : "no";
-  }
-
-  /** Looks for a repository where Git would, without starting Git. */
-  private hasRepository(): boolean {
-    return Boolean(process.env.GIT_DIR) || (existsSync(this.folder) && isInRepository(realpathSync(this.folder)));
   }
 
   private async changesBetween(base: string, id: string): Promise<SiteCommit["changes"]> {
@@ -113,7 +107,7 @@ export class GitHistory {
 
   private async log(...args: string[]): Promise<Commit[]> {
     const format = ["%H", "%T", "%at", "%ct", "%an", "%s"].join("%x00");
-    const text = await this.git("log", "--no-show-signature", `--format=${format}`, ...args, "--");
+    const text = await this.git("log", `--format=${format}`, ...args, "--");
     const timeOf = (seconds?: string): string => new Date(Number(seconds) * 1000).toISOString();
     return (text ? text.split("\n") : []).map((line) => {
       const [id = "", tree = "", authored, committed, author = "", subject = ""] = line.split("\0");
@@ -129,13 +123,13 @@ export class GitHistory {
 
   private call(...args: string[]): Promise<ToolResult> {
     // Forbid all protocols, because a partial clone would otherwise fetch missing commits.
-    const options = ["-C", this.folder, "--no-optional-locks", "-c", "protocol.allow=never"];
-    return run("git", [...options, ...args]).catch((error) => ({ code: -1, stdout: "", stderr: messageOf(error) }));
+    const options = ["-c", "protocol.allow=never"];
+    return gitInSite(this.folder, [...options, ...args]).catch((error) => ({
+      code: -1,
+      stdout: "",
+      stderr: messageOf(error),
+    }));
   }
-}
-
-function isInRepository(folder: string): boolean {
-  return existsSync(join(folder, ".git")) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
 }
 
 /** Returns whether a commit is the result of squashing, rebasing or amending the original. */
