@@ -2,16 +2,23 @@
  * Helm's release records: Secrets in the release's namespace, one per revision. When an add-on moves to another
  * delivery, they determine what uninstalling the old release deletes.
  * Source: github.com/helm/helm v3.18.6: pkg/action/uninstall.go (if the newest revision is marked as uninstalled, only
- * the records are deleted), pkg/storage/driver/secrets.go (records are found by the labels `owner` and `name`) and
- * util.go (JSON, gzip, base64, plus the base64 of every Secret); v3.20.2, pkg/action/upgrade.go (`prepareUpgrade`
+ * the records are deleted); v3.20.2, pkg/action/upgrade.go (`prepareUpgrade`
  * accepts a newest record that failed); github.com/pulumi/pulumi-kubernetes v4.32.0, provider/pkg/version/version.go
  * (user agent `pulumi-kubernetes/...`; the API server names the field manager after it).
  */
-import { gunzipSync, gzipSync } from "node:zlib";
+
 import { cli, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { failedWith } from "../clients/errors.ts";
-import { fieldManager, type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
+import {
+  decodeRecord,
+  encodeRecord,
+  type HelmRecord,
+  readRecords,
+  recordPrefix,
+  selectorOf,
+} from "../clients/helm-storage.ts";
+import { fieldManager, type Kubectl, withKubectl } from "../clients/kubectl.ts";
 
 export interface ReleasePlace {
   kubeconfig: string;
@@ -43,7 +50,7 @@ function withRelease({ kubeconfig, namespace, name }: ReleasePlace, purpose: str
 /** @param before runs first if there are records */
 export async function removeRecords(place: ReleasePlace, before?: () => Promise<void>): Promise<void> {
   await withRelease(place, "delete the records of", async (kubectl) => {
-    const where = ["--namespace", place.namespace, "--selector", selector(place.name)];
+    const where = ["--namespace", place.namespace, "--selector", selectorOf({ release: place })];
     if ((await kubectl("get", "secrets", ...where, "--output", "name")).trim() === "") return;
     await before?.();
     await kubectl("delete", "secrets", ...where);
@@ -60,7 +67,7 @@ export async function removeRecords(place: ReleasePlace, before?: () => Promise<
 export async function protectFromUninstall(place: ReleasePlace, keep: boolean): Promise<void> {
   await withRelease(place, "prepare the move of", async (kubectl, write) => {
     for (let attempt = 1, taken = 0; ; attempt += 1) {
-      const records = await recordsOf(kubectl, place);
+      const records = await readRecords(kubectl, { release: place });
       // An interrupted run has already created one.
       if (records.some(({ metadata }) => metadata.labels[placeholderLabel] !== undefined)) return;
       if (keep) await relabel(kubectl, place.namespace, records, hiddenOwner);
@@ -81,7 +88,7 @@ export async function protectFromUninstall(place: ReleasePlace, keep: boolean): 
 /** Restores the records that {@link protectFromUninstall} has hidden. @throws Error with the output of kubectl */
 export async function restoreRecords(place: ReleasePlace): Promise<void> {
   await withRelease(place, "restore the records of", async (kubectl) => {
-    await relabel(kubectl, place.namespace, await recordsOf(kubectl, place, hiddenOwner), "helm");
+    await relabel(kubectl, place.namespace, await readRecords(kubectl, { release: place, owner: hiddenOwner }), "helm");
   });
 }
 
@@ -92,9 +99,9 @@ export async function restoreRecords(place: ReleasePlace): Promise<void> {
  */
 export async function revertProtection(place: ReleasePlace): Promise<void> {
   await restoreRecords(place);
-  const selected = `${selector(place.name)},${placeholderLabel}`;
+  const selected = `${selectorOf({ release: place })},${placeholderLabel}`;
   await withRelease(place, "revert the move of", async (kubectl) => {
-    const records = await recordsOf(kubectl, place);
+    const records = await readRecords(kubectl, { release: place });
     const added = records.filter(({ metadata }) => placeholderLabel in metadata.labels);
     // Helm refuses to uninstall a release without records.
     if (added.length === 0 || added.length === records.length) return;
@@ -105,23 +112,13 @@ export async function revertProtection(place: ReleasePlace): Promise<void> {
 /** @throws Error with the next step if a user has uninstalled the release or deleted its records, so that Helm would fail */
 export async function requireRelease(place: ReleasePlace, purpose: "upgrade" | "uninstall"): Promise<void> {
   await withRelease(place, purpose, async (kubectl) => {
-    const labels = (await recordsOf(kubectl, place)).map(({ metadata }) => metadata.labels);
-    const [newest] = labels.sort((a, b) => Number(b.version) - Number(a.version));
+    const newest = (await readRecords(kubectl, { release: place }))[0]?.metadata.labels;
     const refresh = `\`${orrery(`up ${hintedStack()} --refresh`)}\``;
     if (!newest) throw new Error(`it was uninstalled, or its records were deleted; run ${refresh}`);
     if (purpose === "uninstall" || !newest.status?.startsWith("uninstall")) return;
-    const remove = `${cli("kubectl")} delete secrets --namespace ${place.namespace} --selector ${selector(place.name)}`;
+    const remove = `${cli("kubectl")} delete secrets --namespace ${place.namespace} --selector ${selectorOf({ release: place })}`;
     throw new Error(`it was uninstalled; delete its history with \`${remove}\`, then run ${refresh}`);
   });
-}
-
-interface HelmRecord {
-  metadata: { name: string; labels: Record<string, string> };
-}
-
-async function recordsOf(kubectl: Kubectl, { namespace, name }: ReleasePlace, owner = "helm"): Promise<HelmRecord[]> {
-  const where = ["--namespace", namespace, "--selector", selector(name, owner)];
-  return listObjects(kubectl, "secrets", ...where);
 }
 
 async function relabel(kubectl: Kubectl, namespace: string, records: HelmRecord[], owner: string): Promise<void> {
@@ -133,22 +130,17 @@ async function relabel(kubectl: Kubectl, namespace: string, records: HelmRecord[
 
 function uninstalledRecord({ namespace, name }: ReleasePlace, revision: number): Record<string, unknown> {
   const content = { name, namespace, version: revision, info: { status: "uninstalled" }, chart: { metadata: {} } };
-  const text = gzipSync(JSON.stringify(content)).toString("base64");
   return {
     apiVersion: "v1",
     kind: "Secret",
     type: "helm.sh/release.v1",
     metadata: {
-      name: `sh.helm.release.v1.${name}.v${revision}`,
+      name: `${recordPrefix}${name}.v${revision}`,
       namespace,
       labels: { owner: "helm", name, status: "uninstalled", version: String(revision), [placeholderLabel]: "true" },
     },
-    data: { release: Buffer.from(text).toString("base64") },
+    data: encodeRecord(content),
   };
-}
-
-function selector(name: string, owner = "helm"): string {
-  return `owner=${owner},name=${name}`;
 }
 
 /** Field manager of records that the Kubernetes provider writes. */
@@ -156,17 +148,6 @@ const provider = "pulumi-kubernetes";
 
 /** Age at which an operation of another tool counts as interrupted. Helm gives up after five minutes by default. */
 const abandonedMs = 3_600_000;
-
-interface PendingRecord {
-  metadata: {
-    name: string;
-    resourceVersion: string;
-    creationTimestamp: string;
-    labels: Record<string, string> & { status: string; version: string };
-    managedFields?: { manager: string }[];
-  };
-  data: { release: string };
-}
 
 /**
  * Marks interrupted operations on a release as failed, as Helm does when an operation fails. Their record stays pending,
@@ -177,10 +158,9 @@ interface PendingRecord {
 export async function endInterrupted(place: ReleasePlace): Promise<void> {
   const { namespace, name } = place;
   await withRelease(place, "upgrade", async (kubectl, write) => {
-    const selector = `owner=helm,name=${name},status!=deployed,status!=superseded`;
     const where = ["--namespace", namespace];
-    const how = ["--selector", selector, "--show-managed-fields"];
-    const records = await listObjects<PendingRecord>(kubectl, "secrets", ...where, ...how);
+    const except = ["deployed", "superseded"] as const;
+    const records = await readRecords(kubectl, { release: place, except, hasManagers: true });
     if (records.some(({ metadata }) => placeholderLabel in metadata.labels)) await revertProtection(place);
     for (const record of records.filter(({ metadata }) => metadata.labels.status.startsWith("pending-"))) {
       const { metadata } = record;
@@ -195,19 +175,17 @@ export async function endInterrupted(place: ReleasePlace): Promise<void> {
   });
 }
 
-function isInterrupted({ metadata }: PendingRecord): boolean {
+function isInterrupted({ metadata }: HelmRecord): boolean {
   if (metadata.managedFields?.some(({ manager }) => manager === provider)) return true;
   return Date.now() - Date.parse(metadata.creationTimestamp) > abandonedMs;
 }
 
 /** Returns the change that marks a record as failed. The API refuses it if the record has changed in the meantime. */
-function failed({ metadata, data }: PendingRecord): Record<string, unknown> {
-  const zipped = Buffer.from(Buffer.from(data.release, "base64").toString("utf8"), "base64");
-  const content = JSON.parse(gunzipSync(zipped).toString("utf8")) as { info: Record<string, unknown> };
+function failed(record: HelmRecord): Record<string, unknown> {
+  const content = decodeRecord(record);
   Object.assign(content.info, { status: "failed", description: "interrupted" });
-  const text = gzipSync(JSON.stringify(content)).toString("base64");
   return {
-    metadata: { resourceVersion: metadata.resourceVersion, labels: { status: "failed" } },
-    data: { release: Buffer.from(text).toString("base64") },
+    metadata: { resourceVersion: record.metadata.resourceVersion, labels: { status: "failed" } },
+    data: encodeRecord(content),
   };
 }

@@ -5,8 +5,9 @@ import { onlineNodes } from "../../facts/offline.ts";
 import { canonicalAddress } from "../../facts/ranges.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { readRecords } from "../clients/helm-storage.ts";
 import { listObjects } from "../clients/kubectl.ts";
-import type { ApiObject, NodeObject } from "../clients/objects.ts";
+import type { NodeObject } from "../clients/objects.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { type NodeDetails, type RunningNode, readDetails, readNode } from "./running-node.ts";
 
@@ -123,11 +124,9 @@ async function listNodes({ kubectl }: Tools): Promise<{ name: string; addresses:
   }));
 }
 
-/** Helm stores each revision of a release in a Secret with the name `sh.helm.release.v1.<release>.v<revision>`. */
 async function listReleases({ kubectl }: Tools): Promise<Set<string>> {
-  const selector = ["--all-namespaces", "--selector", "owner=helm"];
-  const records = await listObjects<ApiObject>((await kubectl()).kubectl, "secrets", ...selector);
-  return new Set(records.map(({ metadata: { namespace, labels } }) => `${namespace}/${labels?.name}`));
+  const records = await readRecords((await kubectl()).kubectl);
+  return new Set(records.map(({ metadata: { namespace, labels } }) => `${namespace}/${labels.name}`));
 }
 
 async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {

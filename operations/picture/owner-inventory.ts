@@ -1,14 +1,15 @@
 /**
  * Reads the software in a cluster, with the marks of the tools that have installed it.
- * Source: github.com/helm/helm, v3.18.6: pkg/storage/driver/secrets.go; github.com/fluxcd/helm-controller, v1.3.0:
+ * Source: github.com/fluxcd/helm-controller, v1.3.0:
  * api/v2/helmrelease_types.go (`GetReleaseName`, `GetReleaseNamespace`).
  */
-import { gunzipSync } from "node:zlib";
+
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
+import { decodeRecord, type HelmRecord, readRecords } from "../clients/helm-storage.ts";
 import { type Kubectl, withKubectl } from "../clients/kubectl.ts";
 import { idOfObject, type ObjectIdentity } from "./git-readers.ts";
 
@@ -97,16 +98,16 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
     const answer = text.trim() === "" ? { kind: "List", items: [] } : JSON.parse(text);
     return answer.kind === "List" ? answer.items : [answer];
   };
-  const everywhere = async (types: string[], ...args: string[]): Promise<LiveObject[]> =>
-    (await Promise.all(types.map((type) => get(type, "--all-namespaces", ...args)))).flat();
+  const everywhere = async (types: string[]): Promise<LiveObject[]> =>
+    (await Promise.all(types.map((type) => get(type, "--all-namespaces")))).flat();
 
   const allNamespaces = await get("namespaces");
   // kubectl also reports a missing type if it could not read the list of types.
   if (allNamespaces.length === 0) throw new Error("the API server lists no namespaces");
   const namespaces = new Set(allNamespaces.map(({ metadata }) => metadata.name));
-  const selector = request.records === "all" ? "owner=helm" : "owner=helm,status!=superseded";
+  const except = request.records === "all" ? [] : (["superseded"] as const);
   const [records, workloads, deliverers, clusterWide] = await Promise.all([
-    request.records === "none" ? [] : everywhere(["secrets"], "--selector", selector),
+    request.records === "none" ? [] : readRecords(kubectl, { except, hasManagers: true }),
     request.records === "none" ? [] : everywhere(workloadTypes),
     everywhere(delivererTypes),
     request.hasClusterWide ? everywhere(clusterWideTypes) : [],
@@ -140,7 +141,7 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
   };
 }
 
-export function managersOf({ metadata }: LiveObject): string[] {
+export function managersOf({ metadata }: LiveObject | HelmRecord): string[] {
   return (metadata.managedFields ?? []).map(({ manager }) => manager);
 }
 
@@ -192,23 +193,22 @@ function typeOf({ apiVersion, kind }: ObjectIdentity): string {
   return [kind.toLowerCase(), groupOf(apiVersion)].filter(Boolean).join(".");
 }
 
-function releasesIn(records: LiveObject[]): LiveRelease[] {
-  const byRelease = Map.groupBy(records, ({ metadata }) => `${metadata.namespace}/${metadata.labels?.name}`);
-  const revision = ({ metadata }: LiveObject): number => Number(metadata.labels?.version);
+function releasesIn(records: HelmRecord[]): LiveRelease[] {
+  const byRelease = Map.groupBy(records, ({ metadata }) => `${metadata.namespace}/${metadata.labels.name}`);
   return [...byRelease.values()].flatMap((history) => {
-    const newest = history.reduce((a, b) => (revision(a) > revision(b) ? a : b));
-    const { namespace = "", labels: { name = "", status } = {} } = newest.metadata;
-    if (status === "uninstalled") return [];
+    const [newest] = history;
+    if (!newest || newest.metadata.labels.status === "uninstalled") return [];
+    const { namespace, labels } = newest.metadata;
+    const { name = "", status } = labels;
     const managers = history.flatMap(managersOf);
     return { name, namespace, ...chartIn(newest), isDeployed: status === "deployed", managers };
   });
 }
 
-function chartIn({ data }: LiveObject): Pick<LiveRelease, "chart" | "version" | "hasDefinitions"> {
+function chartIn(record: HelmRecord): Pick<LiveRelease, "chart" | "version" | "hasDefinitions"> {
   try {
-    const zipped = Buffer.from(Buffer.from((data as { release: string }).release, "base64").toString(), "base64");
-    const { metadata, files } = JSON.parse(gunzipSync(zipped).toString()).chart;
-    const hasDefinitions = files?.some(({ name }: { name: string }) => name.startsWith("crds/"));
+    const { metadata, files } = decodeRecord(record).chart;
+    const hasDefinitions = files?.some(({ name }) => name.startsWith("crds/"));
     return { chart: metadata.name, version: metadata.version, hasDefinitions };
   } catch {
     // The release still counts, by its name.

@@ -71,12 +71,6 @@ export function typeOf(object: ObjectName): string {
   return `${object.kind.toLowerCase()}${isCustom(object) ? `.${groupOf(object.apiVersion)}` : ""}`;
 }
 
-/** Returns the names of the deployed Helm releases. Table output avoids downloading their Secrets, up to 1 MB each. */
-export async function listReleases(kubectl: Kubectl): Promise<string[]> {
-  const table = await kubectl("get", "secrets", "--all-namespaces", "--selector", "owner=helm,status=deployed");
-  return [...table.matchAll(/ sh\.helm\.release\.v1\.(\S+)\.v\d+ /g)].map(([, name = ""]) => name);
-}
-
 function trimmed({ apiVersion, kind, metadata, spec = {}, status }: SeenObject): SeenObject {
   const { managedFields: _, annotations: all = {}, ...rest } = metadata as typeof metadata & { managedFields?: object };
   const annotations = Object.fromEntries(Object.entries(all).filter(([key]) => /helm\.sh\/|argoproj\.io\//.test(key)));

@@ -1,6 +1,7 @@
 /** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
+import { deployedReleaseNames } from "../../clients/helm-storage.ts";
 import { type Kubectl, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
 import { observe } from "../observation.ts";
@@ -9,7 +10,7 @@ import { hasLostDns } from "./cluster-dns.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
-import { builtInKinds, isCustom, listBuiltIn, listControlPlane, listCustom, listReleases } from "./lists.ts";
+import { builtInKinds, isCustom, listBuiltIn, listControlPlane, listCustom } from "./lists.ts";
 import { type Member, membersOf } from "./members.ts";
 import { containerReason } from "./pod-reasons.ts";
 import { downNodes, labelOf, unreadyOf } from "./readiness.ts";
@@ -99,7 +100,7 @@ export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform)
   await Promise.all(Array.from({ length: examined.atOnce }, examine));
   const byAddon = Map.groupBy(members, ({ addon }) => addon);
   const hasUnseen = addons.some((addon) => needsRecord(addon, byAddon.get(addon)?.map(({ object }) => object) ?? []));
-  if (hasUnseen && !isInstalling) seen.releases = await listReleases(kubectl);
+  if (hasUnseen && !isInstalling) seen.releases = await deployedReleaseNames(kubectl);
   return seen;
 }
 
