@@ -22,14 +22,22 @@ const forms = [
 /** A name in a command line, a log line or JSON, followed by its value. A value can contain the next name. */
 const assignments = /(?<![\w.-])([\w.-]+)(?:=(?=(\\?"[^"\n]*"|[^\s&"]+))|\\?": ?\\?"(?=([^"\n]+)))/g;
 
+export interface RedactorOptions {
+  /** Minimum length of a secret's line to be hidden without the other lines. @default 16 */
+  shortestLine?: number;
+  /** Returns whether an assignment stays although its name indicates a secret. @default none does */
+  isPlain?: (name: string, value: string) => boolean;
+}
+
 /** Returns a function that replaces these secrets, their encodings, and all text that looks like a secret. */
-export function redactor(secrets: Iterable<string>): (text: string) => string {
-  const known = new Set([...new Set(secrets)].flatMap(partsOf).flatMap(encodingsOf));
-  return (text) => without(text, known).split("\n").map(redacted).join("\n");
+export function redactor(secrets: Iterable<string>, options: RedactorOptions = {}): (text: string) => string {
+  const parts = [...new Set(secrets)].flatMap((secret) => partsOf(secret, options));
+  const known = new Set(parts.flatMap(encodingsOf));
+  return (text) => without(text, known, options).split("\n").map(redacted).join("\n");
 }
 
 /** Finds all places first, because secrets can overlap. */
-function without(text: string, known: ReadonlySet<string>): string {
+function without(text: string, known: ReadonlySet<string>, { isPlain }: RedactorOptions): string {
   const places = forms.flatMap((form) =>
     [...text.matchAll(form)].map(({ 0: found, index }): [number, number] => [index, index + found.length]),
   );
@@ -41,24 +49,41 @@ function without(text: string, known: ReadonlySet<string>): string {
   for (const { 0: start, 1: name = "", 2: plain, 3: quoted = "", index } of text.matchAll(assignments)) {
     // In JSON, taints and selectors also have a `key`.
     if (!canContainSecret(name) && !(plain && /key$/i.test(name))) continue;
+    if (isPlain?.(name, plain ?? quoted)) continue;
     places.push([index + start.length, index + start.length + (plain ?? quoted).length]);
   }
   let [result, done] = ["", 0];
-  for (const [start, end] of places.sort(([a], [b]) => a - b)) {
+  for (const [start, end] of places.concat(placesInBase64(text, known)).sort(([a], [b]) => a - b)) {
     if (start >= done) result += text.slice(done, start) + mark;
     done = Math.max(done, end);
   }
   return result + text.slice(done);
 }
 
+/** Finds the words in base64 that contain a secret, which can also be quoted or encoded there. */
+function placesInBase64(text: string, known: ReadonlySet<string>): [number, number][] {
+  const words = [...text.matchAll(/[A-Za-z0-9+/]{8,}={0,2}/g)];
+  const decoded = words.map(([word]) => Buffer.from(word, "base64").toString());
+  const all = decoded.join("");
+  const present = [...known].filter((secret) => secret.length >= 4 && all.includes(secret));
+  return words
+    .filter((_, at) => present.some((secret) => decoded[at]?.includes(secret)))
+    .map(({ 0: word, index }) => [index, index + word.length]);
+}
+
 /** Returns a secret, the text that it encodes, their lines, and the values that these lines assign. */
-function partsOf(secret: string): string[] {
+function partsOf(secret: string, { shortestLine = shortestPart }: RedactorOptions): string[] {
   const decoded = Buffer.from(secret, "base64").toString();
   const texts = /^[ -~\r\n]{8,}$/.test(decoded) ? [secret, decoded] : [secret];
   // The first line of a PEM block must stay, so that unknown keys are recognized.
-  const lines = texts.flatMap((text) => text.split("\n")).filter((line) => !line.includes("-----"));
-  const parts = lines.flatMap((line) => [line.trim(), line.replace(/^.*?(=|: )["']?|["']?,?\s*$/g, "")]);
-  return [...texts.map((text) => text.trim()), ...parts.filter(({ length }) => length >= shortestPart)].filter(Boolean);
+  const lines = texts.flatMap((text) => text.split("\n")).filter((line) => !/-----(BEGIN|END) /.test(line));
+  const values = lines.map((line) => line.replace(/^.*?(=|: )["']?|["']?,?\s*$/g, ""));
+  return [
+    ...texts,
+    ...texts.map((text) => text.trim()),
+    ...lines.map((line) => line.trim()).filter(({ length }) => length >= shortestLine),
+    ...values.filter(({ length }) => length >= shortestPart),
+  ].filter((part) => part.trim() !== "");
 }
 
 function encodingsOf(text: string): string[] {
@@ -72,5 +97,9 @@ function encodingsOf(text: string): string[] {
   const json = JSON.stringify(text).slice(1, -1);
   const jsonOfGo = json.replace(/[<>&]/g, (each) => `\\u00${each.charCodeAt(0).toString(16)}`);
   const binary = [...base64, bytes.toString("hex")].filter(({ length }) => length >= 6);
-  return [text, json, jsonOfGo, encodeURIComponent(text.toWellFormed()), ...binary];
+  const inUrl = encodeURIComponent(text.toWellFormed());
+  const quoted = [json, jsonOfGo, JSON.stringify(json).slice(1, -1), text.replaceAll("'", "''")];
+  // The line break after a secret must stay in a log.
+  const texts = [text, ...quoted, inUrl, inUrl.replaceAll("%20", "+")].map((each) => each.trim());
+  return [...texts, bytes.toString("base64"), ...binary];
 }

@@ -10,7 +10,7 @@ const likely = /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(cli
 
 /** `authoritySecret` and `existingSecret` have the name of a Secret. */
 const likelyEnd =
-  /((?<!authority|existing)secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
+  /((?<!authority|existing)secret|credentials?|(?<!by|com)pass|passwd|passphrase|private-?key|pwd|psk|ticket|signature|_key(_id)?)$/i;
 
 const possible = /passw|passphrase|secret|token|credential|private|(api|auth|access|license)[-_]?key/i;
 
@@ -28,6 +28,17 @@ export function endsWithSecretName(key: string): boolean {
 /** Returns whether the value of a key must be neither printed nor written to a file: also `tokenId`. */
 export function canContainSecret(key: string): boolean {
   return endsWithSecretName(key) || likely.test(key);
+}
+
+const propertyEnd =
+  /(file|path|dir|name|namespace|ref|ur[il]|endpoint|audiences?|issuer|type|method|ttl|seconds|timeout|duration|interval|lifetime|expir[a-z]+|key[-_]?id|public[-_]?key)$/i;
+
+/** A switch, a reference to a variable, or the path of a key. */
+const plainValue = /^(true|false|\$\(\w+\)|\$\{\w+\}|\/[\w./-]+\.(key|pem|json))$/;
+
+/** Returns whether a setting only describes a secret: `tokenSeconds`, `--token-file`, `--tls-key=/tls/tls.key`. */
+export function describesSecret(key: string, value: string): boolean {
+  return propertyEnd.test(key) || plainValue.test(value);
 }
 
 /** Returns whether a free text, such as a script, names a secret or assigns one. */

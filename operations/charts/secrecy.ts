@@ -1,4 +1,6 @@
 /** Removes secrets from the fields and the errors of charts. */
+import { redactor } from "../../config/redaction.ts";
+import { canContainSecret, describesSecret, endsWithSecretName } from "../../config/secret-names.ts";
 import { type FieldChange, hiddenValue } from "../../facts/chart-changes.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import type { Difference } from "./differences.ts";
@@ -8,33 +10,9 @@ export type Mask = (text: string) => string;
 /** Minimum length of a Secret's value to be hidden. Shorter ones, such as `admin` or `5432`, also occur by chance. */
 const shortest = 8;
 
-/** Returns a function that hides these secrets, even when they are quoted, indented, in a URL or in base64. */
+/** Returns the common filter for secrets. It keeps flags such as `--token-file`, which a reviewer needs to see. */
 export function maskOf(secrets: readonly string[]): Mask {
-  const forms = secrets.flatMap((secret) => {
-    const quoted = JSON.stringify(secret).slice(1, -1);
-    const inUrl = encodeURIComponent(secret.toWellFormed());
-    return [
-      ...[secret.trim(), quoted, JSON.stringify(quoted).slice(1, -1), secret.replaceAll("'", "''")],
-      quoted.replace(/[<>&]/g, (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`),
-      ...[inUrl, inUrl.replaceAll("%20", "+"), Buffer.from(secret).toString("base64")],
-      ...secret.split("\n").flatMap((line) => (line.trim().length < shortest ? [] : line.trim())),
-    ];
-  });
-  const sorted = [...new Set(forms)].filter(Boolean).sort((a, b) => b.length - a.length);
-  const long = sorted.filter((form) => form.length >= 4);
-  const hasSecret = (encoded: string): boolean => {
-    const decoded = Buffer.from(encoded, "base64").toString("utf8");
-    return long.some((form) => decoded.includes(form));
-  };
-  return (text) =>
-    sorted
-      .reduce(
-        (rest, form) => rest.replaceAll(form, "\0"),
-        text.replace(/[A-Za-z0-9+/]{8,}={0,2}/g, (word) => (hasSecret(word) ? "\0" : word)),
-      )
-      .replace(/-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*-----|$)/g, "\0")
-      .replace(/(?<=:\/\/[^\s:/@]*:)[^\s/@]+(?=@)/g, "\0")
-      .replaceAll("\0", hiddenValue);
+  return redactor(secrets, { shortestLine: shortest, isPlain: describesSecret });
 }
 
 /**
@@ -55,8 +33,21 @@ export function secretsIn(objects: readonly KubernetesObject[]): string[] {
     .filter((text) => text.length >= shortest && !names.has(text));
 }
 
-/** Paths of fields whose values are hidden. That includes checksums, from which a weak password could be guessed. */
-const secretPath = /(passw(or)?d|token|secret|(api|access|secret|private)[-_]?key)("?\])?(\.value)?$|checksum/i;
+/** Matches the last name in `data.name`, `data["example.net/name"]` and `env[name].value`. */
+const lastName = /([\w.-]+)"?\](?:\.value)?$|([\w-]+)(?:\.value)?$/;
+
+/** A line of a configuration file in YAML, TOML or INI. */
+const settings = /^[ \t-]*(\w[\w.-]*)[ \t]*[:=][ \t]+["']?([^\s"']+)/gm;
+
+/** Returns whether the name of a field, or of a setting in its text, indicates a secret. */
+function hasNamedSecret(path: string, text: string): boolean {
+  // A weak password could be guessed from its checksum.
+  if (/checksum/i.test(path)) return true;
+  const [, inBrackets, name = inBrackets ?? ""] = lastName.exec(path) ?? [];
+  if (canContainSecret(name) && !describesSecret(name, text)) return true;
+  const lines = [...text.matchAll(settings)];
+  return lines.some(([, key = "", value = ""]) => endsWithSecretName(key) && !describesSecret(key, value));
+}
 
 /** @param isDerived whether the chart computes the field from a secret */
 export function shownField(kind: string, difference: Difference, mask: Mask, isDerived: boolean): FieldChange {
@@ -67,7 +58,7 @@ export function shownField(kind: string, difference: Difference, mask: Mask, isD
   const isHidden =
     isDerived ||
     (kind === "Secret" && !/^(type|immutable|metadata\.labels)/.test(path)) ||
-    (secretPath.test(path) && values.some((value) => typeof value === "string")) ||
+    values.some((value) => typeof value === "string" && hasNamedSecret(path, value)) ||
     texts.some((text) => text !== undefined && mask(text) !== text);
   const [before, after] = texts.map((text) => (isHidden && text !== undefined ? hiddenValue : text));
   return { path: mask(path), ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
