@@ -132,6 +132,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
       // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. The first deletes everything from the state if
       // the API is unavailable during a refresh; the second skips changes silently. Unchanged add-ons do not need the
       // API, so an unavailable one does not block the changes that repair it.
+      // Only the first can be enabled by its variable, which the provider's error names as the way out for a lost cluster.
+      // The second is only set against its variable, because a new input would update every deployed provider.
+      ...(process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE ? { skipUpdateUnreachable: false } : {}),
     };
     return new Provider(`${this.name}-kubernetes`, args, { parent: this, dependsOn });
   }

@@ -5,10 +5,8 @@ import { resolve } from "node:path";
 import { unescape as decoded } from "node:querystring";
 import { promisify } from "node:util";
 import { orrery } from "../../config/command-name.ts";
+import { cliOverrides } from "./cli-settings.ts";
 import { hasLogin } from "./login.ts";
-
-/** Prevents an unnecessary network request of the CLI. */
-export const noUpdateCheck = { PULUMI_SKIP_UPDATE_CHECK: "1" };
 
 /**
  * Runs the Pulumi CLI and returns its output. Unlike the Automation API, this does not load the SDK, and keeps the secrets
@@ -24,7 +22,7 @@ export async function runCli(
 ): Promise<string> {
   const running = promisify(execFile)("pulumi", [...args, "--non-interactive"], {
     cwd: folder,
-    env: { ...process.env, ...noUpdateCheck, ...env },
+    env: { ...process.env, ...cliOverrides(), ...env },
     maxBuffer: Number.POSITIVE_INFINITY,
   });
   // If the CLI ends before it has read everything, its own error says why.

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { projectSettings } from "../project/project-settings.ts";
+import { cliOverrides } from "./cli-settings.ts";
 
 /**
  * Returns the URL of the backend from the environment, the project file or the last `pulumi login`, in this order. It is
@@ -34,7 +35,12 @@ export function hasLogin(project: string, env: NodeJS.ProcessEnv = process.env):
  */
 export function isLoginAccepted(project: string, signal: AbortSignal, seconds?: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const options = { cwd: project, signal, killSignal: "SIGKILL" } as const;
+    const options = {
+      cwd: project,
+      env: { ...process.env, ...cliOverrides() },
+      signal,
+      killSignal: "SIGKILL",
+    } as const;
     const child = execFile("pulumi", ["whoami", "--non-interactive"], options, (error) => {
       clearTimeout(limit);
       resolve(error === null);

@@ -4,6 +4,7 @@ import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
+import { ignoredVariables } from "../backend/cli-settings.ts";
 import { type EngineRequest, UsageError } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { printError } from "../command-line/screen-text.ts";
@@ -29,6 +30,11 @@ export async function dispatch(argv: string[]): Promise<number> {
     if (!call) return show(commandHelp(name, entry.summary, command));
     // The program and the commands that it starts read the variable, as they do with plain Pulumi.
     if (call.options.verbose) process.env.ORRERY_VERBOSE = "1";
+    const ignored = command.passesOn || name === "completion" ? [] : ignoredVariables();
+    if (ignored.length > 0)
+      process.stderr.write(
+        `warning: Orrery ignores ${ignored.join(", ")}: docs/reference.md#your-settings-of-other-tools\n`,
+      );
     const request = call.options as Partial<EngineRequest>;
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];

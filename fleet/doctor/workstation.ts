@@ -9,6 +9,7 @@ import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { fittingHelm, planHelm, recentHelmFailure } from "../../tools/setup/helm.js";
 import { kubectlOnPath } from "../../tools/setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
+import { cliOverrides } from "../backend/cli-settings.ts";
 import { localBackendProblem } from "../backend/local-backend.ts";
 import { localPackageProblem } from "../project/local-package.ts";
 import { type Diagnosis, error, type Planned, warning } from "./findings.ts";
@@ -92,7 +93,7 @@ export async function checkBackend(folder: string, hasKeyService: boolean): Prom
 
 /** Runs the Pulumi CLI, which needs the passphrase and tokens that other tools do not get. @throws Error with its reason */
 export async function pulumiJson<T>(args: string[], cwd: string): Promise<T> {
-  const options = { cwd, env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1" }, timeout: 60_000 };
+  const options = { cwd, env: { ...process.env, ...cliOverrides() }, timeout: 60_000 };
   const { stdout } = await promisify(execFile)("pulumi", [...args, "--json", "--non-interactive"], options).catch(
     ({ stderr, message }: Error & { stderr?: string }) => {
       throw new Error((stderr?.trim() || message).replace(/^error: /, "").split("\n")[0]);

@@ -3,7 +3,8 @@
 import type { automation } from "@pulumi/pulumi";
 import { types } from "../../facts/resource-types.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
-import { noUpdateCheck, runCli } from "../backend/cli.ts";
+import { runCli } from "../backend/cli.ts";
+import { cliOverrides } from "../backend/cli-settings.ts";
 import { StateFolder } from "../backend/state-folder.ts";
 import { resourcesOf } from "../state/format.ts";
 import { hasSecret } from "../state/secrets.ts";
@@ -26,7 +27,7 @@ export async function openWorkspace(options: Options): Promise<automation.Worksp
     throw error;
   });
   const { workDir } = options;
-  const envVars = { ...noUpdateCheck, ...options.envVars };
+  const envVars = { ...cliOverrides(), ...options.envVars } as Record<string, string>;
   const local = await automation.LocalWorkspace.create({ ...options, envVars, pulumiCommand });
   const own: Pick<automation.Workspace, "selectStack" | "stackOutputs"> = {
     // The stack was opened before, and every command names it.

@@ -87,7 +87,10 @@ function tokenProblem(token: string): string | undefined {
 function checkConfig(config: Properties): CheckFailure[] {
   const others = Object.keys(config).filter((key) => !supported.has(key) && !key.startsWith("__"));
   return [
-    ...unsupported(config, others),
+    ...unsupported(
+      config,
+      others.filter((key) => key !== "skipUpdateUnreachable" || String(config[key]) !== "false"),
+    ),
     ...required
       .filter((property) => String(config[property]) !== "true")
       .map((property) => ({ property, reason: "must be true in the lab" })),

@@ -8,6 +8,7 @@ import { type Bag, type ChartFiles, isEnabled } from "../../catalogue/charts/cha
 import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
+import { toolEnvironment } from "../../machines/tools/run-tool.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
 import { schemaProblems } from "./json-schema.ts";
@@ -101,7 +102,7 @@ export function render(
     const args = ["template", planned.entry, source, ...place, "--include-crds", "--values", file];
     args.push(...apiVersions.map((version) => `--api-versions=${version}`));
     const run = (more: string[]) =>
-      spawnSync(helm, [...args, ...more], { encoding: "utf8", maxBuffer: 256 * 1024 * 1024 });
+      spawnSync(helm, [...args, ...more], { env: toolEnvironment(), encoding: "utf8", maxBuffer: 256 * 1024 * 1024 });
     let { status, stdout, stderr } = run([]);
     // A schema can refer to others on the Internet; its own part has already been checked.
     if (status !== 0 && stderr?.includes("failing loading"))

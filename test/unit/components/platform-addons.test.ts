@@ -150,6 +150,13 @@ describe("PlatformAddons", () => {
     ]);
   });
 
+  it("does not skip an unreachable cluster for a variable of the user", async () => {
+    process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE = "true";
+    const resources = await register([], {}).finally(() => delete process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE);
+    assert.equal(resources.find(({ name }) => name === "sol-kubernetes")?.inputs.skipUpdateUnreachable, "false");
+    assert.equal(get("sol-kubernetes").inputs.skipUpdateUnreachable, undefined);
+  });
+
   it("creates an Application for an add-on of Argo CD, and manages all other objects with Pulumi", async () => {
     const git = { repository: { url: "https://git.example.net/clusters.git" } };
     const configured = { addons: { ...addons, argocd: { settings: git }, "cert-manager": { delivery: "argocd" } } };

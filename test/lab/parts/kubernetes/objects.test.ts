@@ -170,6 +170,7 @@ describe("objects of the lab's Kubernetes", () => {
     const settings = Object.fromEntries(enabled.map((key) => [key, "true"]));
     const { checkConfig } = rig.provider;
     assert.deepEqual(checkConfig?.(settings), []);
+    assert.deepEqual(checkConfig?.({ ...settings, skipUpdateUnreachable: "false" }), []);
     assert.deepEqual(checkConfig?.({ ...settings, enableSecretMutable: "false", deleteUnreachable: "true" }), [
       { property: "deleteUnreachable", reason: "the lab does not support it" },
       { property: "enableSecretMutable", reason: "must be true in the lab" },
