@@ -10,7 +10,7 @@ import { withDialog } from "../command-line/dialog.ts";
 import { type Answers, questions } from "../init/answers.ts";
 import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
 import { nextSteps } from "../init/next-steps.ts";
-import { missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
+import { hasUntestedSdk, installTestedSdk, missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
 import { localPackageProblem } from "../project/local-package.ts";
@@ -92,6 +92,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (backend === "local") requireLocalState(folder, ci !== undefined);
     const project = projectName(folder, name, existing !== undefined);
     const manifest = withPinnedSdk(folder, moduleManifest(folder));
+    const replacesSdk = !hasProject && hasUntestedSdk(folder);
     const asks = process.stdin.isTTY && !yes;
     const site = existing ? undefined : await withDialog(asks, (dialog) => interview(given, access, dialog));
     // A script can log in after `init`, and a backend in the project file would override that. The home folder of
@@ -132,6 +133,8 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const tokens = Object.entries(site?.tokens ?? {});
     for (const [variable, token] of tokens) saveToken(folder, variable, token);
     if (tokens.length > 0) lines.push(`created  ${tokensFile}`);
+    // After all files: npm needs `.npmrc`, and an interruption must not lose a new token.
+    if (replacesSdk) lines.push(...(await installTestedSdk(folder)));
     const local = localPackageProblem(folder);
     if (local) lines.push("", `warning: ${local.message}; ${local.fix}`);
     if (site || url) lines.push(...nextSteps(folder, site));

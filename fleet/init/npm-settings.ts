@@ -1,8 +1,14 @@
 /** Settings with which every later `npm ci` and `npm install` of a site installs what it has now. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../facts/message.ts";
+import { npmCommand } from "../../tools/setup/npm.js";
+import { pinnedPulumi } from "../../tools/setup/places.js";
+import { runQuietly } from "../../tools/setup/run-quietly.js";
 import { manifestOf, textOf } from "./existing-project.ts";
 
 const sdk = "@pulumi/pulumi";
+const installTimeoutMs = 300_000;
 
 type Manifest = Partial<Record<"dependencies" | "devDependencies", Record<string, string>>>;
 
@@ -32,8 +38,43 @@ function settingFor(spec: string): string | undefined {
  */
 export function withPinnedSdk(folder: string, changed: string | undefined): string | undefined {
   const manifest: Manifest = changed ? JSON.parse(changed) : manifestOf(folder);
-  const { version } = manifestOf(join(folder, "node_modules", sdk));
+  const version = installedSdk(folder);
   if (!version || specOf(manifest, sdk)) return changed;
   const key = manifest.devDependencies?.orrery ? "devDependencies" : "dependencies";
   return `${JSON.stringify({ ...manifest, [key]: { [sdk]: version, ...manifest[key] } }, undefined, 2)}\n`;
+}
+
+function installedSdk(folder: string): string | undefined {
+  const { version } = manifestOf(join(folder, "node_modules", sdk));
+  return typeof version === "string" ? version : undefined;
+}
+
+/** Returns whether npm, and not the user, has selected another SDK than the one that Orrery was tested with. */
+export function hasUntestedSdk(folder: string): boolean {
+  const version = installedSdk(folder);
+  return version !== undefined && version !== pinnedPulumi() && !specOf(manifestOf(folder), sdk);
+}
+
+/**
+ * Replaces the SDK with the tested one, because `operations/sdk-patches` can refuse a newer one. An exact peer dependency
+ * would do the same, but npm would then refuse to update Orrery in a site that has a newer SDK.
+ * @returns lines for the user. A failure is only a warning, because the site remains complete
+ */
+export async function installTestedSdk(folder: string, env: NodeJS.ProcessEnv = process.env): Promise<string[]> {
+  const spec = `${sdk}@${pinnedPulumi()}`;
+  const warning = `warning: Orrery was tested with ${spec}, and can refuse the installed ${installedSdk(folder)}`;
+  if (!existsSync(join(folder, "package-lock.json"))) {
+    return ["", `${warning}; install the tested version with your package manager`];
+  }
+  const npm = npmCommand(env);
+  // Without `--include`, NODE_ENV=production would delete the user's development packages.
+  const flags = ["--prefix=.", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  const options = { cwd: folder, env, signal: AbortSignal.timeout(installTimeoutMs), what: "npm install" };
+  process.stderr.write(`installing ${spec}, the SDK that Orrery was tested with\n`);
+  try {
+    await runQuietly(npm.file, [...npm.args, "install", "--save-exact", spec, ...flags], options);
+    return ["changed  package-lock.json"];
+  } catch (error) {
+    return ["", messageOf(error), `${warning}; run: npm install --save-exact ${spec}`];
+  }
 }

@@ -1,5 +1,6 @@
 /**
- * `npm run test:install` follows the README with the npm and the Node.js on the PATH, and with the newest SDK of Pulumi.
+ * `npm run test:install` follows the README with the npm and the Node.js on the PATH. npm selects the newest SDK of
+ * Pulumi, and `init` replaces it with the tested one.
  * An option stands in for a Node.js that is built without TypeScript, so set-up installs its own into a temporary folder.
  * The tarball's URL is on loopback, and the Git URL names a local folder.
  * `ORRERY_TEST_TARBALL` names a package that is already packed.
@@ -13,7 +14,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { listenOnLoopback } from "../../lab/loopback.ts";
 import { inTests } from "../../tools/setup/in-tests.js";
-import { projectFolder, toolsFolder } from "../../tools/setup/places.js";
+import { pinnedPulumi, projectFolder, toolsFolder } from "../../tools/setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../support/package.ts";
 
 describe("a new site passes init, npm ci and start", () => {
@@ -54,7 +55,13 @@ describe("a new site passes init, npm ci and start", () => {
       // `init` needs no tool other than Node.js.
       await run(site, [...orrery, "init", "--yes"], { [inTests]: "" });
       assert.ok(existsSync(join(root, "tools/node")));
-      assert.match(JSON.parse(readFileSync(join(site, "package.json"), "utf8")).dependencies["@pulumi/pulumi"], /^3\./);
+      const { dependencies } = JSON.parse(readFileSync(join(site, "package.json"), "utf8"));
+      assert.equal(dependencies["@pulumi/pulumi"], pinnedPulumi());
+      const copies: { version: string }[] = JSON.parse(await run(site, ["npm", "query", "#@pulumi/pulumi"]));
+      assert.deepEqual(
+        copies.map(({ version }) => version),
+        [pinnedPulumi()],
+      );
 
       await run(site, npmLine(root, ["ci"]));
       const { stacks } = JSON.parse(await run(site, [...orrery, "start", "--json"]));

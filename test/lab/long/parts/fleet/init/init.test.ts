@@ -20,7 +20,7 @@ import { projectName, stackFilesFor } from "../../../../../../fleet/init/new-sit
 import { missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
 import { renovateFiles } from "../../../../../../fleet/init/renovate.ts";
 import { localPackageProblem } from "../../../../../../fleet/project/local-package.ts";
-import { projectFolder } from "../../../../../../tools/setup/places.js";
+import { pinnedPulumi, projectFolder } from "../../../../../../tools/setup/places.js";
 
 /** With an endpoint, `init` would contact the developer's own hosts. */
 const offline = { ...process.env, PROXMOX_VE_ENDPOINT: "" };
@@ -145,6 +145,54 @@ describe("fleet/init", function () {
     assert.match(read(".npmrc"), /^fund=false\n#.*\nallow-remote=all\n$/);
     write("package.json", '{"devDependencies":{"@pulumi/pulumi":"^3"}}');
     assert.equal(withPinnedSdk(folder, undefined), undefined);
+  });
+
+  describe("if npm has installed a newer SDK", () => {
+    const spec = `@pulumi/pulumi@${pinnedPulumi()}`;
+    const warning = `warning: Orrery was tested with ${spec}, and can refuse the installed 3.999.0`;
+    beforeEach(() => {
+      write("package.json", "{}");
+      write("package-lock.json", "{}");
+      write("node_modules/@pulumi/pulumi/package.json", '{"version":"3.999.0"}');
+    });
+
+    /** Runs `init` with a stand-in for npm. test/install has the real one. */
+    function init(npmCode = 0): { stdout: string; call: string } {
+      const npm = "node_modules/npm-cli.cjs";
+      write(npm, `require("fs").writeFileSync("call", process.argv.slice(2, 5).join(" ")); process.exit(${npmCode});`);
+      write("call", "");
+      const args = [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder];
+      const env = { ...offline, npm_execpath: join(folder, npm) };
+      const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+      assert.equal(status, 0, stderr);
+      return { stdout, call: readFileSync(join(folder, "call"), "utf8") };
+    }
+
+    it("installs the tested one in a new site", () => {
+      assert.equal(init().call, `install --save-exact ${spec}`);
+    });
+
+    it("keeps the version of the lock file if npm fails, and prints the command", () => {
+      assert.ok(init(1).stdout.includes(`\n${warning}; run: npm install --save-exact ${spec}\n`));
+      assert.match(readFileSync(join(folder, "package.json"), "utf8"), /"3\.999\.0"/);
+    });
+
+    it("does not run npm in the project of another package manager", () => {
+      rmSync(join(folder, "package-lock.json"));
+      const { stdout, call } = init();
+      assert.equal(call, "");
+      assert.ok(stdout.includes(`\n${warning}; install the tested version with your package manager\n`));
+    });
+
+    it("keeps it in an existing site", () => {
+      write("Pulumi.yaml", "{ name: site, runtime: nodejs }");
+      assert.equal(init().call, "");
+    });
+
+    it("keeps it if the user has selected it", () => {
+      write("package.json", '{"dependencies":{"@pulumi/pulumi":"^3"}}');
+      assert.equal(init().call, "");
+    });
   });
 
   it("refuses a Pulumi project in another language", () => {
