@@ -13,78 +13,15 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # nightly.yml has the other long tests, and those with real Talos and Kubernetes.
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        part: [short, 1/4, 2/4, 3/4, 4/4]
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
-        with:
-          node-version-file: .nvmrc
-          cache: npm
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache-dependency-path: tools/pinned/*/go.sum
-      # Keeps the tools that set-up builds, until a pinned version changes. Each part needs other tools.
-      - uses: actions/cache@v4
-        with:
-          path: |
-            ~/.orrery/tools
-            ~/.pulumi/versions
-          key: tools-${{ strategy.job-index }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
-      # For the tools of the long tests. The part `short` runs `npm start` and `npm test` without micromamba and the cached tools.
-      - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ matrix.part }}
-
-  real-kubernetes:
-    strategy:
-      fail-fast: false
-      matrix:
-        option: ["", --catalogue]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
-        with:
-          node-version-file: .nvmrc
-          cache: npm
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache-dependency-path: tools/pinned/*/go.sum
-      - uses: actions/cache@v4
-        with:
-          path: |
-            ~/.orrery/tools
-            ~/.pulumi/versions
-          key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
-      - run: test/real/kind.sh "$RUNNER_TEMP/kubeconfig"
-      - run: npm run test:real -- --kubeconfig "$RUNNER_TEMP/kubeconfig" ${{ matrix.option }}
-        env:
-          # For Pulumi's download of the Kubernetes provider.
-          GITHUB_TOKEN: ${{ github.token }}
-
-  real-talos:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
-        with:
-          node-version-file: .nvmrc
-          cache: npm
-      # For etcd, which the test of a restore needs.
-      - uses: mamba-org/setup-micromamba@v2
-      - run: npm run test:talos
-      - name: Show the consoles of the nodes
-        if: failure()
-        run: docker ps --all --quiet --filter network=orrery-talos | xargs --no-run-if-empty -n 1 docker logs --tail 200
+        part: [short, core, shard]
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: ${{ matrix.part }}
 
   pulumi-cli:
     runs-on: ubuntu-24.04

@@ -8,6 +8,24 @@ permissions:
   contents: read
 
 jobs:
+  all-tests:
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: all
+
+  published:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      # The runner's image has Helm.
+      - run: npm run charts -- --published
+
   # Runs the code of dependencies, so it cannot write to the repository.
   build:
     runs-on: ubuntu-24.04
@@ -50,22 +68,29 @@ jobs:
           path: ${{ runner.temp }}/release
 
   publish:
-    needs: build
+    needs: [all-tests, published, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: write
+      # To sign and to store the attestation.
+      id-token: write
+      attestations: write
     steps:
       - uses: actions/download-artifact@v5
         with:
           name: release
-      - name: Attach the tarball to the release
+      - run: sha256sum orrery.tgz >orrery.tgz.sha256
+      - uses: actions/attest@v4
+        with:
+          subject-path: orrery.tgz
+      - name: Attach the tarball and its checksum to the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
           if gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1; then
-            gh release upload "$GITHUB_REF_NAME" orrery.tgz
+            gh release upload "$GITHUB_REF_NAME" orrery.tgz orrery.tgz.sha256
           else
-            gh release create "$GITHUB_REF_NAME" orrery.tgz --verify-tag --title "$GITHUB_REF_NAME" --notes-file notes.md
+            gh release create "$GITHUB_REF_NAME" orrery.tgz orrery.tgz.sha256 --verify-tag --title "$GITHUB_REF_NAME" --notes-file notes.md
           fi

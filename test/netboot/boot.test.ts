@@ -1,7 +1,7 @@
 /**
  * Boots QEMU machines from the real Tinkerbell. `npm run test:netboot` runs this file in its own network namespace.
- * Needs user namespaces, etcd, kube-apiserver, kubectl, tinkerbell, dnsmasq and qemu-system-x86_64.
  * uefi.test.ts has UEFI. Not covered: real firmware, Tinkerbell's chart, a DHCP relay, arm64, and the installation by `up`.
+ * @needs etcd kube-apiserver kubectl tinkerbell dnsmasq qemu-system-x86_64 namespaces
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";

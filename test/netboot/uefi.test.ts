@@ -1,8 +1,8 @@
 /**
  * Boots QEMU machines with UEFI from Tinkerbell's iPXE and the planned script. dnsmasq and a web server stand in for Smee
  * and the Image Factory. `npm run test:netboot` runs this file in its own network namespace.
- * Needs user namespaces, dnsmasq, qemu-system-x86_64 and Debian's package ovmf.
  * Not covered: real firmware, Secure Boot, arm64, and Talos' own boot loader.
+ * @needs dnsmasq qemu-system-x86_64 ovmf ipxe.efi namespaces
  */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -12,12 +12,12 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { valueAt } from "../../config/schema-tree.ts";
+import { ipxe } from "../nightly/needs.ts";
 import { Servers } from "../services/servers.ts";
 import { localSource } from "../services/support/controllers.ts";
 import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../support/netboot.ts";
 
 const router = "192.168.2.1";
-const ipxe = "https://raw.githubusercontent.com/tinkerbell/tinkerbell/v0.25.0/smee/internal/ipxe/binary/file/ipxe.efi";
 
 /** Returns a program for UEFI, in the format PE32+, that prints a text to the serial port. */
 function programThatPrints(text: string): Buffer {

@@ -6,6 +6,7 @@
  * ethtool, iputils-ping and iputils-arping. The test does not change it.
  *
  * Not covered: Talos, Cilium and VyOS themselves, the router's NAT and DHCP, and the nftables firewall of Proxmox VE.
+ * @manual it needs the root file system of a Proxmox VE host
  */
 import assert from "node:assert/strict";
 import { itCarriesPackets } from "./support/common-tests.ts";

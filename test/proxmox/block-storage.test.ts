@@ -2,9 +2,6 @@
  * Disks on a block storage (LVM, ZFS or Ceph RBD), and their moves to a directory or NFS and back. The token needs both
  * kinds of storage on the first host; otherwise, the tests are skipped. The VMs need not boot anything. Twelve of them
  * have 24 GiB of memory together.
- *
- * On hosts in Linux namespaces, Ceph has one OSD in memory. Stand-ins there: the guest agent, the firmware, the storage's
- * free space, and the options of Proxmox' own QEMU (`qemu-img dd`, `zeroinit`).
  */
 import assert from "node:assert/strict";
 import { changesOf } from "../lab/support/import.ts";

@@ -17,18 +17,7 @@
  * After a failure, the VMs stay, and the test prints the value of `ORRERY_PROXMOX_SITE` with which the next run continues.
  * Select its steps with `--grep`; the last one removes everything. That folder has the output of all commands.
  *
- * So far, it has run with one control plane and one worker in QEMU without KVM, with one CPU each, on one host in an
- * existing dual-stack network. That needs two fast cores: at 2.0 GHz, containerd fails its health checks. Stand-ins:
- * - Talos is built from its source, with Debian's kernel 6.18, containerd, udev and systemd-boot, without SELinux, and
- *   with a cheap key derivation. That kernel lacks an EFI variable after kexec, so a node whose new system does not
- *   boot falls back to the installation before the previous one.
- * - The Image Factory (with Talos' imager), registries, DNS and time are local servers.
- * - The static pods run outside the VM with their arguments and files, because they exceed their startup probes.
- * - Cilium only takes part in a creation and a destroy, with pods on one node, without Envoy, Hubble and the Gateway
- *   API, and compiles its BPF programs outside the VM. The other steps have the bridge plugin, routes on the router,
- *   and a proxy for Services outside the VMs.
- * - etcd's partition is not encrypted in the later steps: three encrypted volumes exceed Talos' wait of 60 s.
- * - The Kubernetes provider is 4.32.
+ * Without KVM, it needs two fast cores: at 2.0 GHz, containerd fails its health checks.
  * Not proved: Cilium between VMs, a complete `replace` or `power-on`, bare metal, Secure Boot, TPM, own installers.
  */
 import assert from "node:assert/strict";

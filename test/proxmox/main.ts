@@ -22,15 +22,14 @@
  *   of this Proxmox cluster. They enable the file `standalone`.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
  *
- * So far, the hosts were Proxmox VE 9.2.11, built from its source, in Linux namespaces. They had Debian's QEMU without
- * USB controllers, and stand-ins for the Rust modules, systemd, `ifreload` and the Image Factory. The provider was
- * 8.3.0 with a fix for its crash on SDN objects, instead of the pinned version.
+ * A file that you name fails if it skips all its tests.
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
 import { messageOf } from "../../facts/message.ts";
+import { requireTestsIn } from "../support/named-files.ts";
 import { target } from "./support/target.ts";
 
 const all = globSync("*.test.ts", { cwd: import.meta.dirname })
@@ -46,10 +45,11 @@ async function prepare(): Promise<Mocha> {
   }
   const { hosts, pool, firstVmId, lastVmId } = await target();
   console.log(`Testing on ${hosts.join(", ")}, in the pool ${pool}, with the VM IDs ${firstVmId} to ${lastVmId}.`);
-  const mocha = new Mocha({ timeout: 0, ...values });
+  const mocha = new Mocha({ timeout: 0, failZero: true, ...values });
   for (const name of positionals.length > 0 ? positionals : all.filter((each) => each !== "cluster")) {
     mocha.addFile(join(import.meta.dirname, `${name}.test.ts`));
   }
+  if (positionals.length > 0) mocha.rootHooks(requireTestsIn(mocha.files));
   return mocha;
 }
 

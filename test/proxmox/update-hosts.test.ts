@@ -1,8 +1,4 @@
-/**
- * Stand-ins so far: VMs that boot nothing, a reboot that restarts all processes of a host, the watchdog, and Proxmox
- * VE's binding for Ceph. Ceph 18.2 had no data.
- * Not covered: an update of packages, real Talos, disks on Ceph, a QDevice, other guests, downstream machines.
- */
+/** Not covered: an update of packages, real Talos, disks on Ceph, a QDevice, other guests, downstream machines. */
 import assert from "node:assert/strict";
 import type { Open } from "./support/client.ts";
 import { siteOfSuite, target } from "./support/suite.ts";

@@ -1,10 +1,11 @@
 /**
  * `npm run test:real -- --gitops` deploys commits with the workflow's commands, the real Kubernetes provider, and real
  * Argo CD and Flux. Pulumi installs their charts, and their programs run as processes with the roles of these charts.
- * Needs these programs on the PATH: etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, Helm 3, git,
- * openssl, redis-server, argocd, source-controller, helm-controller and kustomize-controller. argocd opens its metrics
- * port on all addresses. test/services/servers.ts describes the variables for logs and for local charts.
+ * argocd opens its metrics port on all addresses.
+ * test/services/servers.ts describes the variables for logs and for local charts.
  * Not covered: pods and webhooks, Cilium, private repositories, OCI charts, and downstream clusters.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm git openssl redis-server argocd
+ * @needs source-controller helm-controller kustomize-controller
  */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";

@@ -19,6 +19,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
 import { findHelm } from "../../machines/tools/helm.ts";
+import { requireTestsIn } from "../support/named-files.ts";
 
 const usage = `usage: npm run test:real -- --kubeconfig <file> [options]
        npm run test:real -- --gitops [--previous <tarball of 1.3>] [--grep <pattern>]
@@ -46,8 +47,9 @@ for (const [name, path] of Object.entries({ KUBECONFIG: kubeconfig, PREVIOUS: pr
 if (process.env.ORRERY_TEST_SITE) mkdirSync(process.env.ORRERY_TEST_SITE, { recursive: true });
 
 // Each test continues with the cluster of the previous one.
-const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
+const mocha = new Mocha({ timeout: 0, bail: true, failZero: true, ...(grep === undefined ? {} : { grep }) });
 const withCluster = catalogue ? "catalogue.test.ts" : "charts.test.ts";
 mocha.addFile(join(import.meta.dirname, gitops ? "gitops.test.ts" : withCluster));
+mocha.rootHooks(requireTestsIn(mocha.files));
 await mocha.loadFilesAsync();
 mocha.run((failures) => process.exit(failures > 0 ? 1 : 0));

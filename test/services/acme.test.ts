@@ -1,9 +1,9 @@
 /**
  * Gets a certificate from Pebble, the test server of Let's Encrypt, with the issuer `acme` and HTTP-01.
- * Needs etcd, kube-apiserver, kubectl, helm, pebble, pebble-challtestsrv, cert-manager-controller,
- * cert-manager-webhook and cert-manager-acmesolver. It creates Linux namespaces with unshare, nsenter and ip.
  * Stand-in: the test checks the solver's route, and runs the solver's pod at the gateway's address.
  * Not covered: a real gateway, DNS-01 at Cloudflare, and renewals.
+ * @needs etcd kube-apiserver kubectl helm pebble pebble-challtestsrv cert-manager-controller cert-manager-webhook
+ * @needs cert-manager-acmesolver namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

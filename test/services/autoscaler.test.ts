@@ -1,9 +1,8 @@
 /**
  * The autoscaler of the example's cluster dev, with the pod and the role of its chart, and the core controller of
  * Cluster API. The cluster is an API server with a scheduler. The test does the work of the other providers.
- * Needs etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, helm, capi, cluster-autoscaler 1.34,
- * and root.
- * Not covered: other versions of the autoscaler, real machines, and the eviction of pods.
+ * Not covered: other versions of the autoscaler than 1.34, real machines, and the eviction of pods.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm capi cluster-autoscaler root
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,6 +1,7 @@
 /**
- * Needs micromamba, with which `npm run test:services` installs SeaweedFS.
+ * `npm run test:services` installs SeaweedFS.
  * Not covered: its pod and its gateway.
+ * @needs micromamba
  */
 import assert from "node:assert/strict";
 import { serverCommand } from "../../catalogue/addons/seaweedfs/server.ts";

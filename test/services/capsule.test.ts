@@ -1,8 +1,8 @@
 /**
  * Runs real Capsule and capsule-proxy with the values of the cluster dev in examples/platform. The test does the work of
  * cert-manager, and static tokens replace the login.
- * Needs etcd, kube-apiserver, kube-controller-manager, kubectl, helm, capsule, capsule-proxy, ip, and user namespaces.
  * Not covered: Capsule 0.13.1.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm capsule capsule-proxy namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

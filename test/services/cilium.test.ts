@@ -3,6 +3,7 @@
  * Needs everything that bgp.test.ts needs, and etcd, kube-apiserver, kubectl, helm, birdc, socat, setpriv, clang,
  * bpftool, iptables, ipset, cilium-agent, cilium-operator-generic and cilium-cni. The folder in `ORRERY_TEST_SOURCES`
  * must contain Cilium's folder `bpf` as `cilium-bpf`.
+ * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";
 import type { Values } from "../../catalogue/addon.ts";

@@ -1,9 +1,8 @@
 /**
  * The Cluster API operator, with the roles and webhooks of its chart, installs all providers. Kubernetes creates their
  * pods under Pod Security, but no kubelet runs them. The operator has no network, and finds the releases in its cache.
- * Needs etcd, kube-apiserver, kube-controller-manager, kubectl, helm, cluster-api-operator, ip, and user namespaces.
- * So far, the manifests were built from the providers' sources. Not covered: downloads, upgrades of providers, and the
- * controllers for Harvester and Tinkerbell.
+ * Not covered: downloads, upgrades of providers, and the controllers for Harvester and Tinkerbell.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm cluster-api-operator namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -10,15 +10,9 @@
  *       shared: { releases: { stable: { talos: v1.13.9 } } } # added to orrery:shared
  *       downstream: { network: { vlanId: 41 }, clusters: { dev: { workers: 2 } } }
  *
- * So far, it has run with one control plane in QEMU without KVM, which needs half an hour of one core. Stand-ins:
- * - Talos is built from its source, with Debian's kernel and longer timeouts, and verifies no signatures. The
- *   controllers are built with newer libraries.
- * - The static pods and Talos' cloud controller manager run outside the VM. The API server has its own etcd, which is
- *   so old that the kubelet's certificate request needs a manual annotation before the approver sees it.
- * - The ptp plugin and local servers replace the pod network, DNS, Services and registries.
- * - The template is created through the API from Orrery's arguments.
  * Not proved: a worker that joins, several control planes, Talos 1.13, Cilium, CoreDNS, Sveltos, the guest agent,
  * discovery, VLAN tags.
+ * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";
 import { openAsBlob, readFileSync } from "node:fs";

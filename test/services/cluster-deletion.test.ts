@@ -1,8 +1,8 @@
 /**
  * Deletes a cluster without machines, with the controllers of Cluster API, Argo CD and the garbage collector.
- * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, the controllers capi, ipam and capmox, the port 9443,
- * helm, git, redis-server, and argocd, which opens its metrics port on all addresses.
+ * Port 9443 must be free. argocd opens its metrics port on all addresses.
  * Not covered: credentials from External Secrets, and a `TenantCluster`.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager capi ipam capmox helm git redis-server argocd
  */
 import assert from "node:assert/strict";
 import { createServer } from "node:https";

@@ -1,9 +1,9 @@
 /**
  * Runs real Crossplane with the definitions and compositions of examples/platform. Cluster API only has its definitions,
  * and the test writes its status. Sveltos installs small charts for a PlatformService.
- * Needs etcd, kube-apiserver, kube-controller-manager, kubectl, helm, crossplane, provider-kubernetes,
- * function-go-templating, function-auto-ready, Sveltos' addon-controller, socat, ip, and user namespaces.
  * Not proved: the official packages, the charts of applications, and the takeover of a tenant's cluster.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm crossplane provider-kubernetes
+ * @needs function-go-templating function-auto-ready addon-controller socat namespaces
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

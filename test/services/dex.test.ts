@@ -1,7 +1,7 @@
 /**
  * Logs in to kubectl and Argo CD at Dex, with curl as the browser. As in Zitadel, the client IDs are digits.
- * Needs etcd, kube-apiserver, kubectl, helm, redis-server, dex, argocd, and kubelogin as kubectl-oidc_login.
  * Not covered: Zitadel, Grafana, Argo CD's command line, and a gateway in front of Argo CD.
+ * @needs etcd kube-apiserver kubectl helm redis-server dex argocd kubectl-oidc_login
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

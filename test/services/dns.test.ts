@@ -1,8 +1,7 @@
 /**
  * Runs PowerDNS on PostgreSQL, and external-dns for the management cluster and for `media`.
- * Needs etcd, kube-apiserver, kubectl, external-dns, PostgreSQL's initdb, postgres and psql, and Debian's packages
- * pdns-server and pdns-backend-pgsql.
  * Not proved: PowerDNS 5.0, VyOS, and Cloudflare.
+ * @needs etcd kube-apiserver kubectl external-dns postgresql pdns-server pdns-backend-pgsql
  */
 import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";

@@ -1,10 +1,8 @@
 /**
  * Runs real Sveltos with the route to capsule-proxy of examples/platform. The test assigns the proxy's address, and
  * registers the management cluster.
- * Needs etcd, kube-apiserver, kube-controller-manager, kubectl, helm, and Sveltos' addon-controller, event-manager and
- * sveltos-agent.
- * So far, the agent was 0.51.1 instead of 1.14.0. Not covered: other kinds of routes, and traffic through Envoy or
- * NGINX.
+ * Not covered: other kinds of routes, and traffic through Envoy or NGINX.
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm addon-controller event-manager sveltos-agent
  */
 import assert from "node:assert/strict";
 import { manifestsUrl } from "../../catalogue/charts/archive.ts";

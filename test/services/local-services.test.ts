@@ -1,8 +1,8 @@
 /**
  * Runs provider-helm with the account, the configuration and the releases of `PlatformService` in a downstream cluster.
  * Crossplane only has its definitions: the lab's Go program evaluates the templates of Sveltos and of the composition.
- * Needs etcd, kube-apiserver, kubectl, helm, provider-helm, socat, ip, and user namespaces.
  * Not proved: the provider's package, and the real charts of applications.
+ * @needs etcd kube-apiserver kubectl helm provider-helm socat namespaces
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

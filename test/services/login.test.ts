@@ -1,7 +1,7 @@
 /**
  * The issuer is a stand-in. Its tokens follow github.com/zitadel/zitadel, internal/api/oidc/userinfo.go.
- * Needs etcd, kube-apiserver and kubectl.
  * Not covered: Grafana's login. dex.test.ts has kubelogin and Argo CD.
+ * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

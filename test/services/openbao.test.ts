@@ -1,8 +1,7 @@
 /**
  * Runs three OpenBAO servers from the chart in `sol`, and cert-manager in `sol` and in `dev`.
- * Needs etcd, kube-apiserver, kubectl, helm, bao, cert-manager-controller and cert-manager-webhook. It creates Linux
- * namespaces with unshare, nsenter and ip.
  * Not covered: manual unsealing, ACME, renewals, and the injector.
+ * @needs etcd kube-apiserver kubectl helm bao cert-manager-controller cert-manager-webhook namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

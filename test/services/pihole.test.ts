@@ -1,8 +1,7 @@
 /**
  * Runs external-dns with the arguments and the roles of its chart, and Pi-hole's server.
- * Needs etcd, kube-apiserver, kubectl, helm, external-dns, pihole-FTL and dig. It creates Linux namespaces with unshare,
- * nsenter and ip.
  * Not covered: HTTPS, and routes of gateways, which dns.test.ts has.
+ * @needs etcd kube-apiserver kubectl helm external-dns pihole-FTL dig namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -1,7 +1,8 @@
 /**
  * Runs the operator of CloudNativePG with the roles and webhooks of its chart, on the databases of examples/platform. No
- * PostgreSQL starts. Needs etcd, kube-apiserver, kubectl, helm, cloudnative-pg, ip, and user namespaces.
- * So far, the operator was built with newer libraries. Not covered: backups and restores.
+ * PostgreSQL starts.
+ * Not covered: backups and restores.
+ * @needs etcd kube-apiserver kubectl helm cloudnative-pg namespaces
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -4,8 +4,8 @@
  * Needs etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, helm, proxmox-csi-controller,
  * csi-provisioner, csi-attacher and csi-resizer. It also needs the variables of test/proxmox/main.ts, and the token of
  * the add-on in `ORRERY_PROXMOX_CSI_TOKEN`. Without it, the test is skipped. Create both tokens with `orrery tokens`.
- * So far, the controller 0.19.1 was built with the API library of 0.18.1, and the storage was a directory. Not proved:
- * the node plugin, Ceph, LVM, ZFS, and other CSI drivers.
+ * Not proved: the node plugin, Ceph, LVM, ZFS, and other CSI drivers.
+ * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

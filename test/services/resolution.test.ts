@@ -1,7 +1,6 @@
 /**
  * Resolves the names of examples/platform through PowerDNS Recursor, which VyOS uses, with the router's commands.
- * Needs PostgreSQL's initdb, postgres and psql, and Debian's packages pdns-server, pdns-backend-pgsql and
- * pdns-recursor.
+ * @needs postgresql pdns-server pdns-backend-pgsql pdns-recursor
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";

@@ -1,7 +1,7 @@
 /**
  * Runs OpenBAO with the add-on's configuration, and external-secrets in the management cluster and in `media`.
- * Needs etcd, kube-apiserver, kubectl, bao, and the controller external-secrets.
  * Not covered: the webhook of external-secrets, and the roles of its chart.
+ * @needs etcd kube-apiserver kubectl bao external-secrets
  */
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";

@@ -1,6 +1,6 @@
 /**
  * Real servers on loopback, from programs on the PATH. All tests need curl and openssl, and the header of each test
- * file lists its other programs.
+ * file lists its other programs. test/nightly/needs.ts and images.txt have their sources and versions.
  * - `ORRERY_TEST_LOGS=bao,external-dns` shows the logs of these programs.
  * - `ORRERY_TEST_SOURCES` names a folder with charts and manifests. The tests download those that it lacks.
  */

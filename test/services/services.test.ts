@@ -1,6 +1,7 @@
 /**
  * Runs the scripts of the services for downstream clusters. One Kubernetes API stands for all clusters.
- * Needs etcd, kube-apiserver, kubectl, bao or vault, and PostgreSQL's initdb, postgres and psql.
+ * vault can replace bao.
+ * @needs etcd kube-apiserver kubectl bao postgresql
  */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * Runs real Sveltos with the profiles of examples/platform and small charts.
- * Needs etcd, kube-apiserver, kubectl, helm, and Sveltos' addon-controller.
  * Not covered: real charts and their workloads, OCI registries, and add-ons for the management cluster itself.
+ * @needs etcd kube-apiserver kubectl helm addon-controller
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";

@@ -1,4 +1,7 @@
-/** The schema of TenantCluster on a real API server, without Crossplane. Needs etcd, kube-apiserver and kubectl. */
+/**
+ * The schema of TenantCluster on a real API server, without Crossplane.
+ * @needs etcd kube-apiserver kubectl
+ */
 import assert from "node:assert/strict";
 import { tenantClusterDefinition } from "../../components/downstream-clusters/crossplane/tenant-cluster.ts";
 import { readStackFiles } from "../../config/load.ts";

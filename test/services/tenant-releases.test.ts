@@ -1,4 +1,7 @@
-/** The rules of a TenantCluster for releases and control planes. Needs etcd, kube-apiserver and kubectl. */
+/**
+ * The rules of a TenantCluster for releases and control planes.
+ * @needs etcd kube-apiserver kubectl
+ */
 import assert from "node:assert/strict";
 import { platformApiVersion } from "../../components/downstream-clusters/crossplane/definition.ts";
 import { tenantClusterDefinition } from "../../components/downstream-clusters/crossplane/tenant-cluster.ts";

@@ -1,9 +1,10 @@
 /**
- * Breaks add-ons on one node, checks that `up` and `status` name each cause, and follows each hint. It needs the real
- * Kubernetes provider, like worst-day.test.ts.
+ * Breaks add-ons on one node, checks that `up` and `status` name each cause, and follows each hint.
  * - `ORRERY_TEST_GIT=https://<user>:<token>@<host>/<path>` names a private repository. Without it, Flux is left out.
  * - `ORRERY_TEST_RECORD=1` saves the replies of Kubernetes for test/unit/operations/picture/platform.
  * Not proved: Argo CD, Sveltos, downstream clusters, and a node without time, which a container cannot be.
+ * @needs kubernetes-provider
+ * @driver docker
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

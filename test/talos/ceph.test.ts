@@ -5,6 +5,7 @@
  * nodes. The commands of Rook's plugin for kubectl run in the operator's pod, where the plugin runs them.
  * Not proved: the CSI driver and mounted volumes, file systems, encryption, upgrades, `replace`, and the wait
  * between two reboots.
+ * @manual neither docker.sh nor qemu.sh gives nodes a data disk
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /**
- * So far, it has run with IPv4, and with stand-ins for the disks and the Talos provider. Not covered: IPv6, Cilium,
- * interrupted runs, more control planes for a cluster that has one, canaries with another Talos version or their
- * return, the roles `operator` and `admin` of `credentials`, and kernel logs in the bundle of `support`.
+ * Not covered: IPv6, Cilium, interrupted runs, more control planes for a cluster that has one, canaries with another
+ * Talos version or their return, the roles `operator` and `admin` of `credentials`, and kernel logs in the bundle of
+ * `support`.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

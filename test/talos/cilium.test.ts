@@ -6,6 +6,7 @@
  * `ORRERY_TEST_SOURCES` also need `helm`.
  * Not proved: the official images, Talos' kernel, tunnels, Envoy and the traffic of gateways, BFD, upgrades of Cilium,
  * and the start order in downstream clusters.
+ * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";
 import { routerConfiguration } from "../../components/network/router.ts";

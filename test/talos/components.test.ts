@@ -3,9 +3,10 @@
  * `ORRERY_TEST_TARBALL`, or the result of `npm pack`. CoreDNS and a chart of the site run on one node, with kube-proxy
  * instead of Cilium.
  *
- * It needs the real Talos provider (see main.ts) and `pulumi plugin install resource kubernetes 4.34.2`. Charts in
- * `ORRERY_TEST_SOURCES` also need `helm`.
+ * Charts in `ORRERY_TEST_SOURCES` need `helm`.
  * Not covered: workers, Cilium, and real Proxmox VE.
+ * @needs kubernetes-provider talos-provider
+ * @driver docker
  */
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";

@@ -24,14 +24,13 @@
  * After a failure, or with `ORRERY_TALOS_KEEP=1`, the nodes keep running. The test then prints the value of
  * `ORRERY_TALOS_SITE` with which the next run continues. The driver's command `remove <node>` deletes a node.
  *
- * So far, the tests have run with a third driver: Talos built from its source, in containers, changed to accept
- * reboots, resets and upgrades, with stand-ins for the installer, the disks and the discovery service. docker.sh has
- * never run. qemu.sh has only created one control plane, without KVM.
+ * A file that you name fails if it skips all its tests. docs/tested.md lists the drivers that have run.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
+import { requireTestsIn } from "../support/named-files.ts";
 
 const { values, positionals } = parseArgs({ options: { grep: { type: "string" } }, allowPositionals: true });
 const { grep } = values;
@@ -50,16 +49,17 @@ if (unknown) {
   process.exit(2);
 }
 
-/** The nightly workflow runs the other files, which need the real Kubernetes provider, except for those with `helm`. */
+/** The other files need the real Kubernetes provider or `helm`. */
 function runsByDefault(name: string): boolean {
   const text = readFileSync(join(import.meta.dirname, `${name}.test.ts`), "utf8");
   return !["worst-day", "downstream"].includes(name) && !/support\/(platform|helm-releases)\.ts/.test(text);
 }
 
 // Each test continues with the cluster of the previous one, and the nodes of a failed file keep their addresses.
-const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
+const mocha = new Mocha({ timeout: 0, bail: true, failZero: true, ...(grep === undefined ? {} : { grep }) });
 for (const name of positionals.length > 0 ? positionals : all.filter(runsByDefault)) {
   mocha.addFile(join(import.meta.dirname, `${name}.test.ts`));
 }
+if (positionals.length > 0) mocha.rootHooks(requireTestsIn(mocha.files));
 await mocha.loadFilesAsync();
 mocha.run((failures) => process.exit(failures > 0 ? 1 : 0));

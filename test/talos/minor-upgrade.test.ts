@@ -1,4 +1,3 @@
-/** So far, it has only run in containers, with a stand-in for the installer. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** So far, it has only run with one control plane, and without add-ons. */
+/** Not covered: several control planes, and add-ons. */
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

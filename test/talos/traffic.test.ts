@@ -1,9 +1,9 @@
 /**
  * Follows docs/traffic.md: a machine outside the cluster reaches an application by its name, with TLS, in both families.
  *
- * It is skipped unless the user is root. It needs what support/platform.ts lists,
- * cgroup v2, `ip`, `unshare`, `nsenter` and `curl`.
+ * It is skipped unless the user is root.
  * Not proved: ACME, several replicas, TLS passthrough, addresses from BGP, and a name server that forwards the zone.
+ * @needs root cgroup-v2 namespaces curl
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";

@@ -4,9 +4,11 @@
  * this repository. The application is a HelmRelease of Flux that retries, the bucket has a private CA, Git has a change that
  * was never deployed, and the cluster comes back with new keys.
  *
- * It needs `ip`, `openssl` and `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES` also need `helm`.
+ * Charts in `ORRERY_TEST_SOURCES` need `helm`.
  * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
  * Not proved: several nodes, storage with snapshots, and the delivery of add-ons by Flux or Argo CD.
+ * @needs kubernetes-provider ip openssl
+ * @driver docker
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

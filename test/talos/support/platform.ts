@@ -1,7 +1,8 @@
 /**
  * A cluster of one control plane and one worker with Cilium and CoreDNS, in which `up` deploys add-ons from their charts.
- * It needs `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES` also need `helm`.
+ * Charts in `ORRERY_TEST_SOURCES` need `helm`.
  * With `ORRERY_TALOS_SITE` and `ORRERY_TALOS_KEEP`, several test files can use one cluster at the same time.
+ * @needs kubernetes-provider
  */
 import assert from "node:assert/strict";
 import type { RealCluster } from "./cluster.ts";

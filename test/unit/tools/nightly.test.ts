@@ -1,22 +1,67 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { sources } from "../../nightly/needs.ts";
+import { type Job, type Plan, planNightly } from "../../nightly/plan.ts";
 import { downstream, named, sol } from "../../services/example.ts";
 
-describe("the nightly tests of controllers", () => {
+describe("the nightly tests", () => {
   const root = join(import.meta.dirname, "../../..");
-  const { controllers } = parse(readFileSync(join(root, ".github/workflows/nightly.yml"), "utf8")).jobs;
-  const lines = readFileSync(join(root, "test/services/images.txt"), "utf8").split("\n");
-  const imageOf = (program: string) => lines.find((line) => line.startsWith(`${program} `))?.split(" ")[1];
-
-  it("exist, have an image for each program, and fail if they are skipped", () => {
-    for (const { file, programs } of controllers.strategy.matrix.include) {
-      assert.ok(existsSync(join(root, `test/services/${file}.test.ts`)), file);
-      for (const program of programs?.split(" ") ?? []) assert.ok(imageOf(program), program);
-    }
-    assert.match(JSON.stringify(controllers.steps), /--forbid-pending --fail-zero/);
+  const imageOf = (program: string) => sources[program]?.image?.split(" ")[1];
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-nightly-"));
   });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  function planWith(file: string, text = ""): Plan {
+    writeAtomically(join(folder, "test", file), text);
+    return planNightly(folder);
+  }
+
+  it("have each file in the workflow's matrix, or in its summary with a reason", () => {
+    const { files, real } = parse(readFileSync(join(root, ".github/workflows/nightly.yml"), "utf8")).jobs;
+    const env = { ...process.env, GITHUB_OUTPUT: join(folder, "output"), GITHUB_STEP_SUMMARY: join(folder, "summary") };
+    execFileSync("bash", ["-ec", files.steps.at(-1).run], { cwd: root, env, stdio: "ignore" });
+    const jobs: Job[] = JSON.parse(readFileSync(env.GITHUB_OUTPUT, "utf8").replace(/^jobs=/, ""));
+    const manual = readFileSync(env.GITHUB_STEP_SUMMARY, "utf8").match(/(?<=^- )\S+(?=: \w)/gm) ?? [];
+    const names = [...new Set(jobs.map(({ name }) => name.split(" ")[0])), ...manual];
+    const all = globSync("**/*.test.ts", { cwd: join(root, "test") }).filter((file) => !/^(lab|unit)\//.test(file));
+    assert.deepEqual(names.map((name) => `${name}.test.ts`).sort(), all.sort());
+    assert.deepEqual(new Set(JSON.stringify(real).match(/(?<=matrix\.)\w+/g)), new Set(Object.keys(jobs[0])));
+  });
+
+  it("run a new file for Talos in VMs, with the needs of its support files", () => {
+    planWith("talos/support/one.ts", "/** @needs kubernetes-provider */");
+    const [job] = planWith("talos/new.test.ts", 'import { one } from "./support/one.ts";').jobs;
+    assert.match(job.script, /install resource kubernetes [\d.]+\n\S+qemu\.sh npm run test:talos -- new$/);
+    assert.ok(job.asRoot && job.apt.includes("qemu"));
+  });
+
+  it("install what a file of services needs, and fail if it skips a test", () => {
+    const [job] = planWith("services/new.test.ts", "/**\n * @needs dig socat\n * @needs bao socat\n */").jobs;
+    assert.deepEqual([job.apt, job.conda, job.images], ["bind9-dnsutils", "socat", sources.bao.image]);
+    assert.match(job.script, /--fail-zero .* --exit test\/services\/new\.test\.ts --forbid-pending$/);
+  });
+
+  for (const [file, text, message] of [
+    ["other/new", "", "test/other/new.test.ts has no command; add it to test/nightly/suites.ts"],
+    ["real/new", "", "test/real/new.test.ts has no command; add it to test/nightly/suites.ts"],
+    ["talos/new", "/** @driver xen */", 'test/talos/new.test.ts: @driver must be docker or qemu, got "xen"'],
+    [
+      "services/new",
+      "/** @needs x */",
+      'services/new needs "x"; add it to test/nightly/needs.ts or test/services/images.txt',
+    ],
+  ]) {
+    it(`refuse a file that they cannot run: ${file}`, () => {
+      assert.throws(() => planWith(`${file}.test.ts`, text), { message });
+    });
+  }
 
   it("run the pinned versions, where a chart has the version of its program", () => {
     const addons = [...sol.addons, ...downstream.addons.dev];

@@ -1,0 +1,39 @@
+name: tests
+
+on:
+  workflow_call:
+    inputs:
+      part:
+        description: The argument of .ci/run
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.part == 'all' && 240 || 60 }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache-dependency-path: tools/pinned/*/go.sum
+      # Keeps the tools that set-up builds, until a pinned version changes. Each part needs other tools.
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.orrery/tools
+            ~/.pulumi/versions
+          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
+      # For the tools of the long tests. The part `short` runs `npm start` and `npm test` without micromamba and the cached tools.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run "$PART"
+        env:
+          PART: ${{ inputs.part }}

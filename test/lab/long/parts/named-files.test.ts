@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { projectFolder } from "../../../../tools/setup/places.js";
+
+describe("a file of a real suite that skips all its tests", () => {
+  const files = {
+    partly: 'it("a", () => {}); it.skip("b");',
+    suite: 'describe.skip("a", () => it("b", () => {}));',
+    hook: 'describe("a", () => { before(function () { this.skip(); }); describe("b", () => it("c", () => {})); });',
+    test: 'it("a", function () { this.skip(); });',
+    empty: "",
+  };
+  const plugin = "./test/support/named-files.ts";
+  const mocha = ["node_modules/mocha/bin/mocha.js", "--no-config", "--require", plugin];
+  let folder: string;
+  const pathOf = (name: string): string => join(folder, `${name}.test.ts`);
+
+  /** Returns the exit code, and the files that the run reports. */
+  function run(...args: string[]): unknown[] {
+    const env = { ...process.env, TMPDIR: folder, ORRERY_TALOS_DRIVER: "", ORRERY_TALOS_SITE: "" };
+    const { status, stdout } = spawnSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" });
+    return [status, ...(stdout.match(/\w+(?=\.test\.ts skipped all its tests; provide what it needs$)/gm) ?? [])];
+  }
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-named-"));
+    for (const [name, text] of Object.entries(files)) writeFileSync(pathOf(name), text);
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  it("fails if it is named, even beside a file that runs", () => {
+    assert.deepEqual(run(...mocha, ...Object.keys(files).map(pathOf)), [1, "suite", "hook", "test", "empty"]);
+  });
+
+  it("passes if only a pattern selects it", () => {
+    assert.deepEqual(run(...mocha, pathOf("*")), [0]);
+  });
+
+  it("fails in the suite for Talos, whose default driver has no disks for Ceph", () => {
+    assert.deepEqual(run("test/talos/main.ts", "ceph"), [1, "ceph"]);
+  });
+
+  it("is checked by each script that starts Mocha directly", () => {
+    const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
+    for (const name of ["install", "netboot", "packets", "pulumi", "services"]) {
+      assert.ok(scripts[`test:${name}`].includes(`--require ${plugin} --fail-zero`), name);
+    }
+  });
+});

@@ -1,0 +1,22 @@
+/** Fails a run in which a file that was asked for by name has skipped all its tests. */
+import { existsSync } from "node:fs";
+import { relative, resolve } from "node:path";
+import type Mocha from "mocha";
+
+/** Mocha runs no hook if there is no test at all, so also set its option `failZero`. */
+export function requireTestsIn(files: string[]): Mocha.RootHookObject {
+  function requireTests(this: Mocha.Context): void {
+    const skipped = new Set(files.map((file) => resolve(file)));
+    this.test?.parent?.eachTest((test) => {
+      if (!test.isPending()) skipped.delete(test.file ?? "");
+    });
+    const lines = [...skipped].map((file) => `${relative(".", file)} skipped all its tests; provide what it needs`);
+    if (lines.length > 0) throw new Error(lines.join("\n"));
+  }
+  return { afterAll: requireTests };
+}
+
+/** For Mocha's option `--require`. A pattern names no file. */
+export function mochaHooks(): Mocha.RootHookObject {
+  return requireTestsIn(process.argv.filter((arg) => arg.endsWith(".test.ts") && existsSync(arg)));
+}
