@@ -19,6 +19,12 @@ export function ignoredVariables(): string[] {
   return Object.keys(process.env).filter((name) => ignored.test(name) && !keptFlags.includes(name));
 }
 
+/** Returns the ignored variables that restrict a run. Without them, it would change more than the user expects. */
+export function restrictingVariables(): string[] {
+  const restricts = /^PULUMI_OPTION_(TARGET(_REPLACE)?|EXCLUDE(_PROTECTED)?|PREVIEW_ONLY)$/;
+  return ignoredVariables().filter((name) => restricts.test(name) && !/^(0|false|)$/i.test(process.env[name] ?? ""));
+}
+
 /**
  * Returns the variables to merge into the environment of the CLI. Node.js omits those that are undefined; an empty one
  * would still set its flag.

@@ -4,7 +4,6 @@ import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
-import { ignoredVariables } from "../backend/cli-settings.ts";
 import { type EngineRequest, UsageError } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { printError } from "../command-line/screen-text.ts";
@@ -13,6 +12,7 @@ import { prepare } from "../context/prepare.ts";
 import { remedyFor } from "../summary/failure.ts";
 import { commandTable } from "./command-table.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./parser.ts";
+import { checkPulumiVariables } from "./pulumi-variables.ts";
 
 /** Runs the command in the arguments of the program, reports its error, and returns the exit code. */
 export async function dispatch(argv: string[]): Promise<number> {
@@ -30,11 +30,7 @@ export async function dispatch(argv: string[]): Promise<number> {
     if (!call) return show(commandHelp(name, entry.summary, command));
     // The program and the commands that it starts read the variable, as they do with plain Pulumi.
     if (call.options.verbose) process.env.ORRERY_VERBOSE = "1";
-    const ignored = command.passesOn || name === "completion" ? [] : ignoredVariables();
-    if (ignored.length > 0)
-      process.stderr.write(
-        `warning: Orrery ignores ${ignored.join(", ")}: docs/reference.md#your-settings-of-other-tools\n`,
-      );
+    if (!command.passesOn && name !== "completion") checkPulumiVariables(name, call.options);
     const request = call.options as Partial<EngineRequest>;
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];

@@ -8,6 +8,7 @@ import { pulumiJson } from "../../../fleet/doctor/workstation.ts";
 import { openStack, openWorkspace } from "../../../fleet/engine/workspace.ts";
 import { renderTemplate } from "../../../operations/charts/helm.ts";
 import { kubectlFor } from "../../../operations/clients/kubectl.ts";
+import { runInLab } from "../../lab/support/lab-command.ts";
 import { userSettings } from "../../support/user-settings.ts";
 
 describe("the user's settings of other tools", function () {
@@ -62,4 +63,18 @@ describe("the user's settings of other tools", function () {
     assert.deepEqual([own.stdout, own.stderr], ["a b c\n", ""]);
     assert.match(orrery("stages").stderr, /^warning: Orrery ignores PULUMI_OPTION_TARGET: docs/);
   });
+
+  for (const [line, flag] of [
+    ["destroy x", "TARGET"],
+    ["destroy x", "PREVIEW_ONLY"],
+    ["up", "EXCLUDE"],
+    ["images --prune", "EXCLUDE"],
+  ]) {
+    it(`stop \`${line}\`, which would do more than PULUMI_OPTION_${flag} allows`, async () => {
+      user.set({ [`PULUMI_OPTION_${flag}`]: "true" });
+      const { code, stderr } = await runInLab(user.folder, line.split(" "));
+      assert.equal(code, 2);
+      assert.match(stderr, new RegExp(`cannot obey PULUMI_OPTION_${flag};`));
+    });
+  }
 });
