@@ -13,6 +13,7 @@ import { messageOf } from "../facts/message.ts";
 import type { MaybeObserved } from "../facts/observed.ts";
 import { hasResource, onlineNodes, splitOffline } from "../facts/offline.ts";
 import { types } from "../facts/resource-types.ts";
+import { revealed } from "../facts/secret-marks.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
 import { machineParts } from "../machines/nodes/machine-parts.ts";
@@ -404,9 +405,8 @@ function knownCredentials(
   return pulumi.secret(renewed.apply((text) => (isExpired(text) ? current() : text)));
 }
 
-/** The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark. */
 function snapshotPassword(machineSecrets: IdentitySecrets): string {
-  return passwordOf(pulumi.runtime.unwrapRpcSecret(machineSecrets));
+  return passwordOf(revealed(machineSecrets));
 }
 
 function nodesWith(type: string, { facts, deployed }: Pick<TalosClusterArgs, "facts" | "deployed">): NodePlan[] {

@@ -1,6 +1,6 @@
-import * as pulumi from "@pulumi/pulumi";
-import { isObject } from "../config/is-object.ts";
+import type * as pulumi from "@pulumi/pulumi";
 import { types } from "../facts/resource-types.ts";
+import { revealed } from "../facts/secret-marks.ts";
 import { sha256 } from "../machines/tools/checksums.ts";
 
 export interface MockedResource {
@@ -44,11 +44,4 @@ export class SiteMocks implements pulumi.runtime.Mocks {
   call({ token, inputs }: pulumi.runtime.MockCallArgs): pulumi.runtime.MockCallResult {
     return token.startsWith("talos:client/") ? { ...inputs, talosConfig: "mocked-talosconfig" } : inputs;
   }
-}
-
-function revealed(input: unknown): unknown {
-  const value: unknown = pulumi.runtime.unwrapRpcSecret(input);
-  if (Array.isArray(value)) return value.map(revealed);
-  if (!isObject(value) || pulumi.Resource.isInstance(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, revealed(item)]));
 }

@@ -10,6 +10,7 @@ import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import { defaultTimeServer, namedTimeServers } from "../../config/default-time-servers.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { bootTimeoutWarning } from "../../machines/config/boot-timeout.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
@@ -86,8 +87,7 @@ function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, clu
     // A program can have planned the facts without the state.
     const { firstTalos = documentForm, nodes } = await cluster.state;
     const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
-    // The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark.
-    const plain = pulumi.runtime.unwrapRpcSecret(secrets);
+    const plain = revealed<object>(secrets);
     if (!plain && isMocked()) return mockedConfiguration(texts);
     const appliedHash = nodes.get(node.name)?.configurationHash;
     return similar.configuration({ role: node.role, patches: texts, appliedHash }, () =>

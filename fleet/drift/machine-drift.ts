@@ -1,11 +1,11 @@
 import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { manualChanges } from "../../operations/configuration/manual-changes.ts";
 import { versionsIn } from "../../operations/picture/configured-versions.ts";
 import { storedSystem } from "../../operations/picture/running-differences.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
 
 /**
  * Returns the differences between the systems and machine configurations in a state and those that the nodes run.

@@ -5,6 +5,7 @@ import type { ClusterConfig } from "../../config/cluster.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { locatedCluster } from "../../operations/picture/addresses.ts";
 import { clusterResources, type StoredCluster, storedCluster } from "../../operations/picture/stored.ts";
@@ -14,7 +15,6 @@ import { validCredentials } from "../../operations/rotation/valid-credentials.ts
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
 import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
 import { settingsIn } from "./program-clusters.ts";
 

@@ -6,12 +6,13 @@ import { readPatchFile } from "../../config/check-file.ts";
 import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { canContainSecret } from "../../config/secret-names.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { machineSecretsIn } from "../state/key-edits.ts";
-import { isDecryptedSecret, revealed } from "../state/secrets.ts";
+import { isDecryptedSecret } from "../state/secrets.ts";
 
 /** Values that only look secret by their place are often words such as `true`, which all logs contain. */
 const shortestGuess = 8;

@@ -7,9 +7,9 @@ import { cliWithoutStack, programCommandsPage } from "../../config/command-name.
 import { checkGiven, stackFileName } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
 import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type ExportedState, recordedOutputs, resourcesOf } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
 
 /** Returns whether a state is that of a `Cluster`. */
 export function hasClusterComponent(state: ExportedState): boolean {

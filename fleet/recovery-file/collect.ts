@@ -1,6 +1,7 @@
 /** Collects the content of a recovery file. */
 import { join } from "node:path";
 import { stackFileName } from "../../config/load.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
 import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
@@ -9,7 +10,6 @@ import { clusterFiles, hasClusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { authoritiesFile, tokensFile } from "../project/saved-access.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
 import { readNotes, withNotes } from "../state-repair/pending-creations.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { backendName, mapStacks, type States } from "./backend-states.ts";

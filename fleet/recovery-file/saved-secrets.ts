@@ -4,8 +4,9 @@
  * pkg/resource/stack/deployment.go (`SerializePropertyValue`).
  */
 import { createDecipheriv } from "node:crypto";
+import { revealed } from "../../facts/secret-marks.ts";
 import type { ExportedState } from "../state/format.ts";
-import { hasSecret, isMarkedSecret, revealed } from "../state/secrets.ts";
+import { hasSecret, isMarkedSecret } from "../state/secrets.ts";
 import type { RecoveryFile } from "./archive.ts";
 import { derivedKey, saltOf } from "./passphrase.ts";
 

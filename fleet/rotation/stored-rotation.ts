@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
@@ -18,7 +19,6 @@ import {
   withResources,
 } from "../state/format.ts";
 import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "../state/key-edits.ts";
-import { revealed } from "../state/secrets.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 
 export class StoredRotation {

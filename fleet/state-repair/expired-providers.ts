@@ -1,10 +1,10 @@
 import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
 import { credentialsIn } from "../../operations/rotation/certificates.ts";
 import { isExpired, validCredentials } from "../../operations/rotation/valid-credentials.ts";
 import { type Bag, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { authorityIn, machineSecretsIn, withClient } from "../state/key-edits.ts";
-import { revealed } from "../state/secrets.ts";
 import type { StackState } from "../state/stack-state.ts";
 
 /**

@@ -4,6 +4,7 @@
  */
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { chainOf, fullTypeOf, nameOf, stackOf, urnOf } from "../../facts/urn.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import {
@@ -16,7 +17,7 @@ import {
 import { type Change, configurationAfter } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import type { Bag, DeploymentResource } from "./format.ts";
-import { asSecret, isDecryptedSecret, revealed } from "./secrets.ts";
+import { asSecret, isDecryptedSecret } from "./secrets.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
 function edited(value: unknown, edit: (value: unknown) => unknown): unknown {

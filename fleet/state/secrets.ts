@@ -1,37 +1,26 @@
-/** Secrets in an exported state. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
+/** Secrets in an exported state. */
 import { isObject } from "../../config/is-object.ts";
+import { secretSignature, signatureKey } from "../../facts/secret-marks.ts";
 import { type Bag, type ExportedState, outputsIn } from "./format.ts";
-
-/** Key that marks a secret, whether its value is encrypted or not. */
-const secretKey = "4dabf18193072939515e22adb298388d";
 
 /** Returns a value as a secret. An import of the state encrypts it. */
 export function asSecret(value: unknown): Bag {
-  return { [secretKey]: "1b47061264138c4ac30d75fd1eb44270", plaintext: JSON.stringify(value) };
+  return { [signatureKey]: secretSignature, plaintext: JSON.stringify(value) };
 }
 
 /** Returns whether a value is a secret, encrypted or not. */
 export function isMarkedSecret(value: unknown): boolean {
-  return isObject(value) && secretKey in value;
+  return isObject(value) && signatureKey in value;
 }
 
 /** Returns whether a value is a secret of an export with `--show-secrets`. */
 export function isDecryptedSecret(value: unknown): value is { plaintext: string } {
-  return isObject(value) && typeof value.plaintext === "string" && secretKey in value;
-}
-
-/** Returns a value of an export with `--show-secrets` without the marks of its secrets. */
-export function revealed<T>(value: unknown): T {
-  if (Array.isArray(value)) return value.map(revealed) as T;
-  if (!isObject(value)) return value as T;
-  if (isDecryptedSecret(value)) return revealed(JSON.parse(value.plaintext));
-  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
-  return Object.fromEntries(entries.map(([key, item]) => [key, revealed(item)])) as T;
+  return isObject(value) && typeof value.plaintext === "string" && signatureKey in value;
 }
 
 /** Returns whether a value is a secret or contains one. */
 export function hasSecret(value: unknown): boolean {
-  return JSON.stringify(value).includes(secretKey);
+  return JSON.stringify(value).includes(signatureKey);
 }
 
 /** Returns the outputs of the stack without secrets; undefined if it has none. */

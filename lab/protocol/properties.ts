@@ -66,11 +66,26 @@ function plain(value: unknown, seen: { secret: boolean }): unknown {
   return result;
 }
 
-/** Marks top-level properties as secret. */
+/** Marks top-level properties as secret. The secrets inside them keep their own marks. */
 export function wrapSecrets(properties: Properties, secretKeys: Iterable<string>): Properties {
   const result: Properties = { ...properties };
   for (const key of secretKeys) {
-    if (result[key] !== undefined) result[key] = { [signatureKey]: secretSignature, value: result[key] };
+    if (result[key]?.[signatureKey] !== secretSignature) result[key] = secretValue(result[key]);
+  }
+  return result;
+}
+
+/**
+ * Marks the values that are secret at the same path of `marked`. A list with a secret is marked as a whole.
+ * Source: `annotateSecrets` in pulumi-kubernetes v4.32.0, provider/pkg/provider/provider.go. The engine does the same for
+ * bridged providers, such as that of Talos: pulumi v3.279.0, pkg/resource/plugin/provider_plugin.go.
+ */
+export function withSecretsOf(properties: Properties, marked: Properties): Properties {
+  const isMap = (value: unknown): boolean => isRecord(value) && !(signatureKey in value);
+  let result: Properties = { ...properties };
+  for (const key of unwrap(marked).secretKeys) {
+    if (isMap(result[key]) && isMap(marked[key])) result[key] = withSecretsOf(result[key], marked[key]);
+    else result = wrapSecrets(result, [key]);
   }
   return result;
 }

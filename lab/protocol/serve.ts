@@ -4,7 +4,7 @@ import { withoutUndefined } from "../../catalogue/merge.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { LabCall } from "../world/faults.ts";
 import type { World } from "../world/world.ts";
-import { type Properties, unknown, unwrap, wrapSecrets } from "./properties.ts";
+import { type Properties, unknown, unwrap, withSecretsOf, wrapSecrets } from "./properties.ts";
 import {
   type CallContext,
   type CheckFailure,
@@ -103,8 +103,8 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
       return message(messages.GetSchemaResponse, { Schema: JSON.stringify({ name, version }) });
     },
     async checkConfig(request) {
-      const { properties, secretKeys } = read(request.getNews());
-      return checkAnswer(properties, provider.checkConfig?.(properties) ?? [], secretKeys);
+      const { properties, marked } = read(request.getNews());
+      return checkAnswer(properties, provider.checkConfig?.(properties) ?? [], marked);
     },
     diffConfig: async () => new messages.DiffResponse(),
     async configure(request) {
@@ -115,7 +115,7 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
     async check(request) {
       const news = read(request.getNews());
       const { inputs, failures } = typeOf(request).check(news.properties);
-      return checkAnswer(inputs, failures, news.secretKeys);
+      return checkAnswer(inputs, failures, news.marked);
     },
     async diff(request) {
       const result = typeOf(request).diff(
@@ -137,31 +137,31 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
     },
     async create(request) {
       const type = typeOf(request);
-      const { properties, secretKeys } = read(request.getProperties());
+      const { properties, marked } = read(request.getProperties());
       const context = contextOf(request);
       if (request.getPreview()) {
         type.dryRun?.(properties, context);
         const outputs = type.previewCreate?.(properties) ?? properties;
-        return message(messages.CreateResponse, { Properties: writeOutputs(type, outputs, secretKeys) });
+        return message(messages.CreateResponse, { Properties: writeOutputs(type, outputs, marked) });
       }
-      const { id, outputs } = await guard(type, secretKeys, () => type.create(properties, context));
-      return message(messages.CreateResponse, { Id: id, Properties: writeOutputs(type, outputs, secretKeys) });
+      const { id, outputs } = await guard(type, marked, () => type.create(properties, context));
+      return message(messages.CreateResponse, { Id: id, Properties: writeOutputs(type, outputs, marked) });
     },
     async read(request) {
       const type = typeOf(request);
       const inputs = read(request.getInputs());
-      const { properties, secretKeys } = read(request.getProperties());
+      const { properties, marked } = read(request.getProperties());
       const state = await type.read(request.getId(), inputs.properties, properties, contextOf(request));
       if (!state) return new messages.ReadResponse();
       return message(messages.ReadResponse, {
         Id: state.id,
-        Properties: writeOutputs(type, state.outputs, [...inputs.secretKeys, ...secretKeys]),
-        Inputs: write(state.inputs ?? inputs.properties, inputs.secretKeys),
+        Properties: writeOutputs(type, state.outputs, inputs.marked, marked),
+        Inputs: write(state.inputs ?? inputs.properties, inputs.marked),
       });
     },
     async update(request) {
       const type = typeOf(request);
-      const { properties: news, secretKeys } = read(request.getNews());
+      const { properties: news, marked } = read(request.getNews());
       const olds = read(request.getOlds()).properties;
       const oldInputs = read(request.getOldInputs()).properties;
       const context = contextOf(request);
@@ -174,10 +174,10 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
           .filter((name) => !(name in news) && !(name in oldInputs))
           .map((name) => [name, unknown]);
         const outputs = { ...olds, ...news, ...Object.fromEntries(computed) };
-        return message(messages.UpdateResponse, { Properties: writeOutputs(type, outputs, secretKeys) });
+        return message(messages.UpdateResponse, { Properties: writeOutputs(type, outputs, marked) });
       }
-      const outputs = await guard(type, secretKeys, () => type.update(id, oldInputs, olds, news, context));
-      return message(messages.UpdateResponse, { Properties: writeOutputs(type, outputs, secretKeys) });
+      const outputs = await guard(type, marked, () => type.update(id, oldInputs, olds, news, context));
+      return message(messages.UpdateResponse, { Properties: writeOutputs(type, outputs, marked) });
     },
     async delete(request) {
       const oldInputs = read(request.getOldInputs()).properties;
@@ -194,7 +194,7 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
         messages.InvokeResponse,
         "failures" in outcome
           ? { FailuresList: outcome.failures.map(failureMessage) }
-          : { Return: write(outcome.result, []) },
+          : { Return: write(outcome.result) },
       );
     },
   };
@@ -219,22 +219,31 @@ function message(type: Message, fields: Record<string, unknown>): Message {
   return created;
 }
 
-function read(struct: Message) {
-  return unwrap(struct ? struct.toJavaScript() : {});
+/** Returns the plain properties of a struct, and the same with their marks. */
+function read(struct: Message): { properties: Properties; marked: Properties } {
+  const marked: Properties = struct ? struct.toJavaScript() : {};
+  return { properties: unwrap(marked).properties, marked };
 }
 
-function writeOutputs(type: ResourceType, outputs: Properties, secretKeys: Iterable<string>): Message {
-  return write(outputs, [...secretKeys, ...(type.secretOutputs ?? [])]);
+/**
+ * The Kubernetes provider's copy of the inputs keeps their secrets, even if the whole copy is secret.
+ * Source: pulumi-kubernetes v4.32.0, `checkpointRelease` and `checkpointObject`.
+ * @param inputs with their marks
+ * @param stored earlier outputs, whose secrets stay secret
+ */
+function writeOutputs(type: ResourceType, outputs: Properties, inputs: Properties, stored: Properties = {}): Message {
+  const marked = withSecretsOf(outputs, { ...inputs, __inputs: inputs });
+  return write(wrapSecrets(marked, type.secretOutputs ?? []), stored);
 }
 
 /** Protobuf structs support null but not undefined. */
-function write(properties: Properties, secretKeys: Iterable<string>): Message {
-  return Struct.fromJavaScript(withoutUndefined(wrapSecrets(properties, new Set(secretKeys))));
+function write(properties: Properties, marked: Properties = {}): Message {
+  return Struct.fromJavaScript(withoutUndefined(withSecretsOf(properties, marked)));
 }
 
-function checkAnswer(inputs: Properties, failures: CheckFailure[], secretKeys: Set<string>): Message {
+function checkAnswer(inputs: Properties, failures: CheckFailure[], marked: Properties): Message {
   return message(messages.CheckResponse, {
-    Inputs: write(inputs, secretKeys),
+    Inputs: write(inputs, marked),
     FailuresList: failures.map(failureMessage),
   });
 }
@@ -244,7 +253,7 @@ function failureMessage({ property, reason }: CheckFailure): Message {
 }
 
 /** Reports a partially created object in the error details, so that the engine learns its ID. */
-async function guard<T>(type: ResourceType, secretKeys: Set<string>, run: () => Promise<T>): Promise<T> {
+async function guard<T>(type: ResourceType, marked: Properties, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {
@@ -252,7 +261,7 @@ async function guard<T>(type: ResourceType, secretKeys: Set<string>, run: () => 
     const { id, outputs } = error.state;
     const detail = message(messages.ErrorResourceInitFailed, {
       Id: id,
-      Properties: writeOutputs(type, outputs, secretKeys),
+      Properties: writeOutputs(type, outputs, marked),
       ReasonsList: [error.message],
     });
     const wrapped = new Any();

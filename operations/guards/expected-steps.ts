@@ -1,9 +1,9 @@
 /** Derives the engine's steps from the state and from the resources of the program. */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
 import { nameOf } from "../../facts/urn.ts";
 import type { Step } from "../hooks/guard-hooks.ts";
+import { knownInputs } from "../hooks/plain-inputs.ts";
 import type { State } from "../hooks/read-state.ts";
 import { hasEngineTransforms } from "../sdk-patches/engine-transforms.ts";
 
@@ -31,18 +31,6 @@ export async function plannedStep({ type, name, props, opts }: PlannedResource, 
   // The result of a transform would look like a change, so only the hooks can compare the inputs.
   const ignored = hasEngineTransforms() ? ["*"] : (opts.ignoreChanges ?? []);
   return { ...stored, newInputs: withIgnored(inputs, stored.oldOutputs ?? {}, ignored) };
-}
-
-/** Inputs that wait for other resources stay outputs. */
-async function knownInputs(props: Values): Promise<Values> {
-  const inputs = Object.fromEntries(Object.entries(props).filter(([, value]) => value !== undefined));
-  for (const [key, value] of Object.entries(inputs)) {
-    pulumi.output(value as object).apply((known) => {
-      inputs[key] = JSON.parse(JSON.stringify([known]))[0];
-    });
-  }
-  await nextTurn();
-  return { ...inputs };
 }
 
 /** @param paths of the option `ignoreChanges`, such as `disks[0].speed` */

@@ -13,6 +13,7 @@ import {
 } from "../../facts/effects.ts";
 import { encodeProgress, encodeReport, type Report } from "../../facts/reports.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
+import { withPlainInputs } from "./plain-inputs.ts";
 import { failIfStrict } from "./strict-preview.ts";
 
 /**
@@ -118,7 +119,7 @@ export function resourceHook(
   callback: pulumi.ResourceHookFunction,
   options?: pulumi.ResourceHookOptions,
 ): pulumi.ResourceHook {
-  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(callback)), options);
+  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(withPlainInputs(callback))), options);
 }
 
 /**

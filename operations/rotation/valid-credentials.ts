@@ -29,9 +29,9 @@ export function isExpired(config: unknown): boolean {
  */
 export function validCredentials(config: string, api: Api, secrets: unknown): string {
   if (!isExpired(config)) return config;
-  // The value is marked as secret twice. When the program reads the state, one wrapper `{ value }` remains.
-  const bundle = valueAt(secrets, ["machineSecrets", "value"]) ?? valueAt(secrets, ["machineSecrets"]);
-  const [crt, key] = ["cert", "key"].map((part) => valueAt(bundle, ["certs", bundleKeys[api], part]));
+  const [crt, key] = ["cert", "key"].map((part) =>
+    valueAt(secrets, ["machineSecrets", "certs", bundleKeys[api], part]),
+  );
   if (typeof crt !== "string" || typeof key !== "string") return config;
   const client = issueCertificate({ crt, key }, { user: "admin", group: adminGroups[api], ...validFor(365) });
   return withCredentials(config, { ...credentialsIn(config), ...client });

@@ -4,9 +4,10 @@
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { revealed } from "../../facts/secret-marks.ts";
 import { oldestSdk } from "./supported-sdk.ts";
 
-/** Resources in the state of a stack, by URN. Outputs can contain secrets. */
+/** Resources in the state of a stack, by URN. Outputs can contain secrets, which look like any other value. */
 export type StackResources = Record<string, { type: string; outputs: Record<string, unknown> }>;
 
 /**
@@ -16,7 +17,7 @@ export type StackResources = Record<string, { type: string; outputs: Record<stri
 export async function readStackResources(stackName: string): Promise<StackResources> {
   try {
     const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
-    return outputs ?? {};
+    return revealed(outputs ?? {});
   } catch (error) {
     if (!String(error).includes("unrecognized function name")) throw error;
     throw new pulumi.RunError(

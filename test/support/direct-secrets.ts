@@ -8,10 +8,10 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { StateFolder } from "../../fleet/backend/state-folder.ts";
 import { decryptedState } from "../../fleet/recovery-file/saved-secrets.ts";
 import { type ExportedState, resourcesOf } from "../../fleet/state/format.ts";
-import { revealed } from "../../fleet/state/secrets.ts";
 
 interface Options {
   cwd: string;

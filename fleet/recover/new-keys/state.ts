@@ -1,6 +1,7 @@
 /** Changes to a state with secrets in plain text. Each is stored in one write. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { types } from "../../../facts/resource-types.ts";
+import { revealed } from "../../../facts/secret-marks.ts";
 import { chainOf, stackOf, urnOf } from "../../../facts/urn.ts";
 import { type EarlierKeys, earlierKeysIn, earlierKeysName } from "../../../operations/backup/earlier-keys.ts";
 import { identityIn } from "../../../operations/backup/identity.ts";
@@ -14,7 +15,7 @@ import {
   withResources,
 } from "../../state/format.ts";
 import { machineSecretsIn } from "../../state/key-edits.ts";
-import { asSecret, revealed } from "../../state/secrets.ts";
+import { asSecret } from "../../state/secrets.ts";
 
 const credentials = ["talosconfig", "kubeconfig", "snapshotPassword", "backupPassword"];
 const holders: readonly string[] = [types.stack, types.deletionGuard, types.talosCluster];

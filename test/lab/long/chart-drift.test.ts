@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "mocha";
+import { isMarkedSecret } from "../../../fleet/state/secrets.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision } from "../../../lab/kubernetes/helm.ts";
 import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
@@ -68,13 +69,26 @@ describe("a chart with real files in the lab", () => {
 
   before(async () => {
     await site.deploy("shared");
-    const addons = { coredns: true, "kubelet-csr-approver": true, "metrics-server": true };
+    // The tests below find no drift in this release, and no upgrade of it.
+    const withSecret = { values: { podAnnotations: { plain: "text", login: `\${secret:login}` } } };
+    const addons = { coredns: true, "kubelet-csr-approver": withSecret, "metrics-server": true };
     site.edit("luna", (config) => Object.assign(config, { addons }));
     setChart("1.0.0", { size: "s" }, { type: "NodePort" });
     await site.succeed("up luna --only");
     assert.equal(byHand(service).spec.type, "NodePort");
   });
   after(() => site.remove());
+
+  it("stores a secret value as the real provider does: by itself, and again inside the secret copy of the inputs", async () => {
+    const { text } = await runAsText(site, "exec --stack luna pulumi stack export --show-secrets");
+    const { inputs, outputs } = JSON.parse(text).deployment.resources.find(({ urn }: { urn: string }) =>
+      urn.endsWith("Release::luna-kubelet-csr-approver"),
+    );
+    for (const { values } of [inputs, outputs, JSON.parse(outputs.__inputs.plaintext)]) {
+      assert.equal(values.podAnnotations?.plain, "text");
+      assert.ok(isMarkedSecret(values.podAnnotations.login));
+    }
+  });
 
   it("loses its last values, and gets a new field of its CRD together with an object that uses it", async () => {
     const widget = { size: "s", note: "new" };

@@ -40,6 +40,17 @@ describe("servers of OpenBAO", () => {
     await change(3, 1);
   });
 
+  it("are not removed if the values contain a secret, which makes the SDK pass them as an output", async () => {
+    kubectl.respond = () => JSON.stringify({ spec: { replicas: 3 } });
+    const release = (replicas: number): object => {
+      const { values } = planned("sol", "openbao", { settings: { replicas } }, { ...storage, "cert-manager": true });
+      return { name: "openbao", values: pulumi.secret(values) };
+    };
+    const { result } = await runMocked(async () => quorumHook("sol-quorum", pulumi.secret("kubeconfig")));
+    const args = { type: "kubernetes:helm.sh/v3:Release", oldInputs: release(3), newInputs: release(1) };
+    await assert.rejects(async () => result.callback(args as pulumi.ResourceHookArgs), /openbao from 3 to 1/);
+  });
+
   it("are not removed without access to the cluster, which a preview does not need", async () => {
     const offline = new Error("no route to host");
     await assert.rejects(

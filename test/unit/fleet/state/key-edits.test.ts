@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { revealed } from "../../../../facts/secret-marks.ts";
 import type { DeploymentResource } from "../../../../fleet/state/format.ts";
 import { withAuthority } from "../../../../fleet/state/key-edits.ts";
-import { asSecret, revealed } from "../../../../fleet/state/secrets.ts";
+import { asSecret } from "../../../../fleet/state/secrets.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 
 const pem = (name: string, body: string) => `-----BEGIN ${name}-----\n${body}\n-----END ${name}-----\n`;

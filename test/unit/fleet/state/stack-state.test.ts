@@ -99,6 +99,7 @@ describe("knowledge about the state", () => {
     assert.deepEqual(filesWith(/"(pulumi|orrery|proxmoxve|talos|command|kubernetes):[\w./-]+:[A-Z]\w+"/), [
       "facts/resource-types.ts",
     ]);
+    assert.deepEqual(filesWith(/unwrapRpcSecret|specialSecretSig|4dabf181/), ["facts/secret-marks.ts"]);
     assert.deepEqual(filesWith(/urn:pulumi:|split\("::"\)/), ["facts/urn.ts"]);
   });
 });

@@ -14,7 +14,11 @@ describe("encryption keys of add-ons", () => {
     const hook = () => fixedSecretsHook("sol-fixed-secrets", secrets, pulumi.secret("kubeconfig"));
     const { result } = await runMocked(hook, {}, "sol");
     const metadata = { name, namespace: "zitadel" };
-    const args = { oldInputs: before && { metadata, ...before }, newInputs: { metadata, ...after } };
+    const args = {
+      type: "kubernetes:core/v1:Secret",
+      oldInputs: before && { metadata, ...before },
+      newInputs: { metadata, ...after },
+    };
     await result.callback(args as unknown as pulumi.ResourceHookArgs);
   }
   const text = (masterkey: string) => ({ stringData: pulumi.secret({ masterkey }) });

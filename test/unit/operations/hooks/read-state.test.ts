@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
+import { secretValue } from "../../../../lab/protocol/properties.ts";
 import { readState, type State } from "../../../../operations/hooks/read-state.ts";
 import { runMocked } from "../../../support/mocks.ts";
 
@@ -21,6 +22,19 @@ async function readAfter(errors: string[]): Promise<State | string> {
 describe("readState", () => {
   it("reads again while the engine writes the checkpoint", async () => {
     assert.deepEqual(await readAfter([torn, torn]), outputs);
+  });
+
+  it("unwraps secrets inside other secrets", async () => {
+    const stateWith = (mark: (value: unknown) => unknown): State => ({
+      "urn:pulumi:x": { type: "x", outputs: { __inputs: mark({ values: mark({ users: [mark("password")] }) }) } },
+    });
+    const { result } = await runMocked(() => readState("luna"), {}, "luna", {
+      "pulumi:pulumi:readStackResourceOutputs": () => ({ outputs: stateWith(secretValue) }),
+    });
+    assert.deepEqual(
+      result,
+      stateWith((value) => value),
+    );
   });
 
   it("names the version to install if the engine no longer has the function", async () => {
