@@ -83,6 +83,17 @@ describe("programs of earlier releases", () => {
     });
   }
 
+  for (const file of filesOf("*/mocks.ts")) {
+    it(`${file} runs a composed program with Orrery's mocks`, async () => {
+      const { vms, outputs } = await run(file);
+      assert.deepEqual(vms, [["lunacp01", "de"]]);
+      assert.equal(outputs.ownAddress, "102 https://[fd00:102::10]:6443");
+      assert.deepEqual(outputs.ownVersions, Array(2).fill(["stable", "v1.14.1", "1.35.12", "1.20.5"]));
+      assert.deepEqual(outputs.ownNodes, Array(2).fill("lunacp01 controlplane"));
+      assert.ok(outputs.ownAddons.includes("cilium 1.20.5 direct"));
+    });
+  }
+
   for (const file of filesOf("*/components.ts")) {
     it(`${file} registers the resources of each component`, async () => {
       const { result, resources } = await runMocked(() => run(file), outputs, "sol", {}, true);

@@ -8,8 +8,8 @@ const keyboard: orrery.Transform = ({ type, stack }) =>
 const compose: orrery.Compose = (plan: orrery.StackPlan) => {
   const args: orrery.ComposedArgs = { plan };
   const options: orrery.ComposedOptions = { dependsOn: [] };
-  const image = new orrery.TalosImage(plan.name, args, options);
-  const network = new orrery.Network(plan.name, args, options);
+  const image = new orrery.TalosImage(plan.name, args);
+  const network = new orrery.Network(plan.name, args);
   const clusterArgs: orrery.ComposedClusterArgs = { plan, image, network };
   const cluster = new orrery.TalosCluster(plan.name, clusterArgs, options);
   const platformArgs: orrery.ComposedAddonsArgs = { plan, cluster };
