@@ -1,0 +1,49 @@
+/** An update from version 1.4 changes nothing. If a test fails, fix Orrery; do not add a list of expected changes. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { runCommand } from "../support/command-line.ts";
+import { storedSite } from "../support/stored-site.ts";
+
+const archives = [
+  { name: "aed55744", isDeployedAgain: true },
+  { name: "aed55744-catalogue" },
+  { name: "aed55744-argocd", hasGit: true },
+  { name: "aed55744-flux", hasGit: true },
+  { name: "aed55744-sveltos", hasGit: true },
+];
+
+for (const { name, isDeployedAgain, hasGit } of archives) {
+  describe(`the site ${name}, with unchanged stack files`, () => {
+    const { site, records, interrupted } = storedSite(name);
+
+    async function assertUnchanged(line: string): Promise<void> {
+      for (const { changes, effects = [], verdicts = [] } of Object.values(await site.succeed(line)))
+        assert.deepEqual([...changes, ...effects, ...verdicts], []);
+    }
+
+    // The sites have nearly the same stack `shared`, so one preview of it is enough.
+    it("has an empty preview", () => assertUnchanged(isDeployedAgain ? "preview sol" : "preview sol --only"));
+
+    if (hasGit) {
+      it("renders the files that Git already has", async () => {
+        const clone = join(site.folder, "clone");
+        const git = (...args: string[]) => execFileSync("git", args, { cwd: site.folder, encoding: "utf8" });
+        git("clone", "--quiet", ".orrery/lab/repositories/git.example.net/platform/clusters.git", clone);
+        assert.match(git("-C", clone, "ls-files"), /reloader/);
+        // `render` reads the digests of installers from the site's `vendor/`, where only a real `up` saves them.
+        cpSync(join(site.folder, ".orrery/lab/work/vendor"), join(site.folder, "vendor"), { recursive: true });
+        await runCommand(site, 0, "render", "sol", "--to", clone);
+        assert.equal(git("-C", clone, "status", "--short") + git("-C", clone, "diff"), "");
+      });
+    }
+
+    if (isDeployedAgain) {
+      it("gets no change and no Helm revision from `up --refresh`", async () => {
+        await assertUnchanged("up sol --only --refresh");
+        assert.deepEqual([interrupted(), records("helm.upgrade"), records("kubernetes.delete")], [[], [], []]);
+      });
+    }
+  });
+}
