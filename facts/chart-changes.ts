@@ -8,6 +8,16 @@ export interface ChartObject {
   name: string;
 }
 
+/** A release of Argo CD, Flux or Sveltos whose upgrade can delete claims, because it was not fully checked. */
+export interface UncheckedRelease {
+  name: string;
+  namespace: string;
+  /** @default it is not delivered by Argo CD */
+  application?: string;
+  /** Name of its downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+}
+
 export interface FieldChange {
   /** Items of lists have their name or their index: `spec.template.spec.containers[web].args[0]`. */
   path: string;

@@ -1,5 +1,5 @@
 /** Carries data from the program to the fleet program through Pulumi, which only carries text. */
-import type { ReleaseChanges } from "./chart-changes.ts";
+import type { ReleaseChanges, UncheckedRelease } from "./chart-changes.ts";
 import type { PlannedChange, PlannedUpgrade, Warning } from "./effects.ts";
 
 export type Report =
@@ -7,6 +7,7 @@ export type Report =
   /** Old and new values of a resource: `memoryMiB: 4096 -> 8192`. */
   | { kind: "values"; lines: string[] }
   | { kind: "chart"; release: ReleaseChanges }
+  | { kind: "unchecked-release"; release: UncheckedRelease }
   | { kind: "upgrade"; upgrade: PlannedUpgrade }
   | { kind: "warning"; warning: Warning }
   /** The state has other overrides, kept namespaces or public values than the stack file, for example because a value has become a secret. */

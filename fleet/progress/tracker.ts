@@ -1,5 +1,5 @@
 import { isKeptNamespaceResource } from "../../catalogue/delivery/object-names.ts";
-import type { ReleaseChanges } from "../../facts/chart-changes.ts";
+import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
 import { describeChange, type PlannedChange, type PlannedUpgrade, type Warning } from "../../facts/effects.ts";
 import { probePrefix } from "../../facts/guards.ts";
 import { decodeDone, decodeProgress, decodeReport, type Report } from "../../facts/reports.ts";
@@ -73,6 +73,7 @@ export class Tracker {
   readonly warnings: Message[] = [];
   readonly reported: Reported = { changes: new Map(), warnings: new Map() };
   readonly charts: ReleaseChanges[] = [];
+  readonly uncheckedReleases: UncheckedRelease[] = [];
   /** Outputs of the stack after the operation, without secrets. */
   outputs?: Record<string, unknown>;
   /** True if an update would change only what the state records. */
@@ -228,6 +229,7 @@ export class Tracker {
   private receive(report: Report, urn = ""): void {
     if (report.kind === "change") this.reported.changes.set(urn, report.change);
     else if (report.kind === "chart") this.charts.push(report.release);
+    else if (report.kind === "unchecked-release") this.uncheckedReleases.push(report.release);
     else if (report.kind === "values") this.values.set(urn, report.lines);
     else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
     else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;

@@ -3,10 +3,14 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import { lossReader, lossVerdict } from "../../catalogue/delivery/deletion-hook.ts";
 import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
+import type { UncheckedRelease } from "../../facts/chart-changes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { decided, waitsForGit } from "../../facts/guards.ts";
 import { type ReportedVerdict, stopsRun, type Verdict } from "../../facts/verdict.ts";
+import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
+import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -52,6 +56,27 @@ export async function prunedDataVerdicts(
       verdicts.push(decided("addon-deletion", lossVerdict(risk, await observe(() => lossOf(risk, kubeconfig)))));
   }
   return verdicts;
+}
+
+/**
+ * Protects the claims of releases as `up` does, before a commit upgrades them. A downstream cluster that does not
+ * answer is skipped, because the commit can be its repair; `up` warns about it.
+ * @throws Error if the stack's own cluster does not answer
+ */
+export async function protectClaims(
+  own: string,
+  releases: readonly UncheckedRelease[],
+  deployed: Deployed,
+): Promise<void> {
+  const kubeconfig = deployed.kubeconfig?.();
+  if (kubeconfig === undefined) return;
+  for (const [cluster, group] of Map.groupBy(releases, (release) => release.cluster)) {
+    if (cluster === undefined) await keepClaims(kubeconfig, group);
+    else
+      await observe(async () =>
+        keepClaims(await downstreamKubeconfig(clusterInState(deployed, own), cluster, 30), group),
+      );
+  }
 }
 
 /** Returns the previously rendered files of clusters that were never created. Any change to them is harmless. */

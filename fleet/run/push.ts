@@ -5,7 +5,7 @@ import { enforce } from "../../facts/verdict.ts";
 import { gitInSite } from "../../machines/tools/git.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
-import { prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
+import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
 import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
 import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
@@ -77,7 +77,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
   const { folders } = plan.part;
   if (before.size + after.size > 0) await clone.requireWritable();
   if (before.size > 0) {
-    await requireAllowedPlan(run, stack);
+    await preparePush(run, stack, plan);
     await push(run, clone, before, folders);
     const leaving = leavingObjects(plan.earlier, before);
     const read = [...before.keys()].filter((path) => path in plan.earlier && !path.startsWith(`${plan.part.charts}/`));
@@ -152,16 +152,23 @@ function hasEngine({ deployed }: EngineStack): boolean {
   return ["argocd", "flux"].some((engine) => deployed.namespaceOf?.(engine));
 }
 
-/** Runs the guards and confirmations of `up` before the push, because the push already changes the cluster. */
-async function requireAllowedPlan(run: StackRun, stack: EngineStack): Promise<void> {
+/** Runs the guards, confirmations and precautions of `up` before the push, because the push already changes the cluster. */
+async function preparePush(run: StackRun, stack: EngineStack, { facts }: RenderPlan): Promise<void> {
   await completeFrozenInputs(stack, run.plan?.facts.nodes);
   await previewStack(run, stack, false, false);
   dropWaitingRefusals(run.tracker);
   stopIfRefused(run);
   const unchecked = reasonsIn(verdictsIn(run.tracker.reported).filter(needsAnswerBeforePush));
-  if (unchecked && hasEngine(stack))
-    throw new Error(`${unchecked}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
+  if (unchecked && hasEngine(stack)) stopWithoutAnswer(unchecked);
+  const { uncheckedReleases } = run.tracker;
   await confirmDeployment(run, stack);
+  if (uncheckedReleases.length === 0 || !hasEngine(stack)) return;
+  const deployed = await readerOf(run.fleet.engine)(run.stack);
+  await protectClaims(facts.name, uncheckedReleases, deployed).catch((error) => stopWithoutAnswer(messageOf(error)));
+}
+
+function stopWithoutAnswer(reason: string): never {
+  throw new Error(`${reason}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
 }
 
 async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: string[]): Promise<void> {

@@ -64,6 +64,12 @@ export class ReleaseGuard {
     // No resource changes with a chart from Git, but `up` must record that it was checked.
     if (this.checked.some((each) => each.changes && each.release.source === "git"))
       sendReport({ kind: "outdated-records" });
+    // `up --push` protects these itself, because its commit reaches the cluster before the update.
+    for (const { release } of this.checked.filter(needsProtection)) {
+      const { name, namespace, application, cluster, source } = release;
+      if (source !== "release")
+        sendReport({ kind: "unchecked-release", release: { name, namespace, application, cluster } });
+    }
     return verdictOf(this.checked.flatMap(({ findings }) => findings));
   }
 
@@ -72,9 +78,7 @@ export class ReleaseGuard {
    * Refused releases need this too, because an update with `--target` continues despite a refusal.
    */
   async protect(warn: (text: string) => void): Promise<void> {
-    const open = this.checked.filter(
-      (each) => !each.release.isFresh && (!each.isComplete || each.findings.some(stopsRun)),
-    );
+    const open = this.checked.filter(needsProtection);
     const attempts = [...Map.groupBy(open, ({ release }) => release.cluster)].map(async ([name, group]) => {
       const releases = group.map(({ release }) => release);
       const done = await observe(async () => {
@@ -162,6 +166,10 @@ export class ReleaseGuard {
         !isStored && /has no kubeconfig$/.test(messageOf(error)) ? undefined : Promise.reject(error),
     );
   }
+}
+
+function needsProtection({ release, isComplete, findings }: Checked): boolean {
+  return !release.isFresh && (!isComplete || findings.some(stopsRun));
 }
 
 /** @param management access to the cluster in which Argo CD runs */
