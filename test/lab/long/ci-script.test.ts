@@ -9,17 +9,28 @@ import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 
 describe(".ci/run", () => {
-  const files = [..."abcdefg", "parts/h"].map((name) => `test/lab/long/${name}.test.ts`);
+  const files = [..."abcdefghijk", "parts/h"].map((name) => `test/lab/long/${name}.test.ts`);
   let cwd: string;
   const program = (name: string, script: string) =>
     writeAtomically(join(cwd, "bin", name), `#!/bin/sh\n${script}\n`, 0o755);
+  const mochaReports = (runs: Record<string, number>, end = 'echo "  2 passing (1s)"') => {
+    const lines = Object.entries(runs).map(
+      ([name, count]) => `echo "  9s ${count} runs  test/lab/long/${name}.test.ts"`,
+    );
+    program("node", ['[ "$1" = tools/run.js ] || exit 0', 'echo "$@"', ...lines, end].join("\n"));
+  };
+  const started = (output: string) => output.match(/(?<=--jobs 2 .*long\/)\S+(?=\.test\.ts)|(?<=== )npm test/g)?.sort();
+  const everything = [..."abcdefghijk", "npm test", "parts/h"];
 
   beforeEach(() => {
     cwd = mkdtempSync(join(tmpdir(), "orrery-ci-"));
     cpSync(join(projectFolder, ".ci"), join(cwd, ".ci"), { recursive: true });
     for (const file of [...files, "Pulumi.x.yaml", "examples/fleet/Pulumi.x.yaml"])
       writeAtomically(join(cwd, file), "");
-    for (const name of ["npm", "npx", "node"]) program(name, 'echo "$@"; echo "  2 passing (1s)"');
+    for (const name of ["npm", "npx"]) program(name, 'echo "$@"; echo "  2 passing (1s)"');
+    writeAtomically(join(cwd, ".ci/core"), "# The core\n\nb  # a law\nparts/h\n");
+    mochaReports({ b: 1 });
+    program("git", "echo 0000002abc");
   });
   afterEach(() => rmSync(cwd, { recursive: true }));
 
@@ -38,7 +49,7 @@ describe(".ci/run", () => {
 
   it("counts the tests of both suites, and a suite that stops early as a failure", async () => {
     assert.equal((await run()).result, "0: 4 passed, 0 failed");
-    program("node", '[ "$1" != tools/run.js ] || { echo "  1 passing"; exit 1; }');
+    mochaReports({ b: 1 }, 'echo "  1 passing"; exit 1');
     assert.equal((await run()).result, "1: 3 passed, 1 failed");
   });
 
@@ -66,11 +77,62 @@ describe(".ci/run", () => {
     assert.equal(result, "1: 5 passed, 2 failed");
   });
 
-  it("runs everything once in the shards of the workflow", async () => {
-    const { jobs } = parse(readFileSync(join(projectFolder, ".github/workflows/ci.yml"), "utf8"));
+  async function startedBy(parts: string[]) {
     let output = "";
-    for (const part of jobs.test.strategy.matrix.part) output += (await run([part])).output;
-    assert.deepEqual(output.match(/npm test|\S+\.test\.ts/g)?.sort(), ["npm test", ...files]);
+    for (const part of parts) output += (await run(part.split(" "))).output;
+    return started(output);
+  }
+
+  it("runs the core and the shard of the commit, and names the other files", async () => {
+    const { output } = await run();
+    assert.deepEqual(started(output), ["b", "d", "npm test", "parts/h"]);
+    assert.match(output, /left out of test\/lab\/long .*\na c e f g h i j k\n/);
+    assert.match(output, /shard 3 of \d+\n.*\nleft out: 9 of 12 files/);
+    assert.deepEqual(await startedBy(["shard 3"]), ["d"]);
+  });
+
+  it("runs the same in the jobs for a pull request", async () => {
+    const { jobs } = parse(readFileSync(join(projectFolder, ".github/workflows/ci.yml"), "utf8"));
+    assert.deepEqual(await startedBy(jobs.test.strategy.matrix.part), started((await run()).output));
+  });
+
+  it("has each other file in exactly one shard that a commit can select", async () => {
+    const shards = Number(/shard \d+ of (\d+)/.exec((await run(["shard"])).output)[1]);
+    const names = await startedBy(["short", "core"]);
+    for (let commit = 0; commit < shards; commit++) {
+      program("git", `echo fffff${commit.toString(16).padStart(2, "0")}abc`);
+      names.push(...(await startedBy(["shard"])));
+    }
+    assert.deepEqual(names.sort(), everything);
+  });
+
+  it("runs the first shard outside a repository", async () => {
+    program("git", "exit 128");
+    assert.match((await run(["shard"])).output, /shard 1 of/);
+  });
+
+  it("runs everything once with `all`, and in fractions", async () => {
+    const { output } = await run(["all"]);
+    assert.deepEqual(started(output), everything);
+    assert.doesNotMatch(output, /left out/);
+    assert.deepEqual(await startedBy(["short", "1/4", "2/4", "3/4", "4/4"]), everything);
+  });
+
+  it("fails if the core, and only the core, runs the engine too often, or if nothing was counted", async () => {
+    const budget = Number(/used 1 of its (\d+) runs/.exec((await run(["core"])).output)[1]);
+    mochaReports({ b: budget - 1, "parts/h": 1, h: 5 });
+    assert.equal((await run(["all"])).result, "0: 4 passed, 0 failed");
+    mochaReports({ b: budget, "parts/h": 1 });
+    assert.equal((await run()).result, "1: 4 passed, 1 failed");
+    mochaReports({});
+    assert.equal((await run(["core"])).result, "1: 2 passed, 1 failed");
+  });
+
+  it("fails for a file of the core that was renamed", async () => {
+    rmSync(join(cwd, "test/lab/long/b.test.ts"));
+    const { output, result } = await run();
+    assert.match(output, /lists test\/lab\/long\/b.test.ts, which does not exist/);
+    assert.equal(result, "1: 0 passed, 1 failed");
   });
 
   it("starts a small file with a long timeout before a large file", async () => {
@@ -81,5 +143,6 @@ describe(".ci/run", () => {
 
   it("refuses a shard that does not exist", async () => {
     assert.match((await run(["5/4"])).result, /^2: error: unknown part "5\/4"/);
+    assert.match((await run(["shard", "99"])).result, /^2: error: unknown part "shard 99"/);
   });
 });
