@@ -9,6 +9,7 @@ import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { hasOtherWriters } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { namedTimeServers } from "../../config/default-time-servers.ts";
+import { stackFileName } from "../../config/load.ts";
 import { rollBackVariable } from "../../facts/checkout.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
@@ -141,11 +142,16 @@ async function fingerprintOf({ fleet, stack: name }: StackRun, state: ExportedSt
     namedTimeServers(selection.files.shared),
     [chartsFolder, imagesFolder].map((folder) => textOf(join(folders.project, folder, "SHA256SUMS"))),
     name !== sharedStack && (await engine.sharedOutputs()),
-    request.lab ? [] : credentialScope(),
+    request.lab ? labSecrets(folders.work, name) : credentialScope(),
     providerVariables(),
     state.deployment,
   ];
   return sha256(JSON.stringify(parts));
+}
+
+/** Returns the encrypted secrets of a stack in the lab, which are only in the copy of its stack file. */
+function labSecrets(work: string, stack: string): string[] {
+  return (textOf(join(work, stackFileName(stack))).match(/(?<=secure: "?)v1:[\w+/=:]+/g) ?? []).sort();
 }
 
 /**

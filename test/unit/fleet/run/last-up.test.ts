@@ -89,6 +89,18 @@ describe("fleet/last-up", () => {
     });
   }
 
+  it("plans a cluster after a new secret in the lab's copy of its stack file", async () => {
+    const { run, stack, request } = await deployed();
+    const setSecret = (text: string): void =>
+      writeFileSync(join(folder, "Pulumi.luna.yaml"), `config:\n  orrery:password:\n    secure: v1:${text}\n`);
+    assign(request, { lab: true });
+    setSecret("first");
+    await recordUp(run, stack);
+    assert.equal(await isUpToDate(run, stack), true);
+    setSecret("next");
+    assert.equal(await isUpToDate(run, stack), false);
+  });
+
   it("plans a cluster that waits for another one, and shared while it removes former images", async () => {
     for (const { run, stack } of [
       await deployed("luna", { cluster: { after: "terra" } }),
@@ -105,6 +117,7 @@ describe("fleet/last-up", () => {
       "catalogue/charts/archive.ts",
       "components/downstream-clusters/rollout-strategy.ts",
       "config/default-time-servers.ts",
+      "config/load.ts",
       "facts/checkout.ts",
       "fleet/engine/stack-secrets.ts",
       "fleet/picture/cluster-files.ts",
