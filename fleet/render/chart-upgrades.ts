@@ -2,20 +2,28 @@
 import { isDeepStrictEqual } from "node:util";
 import { stopsRun } from "../../facts/verdict.ts";
 import { observe } from "../../operations/picture/observation.ts";
-import { keyOf, plannedReleases } from "../../stacks/charts/changed-releases.ts";
+import { keyOf, type PlannedRelease, plannedReleases } from "../../stacks/charts/changed-releases.ts";
 import { checkOffline } from "../../stacks/charts/offline-check.ts";
 import { requestedIn } from "../../stacks/charts/requested-charts.ts";
 import type { Commit } from "./guards.ts";
 import { objectsIn } from "./removed-files.ts";
+
+export interface ChartUpgrades {
+  refusals: string[];
+  warnings: string[];
+  /** Changed releases whose upgrade can delete data unnoticed. */
+  unchecked: PlannedRelease[];
+}
 
 /** @param isLab whether charts must not be downloaded */
 export async function checkChartUpgrades(
   { stack, plan, earlier, next }: Pick<Commit, "stack" | "plan" | "earlier" | "next">,
   project: string,
   isLab: boolean,
-): Promise<{ refusals: string[]; warnings: string[] }> {
-  const [refusals, warnings]: [string[], string[]] = [[], []];
-  if (Object.keys(earlier).length === 0) return { refusals, warnings };
+): Promise<ChartUpgrades> {
+  const found: ChartUpgrades = { refusals: [], warnings: [], unchecked: [] };
+  const { refusals, warnings, unchecked } = found;
+  if (Object.keys(earlier).length === 0) return found;
   const sides = [earlier, next].map((files) => Object.values(files).flatMap(objectsIn));
   const context = { stack, folder: project, allowDataLoss: plan.config.allowDataLoss };
   for (const release of plannedReleases(plan)) {
@@ -23,11 +31,13 @@ export async function checkChartUpgrades(
       const [before, after] = sides.map((objects) => requestedIn(objects, release, plan));
       return before && after && !isDeepStrictEqual(before, after) ? checkOffline(release, before, context, isLab) : [];
     });
-    if (findings.isKnown) for (const each of findings.value) (stopsRun(each) ? refusals : warnings).push(each.text);
+    if (!findings.isKnown || !findings.value) unchecked.push(release);
+    if (findings.isKnown)
+      for (const each of findings.value ?? []) (stopsRun(each) ? refusals : warnings).push(each.text);
     else
       warnings.push(
         `add-on ${keyOf(release)} could not be checked: ${findings.reason}; to protect its claims, run \`up\` before you push`,
       );
   }
-  return { refusals, warnings };
+  return found;
 }

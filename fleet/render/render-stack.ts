@@ -21,7 +21,7 @@ import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../picture/program-clusters.ts";
-import { checkChartUpgrades } from "./chart-upgrades.ts";
+import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
 import { engineWarnings } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
@@ -97,6 +97,11 @@ export async function renderChecked(
   plan: RenderPlan,
   waiting: readonly string[] = [],
 ): Promise<Rendered> {
+  const { refusals, warnings } = await checkCharts(request, project, plan);
+  return renderStack(request, project, plan, [...waiting, ...warnings], refusals);
+}
+
+export function checkCharts(request: RenderRequest, project: string, plan: RenderPlan): Promise<ChartUpgrades> {
   const commit = {
     stack: request.stack,
     plan,
@@ -104,8 +109,7 @@ export async function renderChecked(
     next: manifestsOf(plan.part.files, plan.part),
   };
   const isLab = Boolean(request.lab || process.env.ORRERY_LAB || process.env.ORRERY_IN_TESTS);
-  const { refusals, warnings } = await checkChartUpgrades(commit, project, isLab);
-  return renderStack(request, project, plan, [...waiting, ...warnings], refusals);
+  return checkChartUpgrades(commit, project, isLab);
 }
 
 function validFiles(project: string, stack: string): StackFiles {

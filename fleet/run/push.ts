@@ -1,4 +1,5 @@
 /** `up --push`: deploys a cluster together with its files in Git. */
+import type { UncheckedRelease } from "../../facts/chart-changes.ts";
 import { needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../facts/guards.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enforce } from "../../facts/verdict.ts";
@@ -8,7 +9,7 @@ import type { Tracker } from "../progress/tracker.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
 import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
-import { type RenderPlan, renderChecked } from "../render/render-stack.ts";
+import { checkCharts, type RenderPlan, renderStack } from "../render/render-stack.ts";
 import { type Clone, type FileChanges, remoteOf, withClone } from "../render/repository.ts";
 import { readerOf } from "../render/staged-render.ts";
 import { keptFilesVerdict } from "../render/taken-back.ts";
@@ -23,6 +24,16 @@ import type { StackRun } from "./stack-run.ts";
 import { stopIfRefused, verdictsIn } from "./verdicts.ts";
 
 type Deploy = (stack: EngineStack) => Promise<void>;
+
+interface PushPlan {
+  plan: RenderPlan;
+  before: FileChanges;
+  after: FileChanges;
+  kept: string[];
+  isMove: boolean;
+  /** Releases that only Git manages, and whose old and new charts could not be compared. */
+  unchecked: UncheckedRelease[];
+}
 
 export async function deployWithGit(run: StackRun, stack: EngineStack, deploy: Deploy): Promise<void> {
   run.begin("rendering");
@@ -73,7 +84,7 @@ function dropWaitingRefusals(tracker: Tracker): void {
 
 async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, deploy: Deploy): Promise<void> {
   const { outcome, fleet } = run;
-  const { plan, before, after, kept, isMove } = await render(run, stack, clone);
+  const { plan, before, after, kept, isMove, unchecked } = await render(run, stack, clone);
   const { folders } = plan.part;
   if (before.size + after.size > 0) await clone.requireWritable();
   if (before.size > 0) {
@@ -95,7 +106,10 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     const files = kept.map((path) => plan.earlier[path] ?? "");
     enforce(await keptFilesVerdict(run.stack, files, await readerOf(fleet.engine)(run.stack)));
   }
-  if (after.size > 0) await push(run, clone, after, folders);
+  if (after.size > 0) {
+    await protectAfterUp(run, plan, unchecked);
+    await push(run, clone, after, folders);
+  }
   // Wait even if nothing was pushed, because an earlier run may have been interrupted after its push.
   await waitForSync(run, clone, { folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
   await waitForClusters(run, plan);
@@ -115,11 +129,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
 }
 
 /** Returns the changes to push before and after `up`. @throws Error if a guard of `render` refuses them */
-async function render(
-  run: StackRun,
-  stack: EngineStack,
-  clone: Clone,
-): Promise<{ plan: RenderPlan; before: FileChanges; after: FileChanges; kept: string[]; isMove: boolean }> {
+async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<PushPlan> {
   const { request, plan, warnings } = await planClone(run, clone);
   const wanted = changesIn(clone.folder, plan.part);
   const { engine, selection } = run.fleet;
@@ -130,9 +140,10 @@ async function render(
     sharedFolderProblem(run.stack, selection.files.clusters, clone.remote, [...wanted.keys()]) ??
     (kubeconfig && (await missingFilesProblem(plan, clone.folder, kubeconfig, isMove)));
   if (misplaced) throw new Error(misplaced);
-  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isMove };
-  const unapplied = await unappliedFiles(plan, deployed);
-  const rendered = await renderChecked(request, engine.folders.project, { ...plan, unapplied }, warnings);
+  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isMove, unchecked: [] };
+  const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
+  const charts = await checkCharts(request, engine.folders.project, guarded);
+  const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
   const problem = reasonsIn(await prunedDataVerdicts(plan, wanted, deployed));
   if (problem) throw new Error(problem);
   const { added, changed, removed, kept } = rendered;
@@ -145,7 +156,7 @@ async function render(
   // The files of clusters that return to Pulumi can be deleted once `up` has adopted them.
   const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
   if (run.outcome.git) run.outcome.git.outdated = [...wanted.keys()];
-  return { plan, before, after, kept, isMove };
+  return { plan, before, after, kept, isMove, unchecked: charts.unchecked.filter(({ source }) => source === "git") };
 }
 
 function hasEngine({ deployed }: EngineStack): boolean {
@@ -165,6 +176,20 @@ async function preparePush(run: StackRun, stack: EngineStack, { facts }: RenderP
   if (uncheckedReleases.length === 0 || !hasEngine(stack)) return;
   const deployed = await readerOf(run.fleet.engine)(run.stack);
   await protectClaims(facts.name, uncheckedReleases, deployed).catch((error) => stopWithoutAnswer(messageOf(error)));
+}
+
+/**
+ * A successful `up` does not prove that the claims are protected. It has no step for these releases that an outage could
+ * fail, and it records their change, so that the next `up` skips them.
+ */
+async function protectAfterUp(run: StackRun, { facts }: RenderPlan, releases: UncheckedRelease[]): Promise<void> {
+  const open = releases.filter((release) => !run.hasChecked(release));
+  if (open.length === 0) return;
+  await protectClaims(facts.name, open, await readerOf(run.fleet.engine)(run.stack)).catch((error: unknown) => {
+    throw new Error(
+      `${messageOf(error)}; the changed charts were not pushed. Run the same command again when Kubernetes answers`,
+    );
+  });
 }
 
 function stopWithoutAnswer(reason: string): never {

@@ -1,4 +1,4 @@
-import type { ReleaseChanges } from "../../facts/chart-changes.ts";
+import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
 import { releaseKey, sortedReleases } from "../../facts/chart-text.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
@@ -119,6 +119,14 @@ export class StackRun {
   get charts(): ReleaseChanges[] {
     const all = this.trackers.flatMap(({ charts }) => charts);
     return sortedReleases([...new Map(all.map((release) => [releaseKey(release), release])).values()]);
+  }
+
+  /** Returns whether the last check of a chart has fully compared it with its cluster. */
+  hasChecked({ name, cluster }: UncheckedRelease): boolean {
+    const last = this.trackers.findLast(({ charts }) =>
+      charts.some((each) => each.addon === name && each.cluster === cluster),
+    );
+    return last !== undefined && !last.uncheckedReleases.some((each) => each.name === name && each.cluster === cluster);
   }
 
   /** Removes the warnings of earlier phases. A successful deployment repeats those that still apply. */

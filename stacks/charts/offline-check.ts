@@ -15,6 +15,7 @@ import type { RequestedChart } from "./requested-charts.ts";
  * Renders the old and the new version, and refuses the upgrade if it deletes an object that can contain data. Errors
  * need no masking, because the values of these releases contain no secrets.
  * @param isLab whether charts must not be downloaded
+ * @returns undefined if a chart is only a placeholder of the lab
  * @throws Error with the reason why the upgrade cannot be checked
  */
 export async function checkOffline(
@@ -22,11 +23,11 @@ export async function checkOffline(
   before: RequestedChart,
   context: Pick<ReleaseContext, "stack" | "folder" | "allowDataLoss">,
   isLab?: boolean,
-): Promise<ReportedVerdict[]> {
+): Promise<ReportedVerdict[] | undefined> {
   const versions: KubernetesObject[][] = [];
   for (const side of [{ version: release.chart.version, values: release.values }, before]) {
     const archive = await realArchiveOf({ ...release.chart, version: side.version }, context.folder, isLab);
-    if (!archive) return [];
+    if (!archive) return undefined;
     const { program: helm, reason } = await findHelm();
     if (helm === undefined) throw new Error(reason);
     const { output, doubt } = await renderRelease(release, side.values, { helm, archive, isUpgrade: true });

@@ -118,7 +118,7 @@ export class ReleaseGuard {
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
     const before = requestedIn(objects, release, this.plan);
     // The release is already reported as not checked.
-    return before ? checkOffline(release, before, this.context).catch(() => []) : [];
+    return (before && (await checkOffline(release, before, this.context).catch(() => []))) ?? [];
   }
 
   /**
