@@ -76,7 +76,7 @@ function partsOf(secret: string, { shortestLine = shortestPart }: RedactorOption
   const decoded = Buffer.from(secret, "base64").toString();
   const texts = /^[ -~\r\n]{8,}$/.test(decoded) ? [secret, decoded] : [secret];
   // The first line of a PEM block must stay, so that unknown keys are recognized.
-  const lines = texts.flatMap((text) => text.split("\n")).filter((line) => !/-----(BEGIN|END) /.test(line));
+  const lines = texts.flatMap((text) => text.split("\n")).filter((line) => !/^-----[\w ]+-----$/.test(line.trim()));
   const values = lines.map((line) => line.replace(/^.*?(=|: )["']?|["']?,?\s*$/g, ""));
   return [
     ...texts,

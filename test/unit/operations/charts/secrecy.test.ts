@@ -47,6 +47,11 @@ describe("secrets in the diff of a chart", () => {
     assert.equal(maskOf(["first\nhunter22"])("--token-file=hunter22"), "--token-file=[secret]");
   });
 
+  it("hides a line of a known secret that has a whole key", () => {
+    const line = "key: -----BEGIN PGP PRIVATE KEY BLOCK----- lQOYBF -----END PGP PRIVATE KEY BLOCK-----";
+    assert.equal(maskOf([`name: web\n${line}`])(line), "[secret]");
+  });
+
   it("hides the same encodings as in logs", () => {
     const secret = `it's "a" <key>`;
     const json = (text: string) => JSON.stringify(text).slice(1, -1);
