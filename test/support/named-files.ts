@@ -6,14 +6,19 @@ import type Mocha from "mocha";
 /** Mocha runs no hook if there is no test at all, so also set its option `failZero`. */
 export function requireTestsIn(files: string[]): Mocha.RootHookObject {
   function requireTests(this: Mocha.Context): void {
-    const skipped = new Set(files.map((file) => resolve(file)));
-    this.test?.parent?.eachTest((test) => {
-      if (!test.isPending()) skipped.delete(test.file ?? "");
-    });
-    const lines = [...skipped].map((file) => `${relative(".", file)} skipped all its tests; provide what it needs`);
+    const tests: Mocha.Test[] = [];
+    this.test?.parent?.eachTest((test) => tests.push(test));
+    const skipped = files.filter((file) => areSkipped(tests.filter((test) => test.file === resolve(file))));
+    const lines = skipped.map((file) => `${relative(".", file)} skipped all its tests; provide what it needs`);
     if (lines.length > 0) throw new Error(lines.join("\n"));
   }
   return { afterAll: requireTests };
+}
+
+/** A test has no state if `--grep` or `--bail` has left it out. */
+function areSkipped(tests: Mocha.Test[]): boolean {
+  const reached = tests.filter(({ state }) => state);
+  return (reached.length > 0 ? reached : tests).every((test) => test.isPending());
 }
 
 /** For Mocha's option `--require`. A pattern names no file. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -24,7 +24,9 @@ describe(".ci/run", () => {
 
   beforeEach(() => {
     cwd = mkdtempSync(join(tmpdir(), "orrery-ci-"));
-    cpSync(join(projectFolder, ".ci"), join(cwd, ".ci"), { recursive: true });
+    // The real number of shards grows with the tests.
+    const script = readFileSync(join(projectFolder, ".ci/run"), "utf8").replace(/^shards=\d+$/m, "shards=8");
+    writeAtomically(join(cwd, ".ci/run"), script);
     for (const file of [...files, "Pulumi.x.yaml", "examples/fleet/Pulumi.x.yaml"])
       writeAtomically(join(cwd, file), "");
     for (const name of ["npm", "npx"]) program(name, 'echo "$@"; echo "  2 passing (1s)"');
@@ -51,6 +53,13 @@ describe(".ci/run", () => {
     assert.equal((await run()).result, "0: 4 passed, 0 failed");
     mochaReports({ b: 1 }, 'echo "  1 passing"; exit 1');
     assert.equal((await run()).result, "1: 3 passed, 1 failed");
+  });
+
+  it("fails if a test was skipped", async () => {
+    mochaReports({ b: 1 }, 'echo "  2 passing (1s)"; echo "  3 pending"');
+    const { output, result } = await run(["core"]);
+    assert.equal(result, "1: 2 passed, 1 failed");
+    assert.match(output, /failed: long tests: core skipped 3 of its tests/);
   });
 
   for (const tool of ["biome", "tsc"]) {

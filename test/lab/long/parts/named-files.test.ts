@@ -35,6 +35,10 @@ describe("a file of a real suite that skips all its tests", () => {
     assert.deepEqual(run(...mocha, ...Object.keys(files).map(pathOf)), [1, "suite", "hook", "test", "empty"]);
   });
 
+  it("fails if it skips all those that --grep selects", () => {
+    assert.deepEqual(run(...mocha, pathOf("partly"), "--grep", "b"), [1, "partly"]);
+  });
+
   it("passes if only a pattern selects it", () => {
     assert.deepEqual(run(...mocha, pathOf("*")), [0]);
   });
