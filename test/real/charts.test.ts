@@ -9,7 +9,7 @@ import type { ReleaseChanges } from "../../facts/chart-changes.ts";
 import type { Drift } from "../../fleet/drift/find-drift.ts";
 import { CommandSite } from "./support/command-site.ts";
 import { changesBetween, imagesOf, keyOf, liveObjects, type Objects, revisions } from "./support/releases.ts";
-import { setShop } from "./support/shop.ts";
+import { setLogin, setShop } from "./support/shop.ts";
 
 const { ORRERY_TEST_KUBECONFIG = "", ORRERY_TEST_SITE, ORRERY_TEST_PREVIOUS } = process.env;
 
@@ -18,6 +18,7 @@ const claim = "/api/v1/namespaces/shop/persistentvolumeclaims/data";
 const deployment = (name: string, namespace = name): string =>
   `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;
 const secret = "AGE-SECRET-KEY-1EXAMPLE";
+const passwords = ["first-Zq81xw", "second-Kd52vn", "manual-Tm37rb"];
 const newSpec = { size: "small", note: "new" };
 
 describe("charts with the real Kubernetes provider", () => {
@@ -28,6 +29,12 @@ describe("charts with the real Kubernetes provider", () => {
     const found: Drift = JSON.parse((await site.orrery("drift luna --json", code)).stdout);
     assert.deepEqual(found.failures, []);
     return found.drift;
+  }
+
+  /** Returns the revision of the release `login`, and the password in its Secret. */
+  async function login(): Promise<[number, string]> {
+    const found = await api.get("/api/v1/namespaces/login/secrets/login");
+    return [(await revisions(site)).login, atob(found?.data.password)];
   }
 
   before(() => {
@@ -183,6 +190,32 @@ describe("charts with the real Kubernetes provider", () => {
     assert.deepEqual(await drift(0), []);
   });
 
+  it("secret value: is no drift, and causes no upgrade", async () => {
+    await site.orrery(`exec --stack luna pulumi config set --secret loginPassword ${passwords[0]}`);
+    setLogin(site);
+    await site.orrery("up luna");
+    assert.deepEqual(await drift(0), []);
+    await site.orrery("up luna --refresh");
+    await site.orrery("up luna");
+    assert.deepEqual(await login(), [1, passwords[0]]);
+  });
+
+  it("secret value: upgrades its release when it changes", async () => {
+    await site.orrery(`exec --stack luna pulumi config set --secret loginPassword ${passwords[1]}`);
+    await site.orrery("up luna --verbose");
+    assert.deepEqual(await login(), [2, passwords[1]]);
+  });
+
+  it("secret value: is drift after a change with helm, until one repair", async () => {
+    await site.tool(`helm upgrade login charts/login -n login --reuse-values --set auth.phrase=${passwords[2]}`);
+    assert.match((await drift(3)).join("\n"), /login/);
+    await site.orrery("up luna --refresh --verbose");
+    // Unlike `orrery up`, this never skips the stack.
+    await site.orrery("exec --stack luna pulumi up --yes --skip-preview --non-interactive");
+    assert.deepEqual(await login(), [4, passwords[1]]);
+    assert.deepEqual(await drift(0), []);
+  });
+
   it("without Helm: says what was not checked, and keeps the claim", async () => {
     setShop(site, { persistence: false }, newSpec);
     site.env.ORRERY_HELM = "none";
@@ -197,7 +230,7 @@ describe("charts with the real Kubernetes provider", () => {
       site.files(folder).filter((file) => readFileSync(file).includes(text));
     assert.deepEqual(having(site.temporary, /client-key-data: ([\w+/=]+)/.exec(api.kubeconfig)[1]), []);
     assert.deepEqual(
-      [secret, btoa(secret)].flatMap((text) => having(site.folder, text)),
+      [secret, ...passwords].flatMap((text) => [text, btoa(text)]).flatMap((text) => having(site.folder, text)),
       [],
     );
   });

@@ -70,6 +70,8 @@ export class Servers {
       "-newkey",
       "rsa:2048",
       "-nodes",
+      // With the default of 30 days, `drift` reports a client certificate as due.
+      ...["-days", "365"],
       "-keyout",
       key,
       "-out",

@@ -51,3 +51,14 @@ export function setShop(site: CommandSite, values?: object, spec: object = { siz
   const manifests = [{ apiVersion, kind: "Widget", metadata: { name: "first", namespace: "shop" }, spec }];
   site.setAddons({ shop: { chart: { path: "charts/shop" }, values, manifests } });
 }
+
+/** Sets the add-on `login`: an own chart with the secret key `loginPassword` in a map and in a list of its values. */
+export function setLogin(site: CommandSite): void {
+  const data = { password: "{{ .Values.auth.phrase | b64enc }}" };
+  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" }, data };
+  site.write("charts/login/Chart.yaml", stringify({ apiVersion: "v2", name: "login", version: "0.1.0" }));
+  site.write("charts/login/templates/secret.yaml", stringify(secret));
+  // No filter can tell from this key that its value is secret.
+  const auth = { user: "admin", phrase: `\${secret:loginPassword}` };
+  site.setAddons({ login: { chart: { path: "charts/login" }, values: { auth, users: [{ ...auth }] } } });
+}
