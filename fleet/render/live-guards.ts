@@ -6,6 +6,7 @@ import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import type { UncheckedRelease } from "../../facts/chart-changes.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { decided, waitsForGit } from "../../facts/guards.ts";
+import { messageOf } from "../../facts/message.ts";
 import { type ReportedVerdict, stopsRun, type Verdict } from "../../facts/verdict.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
@@ -59,24 +60,31 @@ export async function prunedDataVerdicts(
 }
 
 /**
- * Protects the claims of releases as `up` does, before a commit upgrades them. A downstream cluster that does not
- * answer is skipped, because the commit can be its repair; `up` warns about it.
- * @throws Error if the stack's own cluster does not answer
+ * Protects the claims of releases as `up` does, before a commit upgrades them.
+ * @returns a warning for each downstream cluster in which that fails. The commit can be its repair
+ * @throws Error if it fails in the stack's own cluster
  */
 export async function protectClaims(
   own: string,
   releases: readonly UncheckedRelease[],
   deployed: Deployed,
-): Promise<void> {
+): Promise<string[]> {
   const kubeconfig = deployed.kubeconfig?.();
-  if (kubeconfig === undefined) return;
+  if (kubeconfig === undefined) return [];
+  const warnings: string[] = [];
   for (const [cluster, group] of Map.groupBy(releases, (release) => release.cluster)) {
-    if (cluster === undefined) await keepClaims(kubeconfig, group);
-    else
-      await observe(async () =>
-        keepClaims(await downstreamKubeconfig(clusterInState(deployed, own), cluster, 30), group),
+    try {
+      await keepClaims(
+        cluster ? await downstreamKubeconfig(clusterInState(deployed, own), cluster, 30) : kubeconfig,
+        group,
       );
+    } catch (error) {
+      if (!cluster) throw error;
+      const names = group.map(({ name }) => `${cluster}/${name}`).join(", ");
+      warnings.push(`the push does not protect the claims of ${names}: ${messageOf(error)}`);
+    }
   }
+  return warnings;
 }
 
 /** Returns the previously rendered files of clusters that were never created. Any change to them is harmless. */

@@ -174,8 +174,7 @@ async function preparePush(run: StackRun, stack: EngineStack, { facts }: RenderP
   const { uncheckedReleases } = run.tracker;
   await confirmDeployment(run, stack);
   if (uncheckedReleases.length === 0 || !hasEngine(stack)) return;
-  const deployed = await readerOf(run.fleet.engine)(run.stack);
-  await protectClaims(facts.name, uncheckedReleases, deployed).catch((error) => stopWithoutAnswer(messageOf(error)));
+  await protect(run, facts.name, uncheckedReleases).catch((error) => stopWithoutAnswer(messageOf(error)));
 }
 
 /**
@@ -185,11 +184,16 @@ async function preparePush(run: StackRun, stack: EngineStack, { facts }: RenderP
 async function protectAfterUp(run: StackRun, { facts }: RenderPlan, releases: UncheckedRelease[]): Promise<void> {
   const open = releases.filter((release) => !run.hasChecked(release));
   if (open.length === 0) return;
-  await protectClaims(facts.name, open, await readerOf(run.fleet.engine)(run.stack)).catch((error: unknown) => {
+  await protect(run, facts.name, open).catch((error: unknown) => {
     throw new Error(
       `${messageOf(error)}; the changed charts were not pushed. Run the same command again when Kubernetes answers`,
     );
   });
+}
+
+async function protect(run: StackRun, cluster: string, releases: UncheckedRelease[]): Promise<void> {
+  const warnings = await protectClaims(cluster, releases, await readerOf(run.fleet.engine)(run.stack));
+  run.outcome.warnings.push(...warnings);
 }
 
 function stopWithoutAnswer(reason: string): never {
