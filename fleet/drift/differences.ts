@@ -5,7 +5,7 @@
 
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isRepairStep } from "../../facts/urn.ts";
-import { labelOf } from "../progress/labels.ts";
+import { labelOf } from "../../stacks/summary/labels.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 
 export interface Difference {

@@ -1,13 +1,16 @@
 import { isKeptNamespaceResource } from "../../catalogue/delivery/object-names.ts";
-import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
-import { describeChange, type PlannedChange, type PlannedUpgrade, type Warning } from "../../facts/effects.ts";
+import type { Warning } from "../../facts/effects.ts";
 import { probePrefix } from "../../facts/guards.ts";
-import { decodeDone, decodeProgress, decodeReport, type Report } from "../../facts/reports.ts";
+import { decodeDone, decodeProgress, decodeReport } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
+import { labeled, labelOf } from "../../stacks/summary/labels.ts";
+import type { Change, Reported } from "../../stacks/summary/plan.ts";
+import { Reports, withoutColors } from "../../stacks/summary/reports.ts";
 import type { EngineEvent } from "../engine/engine.ts";
 import type { DeploymentResource } from "../state/format.ts";
-import { labeled, labelOf } from "./labels.ts";
+
+export type { Change, Reported };
 
 export interface ProgressView {
   done: number;
@@ -23,26 +26,6 @@ export interface Message {
   /** Absent if the message is about the whole stack. */
   urn?: string;
   text: string;
-}
-
-export interface Change {
-  urn: string;
-  operation: "create" | "update" | "replace" | "delete";
-  /** Changed top-level properties, for updates and replacements; never their values. */
-  properties: string[];
-  /** Effect of the change, if it is more than changed properties; only in a preview. Contains no secrets. */
-  effect?: string;
-  /** Changed settings of a node or a VM: `memoryMiB: 4096 -> 8192`; only in a preview. Contains no secrets. */
-  values?: string[];
-}
-
-/** The data that the program has reported in one operation. */
-export interface Reported {
-  /** By URN. */
-  changes: Map<string, PlannedChange>;
-  upgrade?: PlannedUpgrade;
-  /** The warnings that have a meaning, by their text, which begins with their resource. */
-  warnings: Map<string, Warning>;
 }
 
 const progressVerbs: Record<string, string> = {
@@ -68,16 +51,11 @@ const changeOf: Record<string, Change["operation"]> = {
 /** Time that a message without an end stays visible, in milliseconds. Long operations repeat theirs earlier. */
 const messageMs = 45_000;
 
-export class Tracker {
+export class Tracker extends Reports {
   readonly errors: Message[] = [];
   readonly warnings: Message[] = [];
-  readonly reported: Reported = { changes: new Map(), warnings: new Map() };
-  readonly charts: ReleaseChanges[] = [];
-  readonly uncheckedReleases: UncheckedRelease[] = [];
   /** Outputs of the stack after the operation, without secrets. */
   outputs?: Record<string, unknown>;
-  /** True if an update would change only what the state records. */
-  hasOutdatedRecords = false;
   readonly failed = new Set<string>();
   /** Inputs of failed creations, without secrets. */
   readonly failedCreates: DeploymentResource[] = [];
@@ -90,7 +68,6 @@ export class Tracker {
   private readonly changed = new Map<string, Change>();
   private readonly same = new Set<string>();
   private readonly recentMessages = new Map<string, { text: string; atMs: number }>();
-  private readonly values = new Map<string, string[]>();
   /** Current part of a long step, such as the node that an upgrade has reached. Shown between the other messages. */
   private milestone?: string;
   private outputsDiffer = false;
@@ -99,6 +76,7 @@ export class Tracker {
 
   /** @param expected number of resources, from a preview */
   constructor(expected = 0) {
+    super();
     this.expected = expected;
   }
 
@@ -143,11 +121,7 @@ export class Tracker {
 
   /** Changed resources, without the stack and its components. */
   get changes(): Change[] {
-    return [...this.changed.values()].map((change) => {
-      const planned = this.reported.changes.get(change.urn);
-      const values = this.values.get(change.urn);
-      return { ...change, ...(planned && { effect: describeChange(planned) }), ...(values && { values }) };
-    });
+    return [...this.changed.values()].map((change) => this.explained(change));
   }
 
   get unchanged(): boolean {
@@ -226,19 +200,6 @@ export class Tracker {
     this.reported.warnings.clear();
   }
 
-  private receive(report: Report, urn = ""): void {
-    if (report.kind === "change") this.reported.changes.set(urn, report.change);
-    else if (report.kind === "chart") this.charts.push(report.release);
-    else if (report.kind === "unchecked-release") this.uncheckedReleases.push(report.release);
-    else if (report.kind === "values") this.values.set(urn, report.lines);
-    else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
-    else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
-    else {
-      const text = labeled(urn, withoutColors(report.warning.text));
-      this.reported.warnings.set(text, { ...report.warning, text });
-    }
-  }
-
   private listen(event: NonNullable<EngineEvent["diagnosticEvent"]>): void {
     const text = withoutColors(event.message);
     const report = decodeReport(event.severity, text);
@@ -266,11 +227,6 @@ function isCustom(step: Step): boolean {
 /** Only components of this project have short messages; those of providers do not fit into a line. */
 function isComponent(urn: string): boolean {
   return isOfFamily(fullTypeOf(urn), "orrery");
-}
-
-/** Removes color tags such as `<{%fg 1%}>`. */
-function withoutColors(message: string): string {
-  return message.replace(/<\{%.*?%\}>/g, "").trim();
 }
 
 function propertiesOf(step: Step): string[] {

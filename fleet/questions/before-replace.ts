@@ -1,6 +1,6 @@
 import { orrery } from "../../config/command-name.ts";
+import { changeLines } from "../../stacks/summary/plan-text.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
-import { changeLines } from "../summary/outcome-text.ts";
 import { consequenceLines, consequencesOf } from "./consequences.ts";
 
 /** Describes what the `up` of a replacement deploys too, from a preview of the cluster. */

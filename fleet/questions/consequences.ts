@@ -2,7 +2,7 @@
 import type { Effect, EffectKind } from "../../facts/effects.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
-import { labelOf } from "../progress/labels.ts";
+import { labelOf } from "../../stacks/summary/labels.ts";
 import type { Change } from "../progress/tracker.ts";
 import { sorted } from "../review/stack-review.ts";
 

@@ -3,8 +3,8 @@
 import { ConfigError, describe } from "../../config/problems.ts";
 import { upgradeLines } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
+import { changeLines } from "../../stacks/summary/plan-text.ts";
 import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
-import { changeLines } from "../summary/outcome-text.ts";
 import { chartSummary, foldedFields } from "./chart-markdown.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";

@@ -5,8 +5,14 @@ import { describeOverride } from "../../config/overrides.ts";
 import { describeChange, type EffectKind, type PlannedChange } from "../../facts/effects.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf, typeOf } from "../../facts/urn.ts";
-import { labeled } from "../progress/labels.ts";
-import { type Comparison, newChartVersions, type StackView, type Versions, viewOf } from "../summary/comparison.ts";
+import {
+  type Comparison,
+  newChartVersions,
+  type StackView,
+  type Versions,
+  viewOf,
+} from "../../stacks/summary/comparison.ts";
+import { labeled } from "../../stacks/summary/labels.ts";
 import { reported, type StackOutcome } from "../summary/outcome.ts";
 
 export interface StackReview {

@@ -1,26 +1,24 @@
 import { orrery } from "../../config/command-name.ts";
-import { describeUpgrade } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { failureReasonOf } from "../../facts/reports.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { viewOf } from "../../stacks/summary/comparison.ts";
+import { labelOf } from "../../stacks/summary/labels.ts";
+import { setReports } from "../../stacks/summary/reports.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { labelOf } from "../progress/labels.ts";
-import { plannedEffects } from "../review/planned-effects.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import { managedByGitIn } from "../state-repair/git-managed.ts";
 import { interruptedUpdates } from "../state-repair/repair.ts";
-import { viewOf } from "../summary/comparison.ts";
-import { reported } from "../summary/outcome.ts";
 import { isUpToDate } from "./last-up.ts";
 import { addOverrides } from "./overrides.ts";
 import { unrefreshedUrns } from "./refresh.ts";
 import { planRestores } from "./restore-charts.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
-import { addVerdicts, hasRefusedPlan } from "./verdicts.ts";
+import { hasRefusedPlan, refusingCauses } from "./verdicts.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(run: StackRun): Promise<void> {
@@ -72,12 +70,7 @@ function addPlan({ outcome, plan, tracker }: StackRun, { opened }: EngineStack):
 
 /** Adds the reports of the program to the outcome of a preview, even of one that has failed. */
 export function addReports({ outcome, tracker }: StackRun): void {
-  const reports = tracker.reported;
-  outcome[reported] = reports;
-  if (reports.upgrade) outcome.upgrade = describeUpgrade(reports.upgrade);
-  addVerdicts(outcome, reports);
-  const effects = plannedEffects(outcome, reports);
-  if (effects.length > 0) outcome.effects = effects;
+  setReports(outcome, tracker.reported, refusingCauses(outcome));
 }
 
 /** Plans a stack. Plans it again if the program lost the connection to its engine, because nothing was changed. */

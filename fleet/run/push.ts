@@ -4,6 +4,7 @@ import { needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../facts/guard
 import { messageOf } from "../../facts/message.ts";
 import { enforce } from "../../facts/verdict.ts";
 import { gitInSite } from "../../machines/tools/git.ts";
+import { verdictsIn } from "../../stacks/summary/reports.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
@@ -21,7 +22,7 @@ import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./g
 import { awaitsGit, waitsOf } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
 import type { StackRun } from "./stack-run.ts";
-import { stopIfRefused, verdictsIn } from "./verdicts.ts";
+import { stopIfRefused } from "./verdicts.ts";
 
 type Deploy = (stack: EngineStack) => Promise<void>;
 

@@ -1,6 +1,6 @@
 import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { labelOf } from "../progress/labels.ts";
+import { labelOf } from "../../stacks/summary/labels.ts";
 import { type Bag, type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { asCreated } from "../state/private-fields.ts";
 import { withoutLostDisks } from "./vm-disks.ts";

@@ -3,8 +3,8 @@ import { hintedStack } from "../../config/hint-context.ts";
 import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts/reports.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { labeled } from "../../stacks/summary/labels.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
-import { labeled } from "../progress/labels.ts";
 import type { Tracker } from "../progress/tracker.ts";
 
 export interface Cause {

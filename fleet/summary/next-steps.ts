@@ -1,6 +1,6 @@
 import { isAbsolute, relative } from "node:path";
 import { cli, orrery } from "../../config/command-name.ts";
-import { isRefused } from "./findings-text.ts";
+import { isRefused } from "../../stacks/summary/findings-text.ts";
 import type { FleetOutcome } from "./outcome.ts";
 
 export function nextSteps(outcome: FleetOutcome): string[] {

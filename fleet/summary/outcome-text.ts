@@ -1,24 +1,19 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { chartLines, hasChartText, releaseKey } from "../../facts/chart-text.ts";
 import { describeCheckout } from "../../facts/checkout.ts";
-import { types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
-import { isVerbose } from "../../operations/clients/progress.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
+import { findingLines, isRefused } from "../../stacks/summary/findings-text.ts";
+import { labelOf } from "../../stacks/summary/labels.ts";
+import { countChanges, planLines, refusedHeadline } from "../../stacks/summary/plan-text.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
-import { labelOf, labelOfAll } from "../progress/labels.ts";
-import { newChartVersions } from "./comparison.ts";
 import { etcdText } from "./etcd-text.ts";
 import { renderFailure, untouched } from "./failure.ts";
-import { findingLines, isInRefusal, isRefused, warningLines } from "./findings-text.ts";
-import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import { nodeTable } from "./node-table.ts";
-import { countChanges, describeChanges, type FleetOutcome, reported, type StackOutcome } from "./outcome.ts";
+import { describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
 import { addonDetails, platformLines } from "./platform-text.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
@@ -49,25 +44,13 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
     lines.push(`  to push to ${stack.git.repository}:`, ...stack.git.outdated.map((file) => `    ${file}`));
   for (const text of stack.restores ?? [])
     lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
-  lines.push(...renderMoves(stack.moves, hasPlan(stack)));
-  lines.push(...warningLines(stack, outcome.stacks), ...upgradeSteps(stack));
-  lines.push(...chartVersionLines(stack));
-  if (hasPlan(stack)) lines.push(...changeLines({ ...stack, changes: withoutRefusals(stack) }));
-  const charts = chartLines(stack.charts ?? [], isVerbose(), outcome.verb === "preview" ? "--verbose" : undefined);
-  if (charts.length > 0) lines.push(indent(charts.join("\n")));
+  lines.push(...planLines(stack, hasPlan(stack), outcome.verb === "preview" ? "--verbose" : undefined, outcome.stacks));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.deployedFrom) lines.push(`  deployed with ${describeCheckout(stack.deployedFrom)}`);
   lines.push(...findingLines(stack));
   if (stack.failure) lines.push(renderFailure(stack.failure));
   return lines.join("\n");
-}
-
-/** Returns the new versions of the charts whose objects are unknown. */
-function chartVersionLines({ comparison, charts = [] }: StackOutcome): string[] {
-  const described = charts.filter(hasChartText).map(releaseKey);
-  const versions = comparison ? newChartVersions(comparison) : [];
-  return versions.flatMap(({ key, text }) => (described.includes(key) ? [] : `  chart ${text}`));
 }
 
 /** A preview that has only failed for its refusals has a plan too. */
@@ -79,9 +62,9 @@ function headline(outcome: FleetOutcome, stack: StackOutcome): string {
   const seconds = duration(stack.seconds);
   const { failure, result } = stack;
   if (isRefused(stack) && (!failure || hasPlan(stack))) {
-    return `${stack.stack}: the change is refused${hasPlan(stack) ? ` (${describeChanges(stack)})` : ""}`;
+    return refusedHeadline(stack, hasPlan(stack) ? describeChanges(stack) : undefined);
   }
-  if (isRefused(stack) && failure?.state === untouched) return `${stack.stack}: the change is refused; ${untouched}`;
+  if (isRefused(stack) && failure?.state === untouched) return `${refusedHeadline(stack)}; ${untouched}`;
   switch (result) {
     case "changed":
       return `${stack.stack}: ${describeChanges(stack)}, ${stack.unchangedResources} unchanged, in ${seconds}`;
@@ -107,56 +90,12 @@ function headline(outcome: FleetOutcome, stack: StackOutcome): string {
   }
 }
 
-function upgradeSteps(stack: StackOutcome): string[] {
-  const refused = stack[reported]?.upgrade?.blockers.filter((problem) => isInRefusal(problem, stack)) ?? [];
-  const lines = stack.upgrade?.split("\n") ?? [];
-  return lines.filter((line) => !refused.some((problem) => line.endsWith(problem))).map((line) => `  ${line}`);
-}
-
-/** Returns the changes without the reasons for their refusal, which follow them. */
-function withoutRefusals(stack: StackOutcome): StackOutcome["changes"] {
-  return stack.changes.map((change) => {
-    const { what, impact, detail = "" } = stack[reported]?.changes.get(change.urn) ?? {};
-    return impact === "refusal" && isInRefusal(detail, stack) ? { ...change, effect: `${what}, refused` } : change;
-  });
-}
-
 /** Formats the resources that only Git manages now as one line, because there can be many. */
 function renderLeftToGit({ verb }: FleetOutcome, urns: string[]): string {
   const names = urns.map(labelOf);
   const more = names.length > 3 ? [...names.slice(0, 3), `${names.length - 3} more`] : names;
   const what = verb === "preview" ? "will be managed by Git only, not deleted" : "now managed by Git only, not deleted";
   return `  ${what}: ${more.join(", ")}`;
-}
-
-const marks = { create: "+", update: "~", replace: "±", delete: "-" };
-
-const nodeTypes: readonly string[] = [types.configurationApply, types.vm];
-
-/**
- * Formats each change, with its known values below it. Equal updates of nodes appear once.
- * Sorted, because the engine's order varies.
- */
-export function changeLines(stack: StackOutcome): string[] {
-  const order = Object.keys(marks);
-  const sorted = stack.changes.toSorted(
-    (a, b) =>
-      order.indexOf(a.operation) - order.indexOf(b.operation) ||
-      typeOf(a.urn).localeCompare(typeOf(b.urn)) ||
-      nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
-  );
-  const described = sorted.map(({ urn, operation, properties, effect, values = [] }) => {
-    const summary = effect ?? properties.join(", ");
-    const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
-    return { urn, operation, what };
-  });
-  const groups = Map.groupBy(described, ({ urn, operation, what }, index) =>
-    operation === "update" && nodeTypes.includes(fullTypeOf(urn)) ? fullTypeOf(urn) + what : index,
-  );
-  return [...groups.values()].map((group) => {
-    const { operation, what } = group[0] as (typeof group)[number];
-    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOfAll(group.map(({ urn }) => urn))}${what}`;
-  });
 }
 
 function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder: string): string {

@@ -5,9 +5,10 @@ import { encodeReport } from "../../../facts/reports.ts";
 import { types } from "../../../facts/resource-types.ts";
 import { Tracker } from "../../../fleet/progress/tracker.ts";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
-import { viewOf } from "../../../fleet/summary/comparison.ts";
 import { emptyOutcome } from "../../../fleet/summary/outcome.ts";
-import { changeLines, renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { viewOf } from "../../../stacks/summary/comparison.ts";
+import { changeLines } from "../../../stacks/summary/plan-text.ts";
 
 const object = (action: string, kind: string, more = {}) => ({
   action,

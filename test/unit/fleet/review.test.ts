@@ -7,8 +7,8 @@ import { newerVersions } from "../../../fleet/drift/newer-versions.ts";
 import { githubWorkflows } from "../../../fleet/init/workflows.ts";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
 import { codeBlock, item, sentence } from "../../../fleet/review/markdown-text.ts";
-import { viewOf } from "../../../fleet/summary/comparison.ts";
 import { emptyOutcome, reported } from "../../../fleet/summary/outcome.ts";
+import { viewOf } from "../../../stacks/summary/comparison.ts";
 
 const nodes = ["lunacp01", "lunawk01"].map((name) => ({ name, role: "worker", host: "pve01" }));
 const view = viewOf({ nodes, release: { talos: "v1.13.9", kubernetes: "1.35.12" } });

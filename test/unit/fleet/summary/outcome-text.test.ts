@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
 import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
 import { clusterSummary, sharedSummary } from "../../../../fleet/summary/stack-summary.ts";
 import { parseMachines } from "../../../../operations/downstream/machines.ts";
+import { downstreamMovesOf, movesOf } from "../../../../stacks/summary/moves.ts";
 import { calledWith } from "../../../support/hints.ts";
 
 const outputs = {

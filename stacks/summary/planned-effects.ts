@@ -2,12 +2,11 @@
 import { type Effect, effectsOfChange, effectsOfUpgrade, effectsOfWarning } from "../../facts/effects.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
-import { labelOf } from "../progress/labels.ts";
-import type { Change, Reported } from "../progress/tracker.ts";
-import type { StackOutcome } from "../summary/outcome.ts";
+import { labelOf } from "./labels.ts";
+import type { Change, Plan, Reported } from "./plan.ts";
 
 /** The result is sorted, because the order of the engine's events varies. */
-export function plannedEffects({ changes, comparison }: StackOutcome, reported: Reported): Effect[] {
+export function plannedEffects({ changes, comparison }: Plan, reported: Reported): Effect[] {
   const { upgrade, warnings } = reported;
   const hasNewTalos = comparison?.before.release?.talos !== comparison?.after.release?.talos;
   const ofChanges = changes.flatMap(({ urn }) => {

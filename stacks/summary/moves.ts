@@ -1,17 +1,6 @@
 import { chartKinds } from "../../catalogue/addon.ts";
 import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
-import type { Change } from "../progress/tracker.ts";
-
-/** A changed delivery: resources of the old one are deleted, and the workloads keep running. */
-export interface Move {
-  addon?: string;
-  cluster?: string;
-  /** The platform of all downstream clusters. */
-  platform?: "downstream";
-  /** `direct`, `argocd`, `flux` or `sveltos`; for a cluster `cluster-api` or `tenant-cluster`. */
-  from: string;
-  to: string;
-}
+import type { Change, Move } from "./plan.ts";
 
 /**
  * Returns add-ons that move to another delivery. Otherwise, the deletion of a release would look like that of the

@@ -1,14 +1,14 @@
 /** Formats what the guards have decided about a stack, and its warnings. Each message appears once. */
 import { describeOverride } from "../../config/overrides.ts";
 import { errorOf } from "../../facts/verdict.ts";
-import type { StackOutcome } from "./outcome.ts";
+import type { Plan } from "./plan.ts";
 
-export function isRefused({ refusals = [] }: StackOutcome): boolean {
+export function isRefused({ refusals = [] }: Plan): boolean {
   return refusals.length > 0;
 }
 
 /** Returns the lines that follow the changes. The most serious ones are last, where a terminal still shows them. */
-export function findingLines(stack: StackOutcome): string[] {
+export function findingLines(stack: Plan): string[] {
   const overrides = (stack.overrides ?? []).map((override) => `    ${describeOverride(override)}`);
   return [
     ...(overrides.length > 0 ? ["  overrides in force:", ...overrides] : []),
@@ -17,7 +17,7 @@ export function findingLines(stack: StackOutcome): string[] {
 }
 
 /** Returns the warnings of a stack that no finding and no earlier stack shows. The first stack names the others. */
-export function warningLines(stack: StackOutcome, all: StackOutcome[]): string[] {
+export function warningLines(stack: Plan, all: Plan[]): string[] {
   return ownWarnings(stack).flatMap((text) => {
     const [first, ...others] = all.filter((each) => each.warnings.includes(text) && !isFinding(text, each));
     if (first !== stack) return [];
@@ -27,20 +27,20 @@ export function warningLines(stack: StackOutcome, all: StackOutcome[]): string[]
 }
 
 /** Returns whether a refusal has this reason, so that other lines can omit it. */
-export function isInRefusal(reason: string, { refusals = [] }: StackOutcome): boolean {
+export function isInRefusal(reason: string, { refusals = [] }: Plan): boolean {
   return refusals.some((text) => text.includes(reason));
 }
 
-function ownWarnings(stack: StackOutcome): string[] {
+function ownWarnings(stack: Plan): string[] {
   return [...new Set(stack.warnings)].filter((text) => !isFinding(text, stack));
 }
 
 /** A warning can begin with its resource. */
-function isFinding(warning: string, stack: StackOutcome): boolean {
+function isFinding(warning: string, stack: Plan): boolean {
   return [...labelsOf(stack).keys()].some((text) => warning.endsWith(text));
 }
 
-function labelsOf({ verdicts = [], effects = [], refusals = [] }: StackOutcome): Map<string, string> {
+function labelsOf({ verdicts = [], effects = [], refusals = [] }: Plan): Map<string, string> {
   const groups: [string, { text: string }[]][] = [
     ["overridden", verdicts.filter(({ kind }) => kind === "overridden")],
     ["could not be checked", verdicts.filter(({ kind }) => kind === "unknown")],
@@ -51,7 +51,7 @@ function labelsOf({ verdicts = [], effects = [], refusals = [] }: StackOutcome):
   return new Map(groups.flatMap(([label, found]) => found.map(({ text }): [string, string] => [text, label])));
 }
 
-function isInFailure(text: string, { failure, verdicts = [] }: StackOutcome): boolean {
+function isInFailure(text: string, { failure, verdicts = [] }: Plan): boolean {
   const verdict = verdicts.find((each) => each.text === text);
   const error = verdict?.kind === "refused" ? errorOf(verdict) : text;
   return (failure?.causes ?? []).some(

@@ -1,0 +1,94 @@
+/** Formats the changes of a stack, for `orrery` and for plain Pulumi. */
+import { chartLines, hasChartText, releaseKey } from "../../facts/chart-text.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
+import { isVerbose } from "../../operations/clients/progress.ts";
+import { newChartVersions } from "./comparison.ts";
+import { isInRefusal, warningLines } from "./findings-text.ts";
+import { labelOfAll } from "./labels.ts";
+import { renderMoves } from "./moves.ts";
+import { type Change, type Plan, reported } from "./plan.ts";
+
+export function refusedHeadline({ stack }: Plan, counts?: string): string {
+  return `${stack}: the change is refused${counts ? ` (${counts})` : ""}`;
+}
+
+/**
+ * Returns the lines between the headline and the findings.
+ * @param isPlanned whether the changes are a complete plan, which is then listed
+ * @param verboseOption how the user can request the fields of charts
+ * @param all stacks of the run, whose common warnings appear once
+ */
+export function planLines(stack: Plan, isPlanned: boolean, verboseOption?: string, all: Plan[] = [stack]): string[] {
+  return [
+    ...renderMoves(stack.moves, isPlanned),
+    ...warningLines(stack, all),
+    ...upgradeSteps(stack),
+    ...chartVersionLines(stack),
+    ...(isPlanned ? changeLines({ ...stack, changes: withoutRefusals(stack) }) : []),
+    ...chartLines(stack.charts ?? [], isVerbose(), verboseOption).map((line) => line.replaceAll(/^/gm, "  ")),
+  ];
+}
+
+/** Returns the new versions of the charts whose objects are unknown. */
+function chartVersionLines({ comparison, charts = [] }: Plan): string[] {
+  const described = charts.filter(hasChartText).map(releaseKey);
+  const versions = comparison ? newChartVersions(comparison) : [];
+  return versions.flatMap(({ key, text }) => (described.includes(key) ? [] : `  chart ${text}`));
+}
+
+function upgradeSteps(stack: Plan): string[] {
+  const refused = stack[reported]?.upgrade?.blockers.filter((problem) => isInRefusal(problem, stack)) ?? [];
+  const lines = stack.upgrade?.split("\n") ?? [];
+  return lines.filter((line) => !refused.some((problem) => line.endsWith(problem))).map((line) => `  ${line}`);
+}
+
+/** Returns the changes without the reasons for their refusal, which follow them. */
+function withoutRefusals(stack: Plan): Plan["changes"] {
+  return stack.changes.map((change) => {
+    const { what, impact, detail = "" } = stack[reported]?.changes.get(change.urn) ?? {};
+    return impact === "refusal" && isInRefusal(detail, stack) ? { ...change, effect: `${what}, refused` } : change;
+  });
+}
+
+const marks = { create: "+", update: "~", replace: "±", delete: "-" };
+
+const nodeTypes: readonly string[] = [types.configurationApply, types.vm];
+
+/**
+ * Formats each change, with its known values below it. Equal updates of nodes appear once.
+ * Sorted, because the engine's order varies.
+ */
+export function changeLines(stack: Plan): string[] {
+  const order = Object.keys(marks);
+  const sorted = stack.changes.toSorted(
+    (a, b) =>
+      order.indexOf(a.operation) - order.indexOf(b.operation) ||
+      typeOf(a.urn).localeCompare(typeOf(b.urn)) ||
+      nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
+  );
+  const described = sorted.map(({ urn, operation, properties, effect, values = [] }) => {
+    const summary = effect ?? properties.join(", ");
+    const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
+    return { urn, operation, what };
+  });
+  const groups = Map.groupBy(described, ({ urn, operation, what }, index) =>
+    operation === "update" && nodeTypes.includes(fullTypeOf(urn)) ? fullTypeOf(urn) + what : index,
+  );
+  return [...groups.values()].map((group) => {
+    const { operation, what } = group[0] as (typeof group)[number];
+    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOfAll(group.map(({ urn }) => urn))}${what}`;
+  });
+}
+
+/** Summarizes changes: `3 created, 1 updated`. */
+export function countChanges(changes: Change[], future = false): string {
+  const words = future
+    ? { create: "to create", update: "to update", replace: "to replace", delete: "to delete" }
+    : { create: "created", update: "updated", replace: "replaced", delete: "deleted" };
+  const parts = Object.entries(words).map(([operation, word]) => {
+    const count = changes.filter((change) => change.operation === operation).length;
+    return count > 0 ? `${count} ${word}` : "";
+  });
+  return parts.filter((part) => part !== "").join(", ") || "no changes";
+}

@@ -1,0 +1,77 @@
+import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
+import { describeChange, describeUpgrade, verdictOfChange, verdictsOfUpgrade } from "../../facts/effects.ts";
+import type { Report } from "../../facts/reports.ts";
+import { nameOf } from "../../facts/urn.ts";
+import { errorOf, type ReportedVerdict, refused, stopsRun } from "../../facts/verdict.ts";
+import { labeled } from "./labels.ts";
+import { type Change, type Plan, type Reported, reported } from "./plan.ts";
+import { plannedEffects } from "./planned-effects.ts";
+
+/** Collects the reports of the program in one operation. */
+export class Reports {
+  readonly reported: Reported = { changes: new Map(), warnings: new Map() };
+  readonly charts: ReleaseChanges[] = [];
+  readonly uncheckedReleases: UncheckedRelease[] = [];
+  /** True if an update would change only what the state records. */
+  hasOutdatedRecords = false;
+  private readonly values = new Map<string, string[]>();
+
+  receive(report: Report, urn = ""): void {
+    if (report.kind === "change") this.reported.changes.set(urn, report.change);
+    else if (report.kind === "chart") this.charts.push(report.release);
+    else if (report.kind === "unchecked-release") this.uncheckedReleases.push(report.release);
+    else if (report.kind === "values") this.values.set(urn, report.lines);
+    else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
+    else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
+    else {
+      const text = labeled(urn, withoutColors(report.warning.text));
+      this.reported.warnings.set(text, { ...report.warning, text });
+    }
+  }
+
+  /** Returns a change with its reported effect and values. */
+  explained(change: Change): Change {
+    const planned = this.reported.changes.get(change.urn);
+    const values = this.values.get(change.urn);
+    return { ...change, ...(planned && { effect: describeChange(planned) }), ...(values && { values }) };
+  }
+}
+
+/** An error that counts as a refusal. */
+interface Rejection {
+  urn?: string;
+  message: string;
+}
+
+/** Adds the reports to a plan that already has its changes. */
+export function setReports(outcome: Plan, reports: Reported, rejections: Rejection[]): void {
+  outcome[reported] = reports;
+  if (reports.upgrade) outcome.upgrade = describeUpgrade(reports.upgrade);
+  setVerdicts(outcome, reports, rejections);
+  const effects = plannedEffects(outcome, reports);
+  if (effects.length > 0) outcome.effects = effects;
+}
+
+export function setVerdicts(outcome: Plan, reports: Reported, rejections: Rejection[]): void {
+  const found = verdictsIn(reports);
+  const errors = found.filter(stopsRun).map(errorOf);
+  const causes = rejections.filter(({ message }) => !errors.some((error) => message.includes(error)));
+  const verdicts = [...causes.map(({ urn, message }) => refused(labeled(urn, message))), ...found];
+  const refusals = verdicts.flatMap(({ kind, text }) => (kind === "refused" ? text : []));
+  if (verdicts.length > 0) outcome.verdicts = verdicts;
+  if (refusals.length > 0) outcome.refusals = refusals;
+}
+
+/** The result is sorted, because the order of the engine's events varies. */
+export function verdictsIn({ changes, upgrade, warnings }: Reported): ReportedVerdict[] {
+  return [
+    ...[...changes].flatMap(([urn, change]) => verdictOfChange(nameOf(urn), change) ?? []),
+    ...(upgrade ? verdictsOfUpgrade(upgrade) : []),
+    ...[...warnings.values()].flatMap(({ verdict, text }) => (verdict ? { ...verdict, text } : [])),
+  ].sort((a, b) => a.text.localeCompare(b.text, "en", { numeric: true }));
+}
+
+/** Removes color tags such as `<{%fg 1%}>`. */
+export function withoutColors(message: string): string {
+  return message.replace(/<\{%.*?%\}>/g, "").trim();
+}
