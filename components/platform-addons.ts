@@ -22,6 +22,7 @@ import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { sendReport, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
+import { setFinalCheck } from "./platform-addons/final-check.ts";
 import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 import { type AddonSummary, addonSummaries, type ComposedArgs, type ComposedOptions } from "./stack-plan.ts";
@@ -109,6 +110,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     for (const addon of args.addons) withShortTraces(() => this.apply(addon));
     this.backups?.finish();
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
+    setFinalCheck(this, { resources: [...this.applied.values()].flat(), failures: this.hooks.failures });
 
     this.registerOutputs({ ...(args.startedCharts && { startedCharts: args.startedCharts }), ...args.chartRecords });
     created?.(this);

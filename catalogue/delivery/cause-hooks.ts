@@ -4,15 +4,18 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
+import { type ChangedAddon, lastingFailures } from "../../operations/addons/changed-addons.ts";
 import { WaitCauses } from "../../operations/addons/wait-causes.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { describeCause } from "../../operations/picture/platform/causes.ts";
 import { builtInKinds } from "../../operations/picture/platform/lists.ts";
 import { observePlatformWith } from "../../operations/picture/platform/read.ts";
+import { labelOf } from "../../operations/picture/platform/readiness.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { expectedAddon } from "./expected-addons.ts";
-import { objectResourceName } from "./object-names.ts";
+import { objectResourceName, secretResourceName } from "./object-names.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 export interface CauseHooksArgs {
@@ -26,11 +29,17 @@ export interface CauseHooksArgs {
 export interface CauseHooks {
   /** Adds the hooks to those of a chart. */
   chart: (hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
-  /** The same for an object, if the provider waits for it. */
+  /** The same for an object. */
   object: (resource: string, hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
   /** Adds the causes to the error of a hook that waits itself. The engine calls no error hook for it. */
   explain: (urn: string, error: unknown) => Promise<never>;
+  /** Records that a resource has changed, if it does not have the hooks above. */
+  noteChange: (step: pulumi.ResourceHookArgs) => void;
+  /** Waits for the `direct` add-ons that this run has changed, and describes those that have failed. */
+  failures: (show: (text: string) => void) => Promise<string[]>;
 }
+
+type Change = "created" | "updated";
 
 /** Time for the engine to receive a message. The SDK can hold it back behind one about an unfinished resource. */
 const deliveryMs = 5000;
@@ -48,37 +57,74 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
   const begin = resourceHook(`${name}-watch-causes`, ({ urn, name: resource, newInputs }) =>
     waits.begin(urn, withNeeded(owners.get(resource) ?? releaseIn(newInputs).name, addons)),
   );
-  const end = resourceHook(`${name}-no-causes`, ({ urn }) => waits.end(urn));
+  const changes = new Map<string, Change>();
+  const noteChange: CauseHooks["noteChange"] = ({ name: resource, oldInputs }) => {
+    changes.set(resource, oldInputs === undefined ? "created" : "updated");
+  };
+  const end = resourceHook(`${name}-no-causes`, (step) => {
+    waits.end(step.urn);
+    noteChange(step);
+  });
+  const failures: CauseHooks["failures"] = async (show) => {
+    const changed = changedAddons(name, addons, changes);
+    const names = new Set(changed.flatMap((each) => withNeeded(each.name, addons)));
+    return (await lastingFailures(changed, () => readAddons(names, args), show)).map(describeCause);
+  };
   const logError = AsyncResource.bind((text: string, urn: string) =>
     pulumi.log.error(text, { urn: pulumi.output(urn) } as pulumi.Resource),
   );
   const report = endsWithEngine(
-    aboutThisStack(async (urn: string) => {
-      const messages = (await waits.fail(urn)).map((text) => logError(text, urn));
+    aboutThisStack(async (urn: string, error: string) => {
+      const messages = (await waits.fail(urn, error)).map((text) => logError(text, urn));
       await Promise.race([Promise.all(messages), sleep(deliveryMs, undefined, { ref: false })]);
     }),
   );
-  const failed = new pulumi.ErrorHook(`${name}-name-causes`, async ({ urn }) => {
+  const failed = new pulumi.ErrorHook(`${name}-name-causes`, async ({ urn, errors }) => {
     // After an interruption, the engine must still get the provider's own error.
-    await report(urn).catch(() => undefined);
+    await report(urn, errors.join("\n")).catch(() => undefined);
     return false;
   });
-  const chart: CauseHooks["chart"] = (hooks) => ({
+  const withEnd: CauseHooks["chart"] = (hooks) => ({
     ...hooks,
-    beforeCreate: [...(hooks.beforeCreate ?? []), begin],
-    beforeUpdate: [...(hooks.beforeUpdate ?? []), begin],
     afterCreate: [...(hooks.afterCreate ?? []), end],
     afterUpdate: [...(hooks.afterUpdate ?? []), end],
+  });
+  const chart: CauseHooks["chart"] = (hooks) => ({
+    ...withEnd(hooks),
+    beforeCreate: [...(hooks.beforeCreate ?? []), begin],
+    beforeUpdate: [...(hooks.beforeUpdate ?? []), begin],
     onError: [...(hooks.onError ?? []), failed],
   });
   return {
     chart,
-    object: (resource, hooks) => (owners.has(resource) ? chart(hooks) : hooks),
+    object: (resource, hooks) => (owners.has(resource) ? chart(hooks) : withEnd(hooks)),
+    noteChange,
+    failures: endsWithEngine(aboutThisStack(failures)),
     async explain(urn, error) {
-      const causes = await waits.fail(urn);
+      const causes = await waits.fail(urn, messageOf(error));
       throw causes.length > 0 ? new Error([messageOf(error), ...causes].join("\n"), { cause: error }) : error;
     },
   };
+}
+
+/** @param changes by the name of the resource */
+function changedAddons(
+  cluster: string,
+  addons: readonly AddonPlan[],
+  changes: ReadonlyMap<string, Change>,
+): ChangedAddon[] {
+  return addons.flatMap((addon) => {
+    const { name, delivery, awaited, timeoutSeconds, secrets } = addon;
+    const objects = [...addon.objectsBefore, ...addon.objects];
+    const own = [
+      `${cluster}-${name}`,
+      ...objects.map((object) => objectResourceName(cluster, addon, object)),
+      ...secrets.map((secret) => secretResourceName(cluster, secret)),
+    ].flatMap((resource) => changes.get(resource) ?? []);
+    if (own.length === 0 || delivery !== "direct" || !awaited) return [];
+    const unawaited = objects.filter(({ metadata }) => metadata.annotations?.["pulumi.com/skipAwait"] === "true");
+    return { name, timeoutSeconds, isNew: own.includes("created"), unawaited: unawaited.map(labelOf) };
+  });
 }
 
 function isAwaited({ kind, metadata }: KubernetesObject): boolean {

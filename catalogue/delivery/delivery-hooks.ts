@@ -45,7 +45,7 @@ import type { StoredObjects } from "../ownership/footprints.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
 import { entryOf } from "../versions/upgrade-rules.ts";
 import { automated, cascade, engineNamespace } from "./argocd.ts";
-import { type CauseHooksArgs, causeHooks } from "./cause-hooks.ts";
+import { type CauseHooks, type CauseHooksArgs, causeHooks } from "./cause-hooks.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { credentialsHook } from "./credentials-hook.ts";
 import { keepHook } from "./deletion-hook.ts";
@@ -71,6 +71,7 @@ export type DeliveryHooks = Record<
   pulumi.ResourceHookBinding
 > & {
   objects: (resource: string) => pulumi.ResourceHookBinding;
+  failures: CauseHooks["failures"];
 };
 
 export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
@@ -275,7 +276,13 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const network = networkResources(name, args.allowNetworkPluginChange ? [] : addons);
   const keepNetwork = keepNetworkHook(`${name}-keep-network`, network, deployed);
 
+  const changedSecrets = hook("changed-secrets", (step, config) => {
+    causes.noteChange(step);
+    return restartUsers(step, config);
+  });
+
   return {
+    failures: causes.failures,
     direct: causes.chart({
       beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
       afterCreate: [awaitStart],
@@ -312,7 +319,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     secrets: {
       beforeCreate: [live.inside, fixedSecrets],
       beforeUpdate: [fixedSecrets],
-      afterUpdate: [hook("changed-secrets", restartUsers)],
+      afterUpdate: [changedSecrets],
       beforeDelete: [keep],
     },
     sveltos: causes.chart({

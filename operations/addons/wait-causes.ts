@@ -9,10 +9,15 @@ import type { Cause, PlatformHealth } from "../picture/platform/types.ts";
 /** Time before the first reading, and between two. Most charts are ready earlier, and cause no request. */
 const intervalMs = 20_000;
 
+/** Source: github.com/helm/helm, v3.20.2: pkg/action/install.go and upgrade.go. */
+const hookFailure = /failed (pre|post)-install|(pre|post)-upgrade hooks failed|BackoffLimitExceeded/;
+
 interface Wait {
   /** The add-on of the resource, and then those that it needs. */
   addons: readonly string[];
   shown?: string;
+  /** Failures of Jobs at the last reading that had any. Helm can delete the Job of a hook as soon as it has failed. */
+  ofJobs?: Cause[];
 }
 
 type Read = (addons: ReadonlySet<string>) => Promise<PlatformHealth>;
@@ -39,12 +44,18 @@ export class WaitCauses {
     this.waits.delete(urn);
   }
 
-  /** Ends a wait that has failed, and describes its causes. */
-  async fail(urn: string): Promise<string[]> {
+  /** Ends a wait that has failed, and describes its causes. @param error of the wait */
+  async fail(urn: string, error = ""): Promise<string[]> {
     const wait = this.waits.get(urn);
     this.end(urn);
     const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait, ...this.waits.values()]));
-    return health ? causesFor(wait, health).map(describeCause) : [];
+    if (!health) return [];
+    const causes = causesFor(wait, health);
+    // A Job that has succeeded at a later attempt is gone too, so the error must be about a hook.
+    const earlier = hookFailure.test(error) ? (wait.ofJobs ?? []) : [];
+    const kept = earlier.filter(({ object }) => !causes.some((each) => each.object === object && explainsJob(each)));
+    const others = causes.filter(({ object }) => !kept.some((each) => each.object === object));
+    return [...kept, ...others].map(describeCause);
   }
 
   private async watch(): Promise<void> {
@@ -64,7 +75,9 @@ export class WaitCauses {
    * repeats every message at the end of the run.
    */
   private report(urn: string, wait: Wait, health: PlatformHealth): void {
-    const [cause] = causesFor(wait, health);
+    const causes = causesFor(wait, health);
+    if (causes.some(explainsJob)) wait.ofJobs = causes.filter(explainsJob);
+    const [cause] = causes;
     if (!cause && !wait.shown) return;
     const text = cause ? progressText(cause) : `waiting for add-on ${wait.addons[0]}`;
     if (text !== wait.shown) this.show(text, urn);
@@ -100,7 +113,12 @@ function causesFor({ addons: needed }: Wait, { causes, addons }: PlatformHealth)
   return [failures(own), own, failures(below)].find(({ length }) => length > 0) ?? [];
 }
 
-function progressText(cause: Cause): string {
+/** Returns whether a cause says why a Job fails. Once its pods are deleted, the Job only reports that it has ended. */
+function explainsJob({ object, state, reason }: Cause): boolean {
+  return object.startsWith("Job ") && state === "failed" && !/^(BackoffLimit|Deadline)Exceeded/.test(reason);
+}
+
+export function progressText(cause: Cause): string {
   const log = cause.log ? `; last line: ${cause.log.at(-1)}` : "";
   return `${causeLine(cause)}${log}${cause.state === "failed" ? `; ${cause.next}` : ""}`;
 }

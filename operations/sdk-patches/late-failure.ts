@@ -7,7 +7,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { errorWasReported, isProgramProcess } from "./program-process.ts";
 
-/** Must not be called in an update, which would make all its changes first. */
+/** An update makes all its changes first, so this cannot refuse one. */
 export function failAfterPlan(error: string): void {
   void pulumi.log.error(error);
   // When the program has its own process, a logged error does not fail it, so it needs an exit code. Set that only at

@@ -4,6 +4,7 @@ import { healthProblems } from "../../../fleet/run/wait-for-health.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import type { ClusterState } from "../../../lab/kubernetes/state.ts";
 import { runCommand } from "../support/command-line.ts";
+import { runPulumi } from "../support/plain-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("add-ons that do not work", () => {
@@ -28,6 +29,19 @@ describe("add-ons that do not work", () => {
       summary.platform?.addons.map(({ name, state }) => [name, state]),
       summary.addons.map(({ name }) => [name, "ready"]),
     );
+  });
+
+  it("fail the `up` that has changed them although Helm succeeds, but no later one", async () => {
+    // On a single node, Helm waits for no pod of Cilium.
+    const cilium = { values: { hubble: { tls: { server: { existingSecret: "gone" } } } }, timeoutSeconds: 60 };
+    site.edit("luna", (config) => Object.assign(config, { addons: { ...addons, cilium }, purpose: "changed" }));
+    const { failure = "" } = await runPulumi(site.folder, "luna", "up");
+    assert.match(failure, /^add-on cilium: .*secret "gone" not found\nnext: create the Secret gone [^\n]*$/);
+    await site.withEngine("luna", async (stack) => assert.equal((await stack.outputs()).purpose, "changed"));
+    assert.equal((await runPulumi(site.folder, "luna", "up")).failure, undefined);
+    site.edit("luna", (config) => Object.assign(config, { addons }));
+    await site.succeed("up luna --only", undefined, { previewFirst: false });
+    await site.pass(120);
   });
 
   it("are named with their cause when the wait for a chart fails, after the timeout of the stack file", async () => {

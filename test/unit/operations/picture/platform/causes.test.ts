@@ -3,6 +3,8 @@ import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { engineReports, expectedAddon } from "../../../../../catalogue/delivery/expected-addons.ts";
 import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
+import { pauses } from "../../../../../machines/wait.ts";
+import { lastingFailures } from "../../../../../operations/addons/changed-addons.ts";
 import { WaitCauses } from "../../../../../operations/addons/wait-causes.ts";
 import { causeLine } from "../../../../../operations/picture/platform/causes.ts";
 import { foreignText } from "../../../../../operations/picture/platform/foreign-text.ts";
@@ -316,8 +318,78 @@ describe("foreign text", () => {
   });
 });
 
+describe("an add-on that a run has changed", () => {
+  beforeEach(() => {
+    mock.timers.enable({ apis: ["Date"] });
+    mock.method(pauses, "sleep", async () => mock.timers.tick(5000));
+  });
+  afterEach(() => mock.reset());
+
+  const broken = [workload("a"), pod("a", crashing)];
+  const failures = async (at: (seconds: number) => Open[], rest: Open = {}): Promise<string[]> => {
+    const changed = { name: "a", isNew: false, timeoutSeconds: 600, unawaited: [], ...rest };
+    const startMs = Date.now();
+    const read = () => {
+      const objects = at((Date.now() - startMs) / 1000);
+      return observe([addon("a", { optional: objects }), addon("b")], objects, { isInstalling: true, ...rest });
+    };
+    return (await lastingFailures([changed], read, () => {})).map((each) => each.object);
+  };
+
+  it("fails if its fault only shows after Helm has finished", async () => {
+    assert.deepEqual(await failures((seconds) => (seconds < 30 ? [workload("a")] : broken)), ["Deployment n/a"]);
+  });
+
+  it("has its whole timeout to recover if it is new", async () => {
+    const at = (seconds: number): Open[] => (seconds < 300 ? broken : [workload("a", running)]);
+    assert.deepEqual([await failures(at), await failures(at, { isNew: true })], [["Deployment n/a"], []]);
+  });
+
+  it("does not fail for another add-on, a slow start, a failed request, `skipAwait` or an old Job", async () => {
+    const job = object("batch/v1", "Job", "backup", { status: { conditions: [{ type: "Failed", status: "True" }] } });
+    for (const objects of [[workload("a")], [job]]) assert.deepEqual(await failures(() => objects), []);
+    for (const rest of [{ name: "b" }, { fails: /deployments/ }, { unawaited: ["Deployment n/a"] }]) {
+      assert.deepEqual(await failures(() => broken, rest), []);
+    }
+  });
+
+  it("fails for a custom resource, unless that can still wait for the user", async () => {
+    const status = { conditions: [{ type: "Ready", status: "False" }] };
+    const at = (): Open[] => [object("external-secrets.io/v1", "SecretStore", "s", { status })];
+    assert.deepEqual([await failures(at), await failures(at, { isNew: true })], [["SecretStore n/s"], []]);
+  });
+});
+
 describe("waits for add-ons", () => {
   afterEach(() => mock.timers.reset());
+
+  it("keep the log of a hook whose Job or pod is gone, unless the hook has succeeded", async () => {
+    const job = { ...workload("hook"), apiVersion: "batch/v1", kind: "Job" };
+    const ended = {
+      ...job,
+      status: { conditions: [{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }] },
+    };
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const causesAfter = async (left: Open[], error: string): Promise<string> => {
+      let objects = [job, pod("hook", crashing)];
+      const waits = new WaitCauses(
+        () => observe([addon("a", { optional: [job] })], objects, { isInstalling: true }),
+        () => {},
+      );
+      waits.begin("urn", ["a"]);
+      await setImmediate(mock.timers.tick(20_000));
+      objects = left;
+      await setImmediate(mock.timers.tick(20_000));
+      return (await waits.fail("urn", error)).join();
+    };
+    for (const left of [[], [ended]]) {
+      assert.match(
+        await causesAfter(left, "post-upgrade hooks failed"),
+        /^add-on a: Job n.hook: .*\n\| cannot use .*\nnext: .*$/,
+      );
+    }
+    assert.equal(await causesAfter([], "context deadline exceeded"), "");
+  });
 
   it("share one reading, show each cause once, and read nothing after their end", async () => {
     const health = await observe([addon("a"), addon("b")], [workload("a"), pod("a", crashing), workload("b", running)]);

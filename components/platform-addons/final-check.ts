@@ -1,0 +1,32 @@
+/**
+ * Fails an update in which a changed add-on has failed. A hook cannot do that: its error would stop the later steps,
+ * which the add-on may need in order to start.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import type { CauseHooks } from "../../catalogue/delivery/cause-hooks.ts";
+import { whenRegistered } from "../../operations/hooks/hooks.ts";
+import { statusLog } from "../../operations/hooks/status-log.ts";
+import { failAfterPlan } from "../../operations/sdk-patches/late-failure.ts";
+
+interface FinalCheck extends Pick<CauseHooks, "failures"> {
+  resources: pulumi.Resource[];
+}
+
+const checks = new WeakMap<pulumi.Resource, FinalCheck>();
+
+export function setFinalCheck(platform: pulumi.Resource, check: FinalCheck): void {
+  checks.set(platform, check);
+}
+
+/** Must be called after the nodes have changed. The update still finishes all its steps, and stores its outputs. */
+export async function checkChangedAddons(platform: pulumi.Resource): Promise<void> {
+  const check = checks.get(platform);
+  if (!check || pulumi.runtime.isDryRun()) return;
+  try {
+    await whenRegistered(check.resources);
+  } catch {
+    // The engine has already reported the failed resource.
+    return;
+  }
+  for (const text of await check.failures(statusLog(platform))) failAfterPlan(text);
+}
