@@ -2,7 +2,7 @@ import { z } from "zod";
 import { compareVersions } from "../config/compatibility.ts";
 import { type ClusterFacts, deployments, secretPlaceholder, type Values } from "./addon.ts";
 import { gatewayApiNeed } from "./routes.ts";
-import { namedVersion } from "./versions/chart-version.ts";
+import { chartVersionOf } from "./versions/chart-version.ts";
 
 /**
  * Common parts of the external-dns add-ons. Each provider is a separate add-on and release, so several can run at the
@@ -18,7 +18,7 @@ const chart = { repository: "https://kubernetes-sigs.github.io/external-dns", na
 
 /** Returns whether an add-on gets at least this version of the chart. Chart 1.22 has external-dns 0.22. */
 export function hasExternalDnsChart(name: string, facts: ClusterFacts, version: string): boolean {
-  return compareVersions(namedVersion(name, facts)?.version ?? chart.version, version) >= 0;
+  return compareVersions(chartVersionOf(name, chart, facts), version) >= 0;
 }
 
 /** Common settings; add-ons extend them with their own. */

@@ -5,6 +5,8 @@ interface Definition {
   type: string;
   innerType?: z.core.$ZodType;
   shape?: Record<string, z.core.$ZodType>;
+  keyType?: z.core.$ZodType;
+  entries?: Record<string, string>;
   valueType?: z.core.$ZodType;
   element?: z.core.$ZodType;
   options?: z.core.$ZodType[];
@@ -32,7 +34,9 @@ export function schemasAt(schema: z.core.$ZodType, value: unknown, path: readonl
 
 /** Returns the keys of the objects that these schemas describe. */
 export function knownKeys(schemas: readonly z.core.$ZodType[]): string[] {
-  return [...new Set(schemas.flatMap((schema) => Object.keys(definition(schema).shape ?? {})))];
+  const keysOf = ({ shape, keyType }: Definition): string[] =>
+    Object.keys(shape ?? (keyType && definition(keyType).entries) ?? {});
+  return [...new Set(schemas.map(definition).flatMap(keysOf))];
 }
 
 /**

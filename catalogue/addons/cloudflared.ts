@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { certificateName } from "../../config/values.ts";
+import { imageParts } from "../../facts/defaults/images.ts";
 import { defineAddon, type Problem, secretPlaceholder } from "../addon.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf } from "../placement.ts";
 import { forbiddenPathProblems } from "../url-paths.ts";
@@ -74,7 +75,7 @@ export default defineAddon({
     // The Secret contains the other credentials.
     cloudflare: { tunnelName: tunnelName ?? facts.name, secretName: name, ingress: ingress.map(withServerName) },
     // The chart's default image is from 2024, and Cloudflare supports versions for one year.
-    image: { repository: "docker.io/cloudflare/cloudflared", tag: "2026.8.2" },
+    image: imageParts("cloudflared", facts),
     replicaCount: replicasOf(facts, replicas),
     podSecurityContext: { seccompProfile: { type: "RuntimeDefault" } },
     resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "256Mi" } },

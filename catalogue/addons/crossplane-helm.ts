@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { imageOf } from "../../facts/defaults/images.ts";
 import { defineAddon, type KubernetesObject } from "../addon.ts";
 
 /** Name of the provider and of its service account. It differs from the names that users give their own. */
@@ -17,20 +18,20 @@ export default defineAddon({
   namespaceReason: "its objects have no namespace",
   settings,
   needs: () => [{ capability: "crd:apiextensions.crossplane.io" }],
-  objects: (_, { provider }) => (provider ? providerObjects : []),
+  objects: (facts, { provider }) => (provider ? providerObjects(imageOf("provider-helm", facts)) : []),
   workloads: () => [],
 });
 
 const metadata = { name: helmProvider };
 const runtime = { apiVersion: "pkg.crossplane.io/v1beta1", kind: "DeploymentRuntimeConfig" };
-const providerObjects: KubernetesObject[] = [
+const providerObjects = (image: string): KubernetesObject[] => [
   { ...runtime, metadata, spec: { serviceAccountTemplate: { metadata } } },
   {
     apiVersion: "pkg.crossplane.io/v1",
     kind: "Provider",
     metadata: { ...metadata, annotations: { "pulumi.com/waitFor": "condition=Healthy" } },
     spec: {
-      package: "xpkg.crossplane.io/crossplane-contrib/provider-helm:v1.4.0",
+      package: image,
       runtimeConfigRef: { ...runtime, ...metadata },
     },
   },

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import type { DefaultsFacts } from "../../facts/defaults/defaults.ts";
+import { imageOf } from "../../facts/defaults/images.ts";
 import { defineAddon, deployments, type KubernetesObject } from "../addon.ts";
 import { spreadOverNodes } from "../placement.ts";
 
@@ -9,10 +11,10 @@ const settings = z.strictObject({
   functions: z.record(z.string(), z.string().regex(/:v\d+\.\d+\.\d+$/, "a package with its version")).default({}),
 });
 
-const functions = {
-  "function-auto-ready": "xpkg.crossplane.io/crossplane-contrib/function-auto-ready:v0.7.0",
-  "function-go-templating": "xpkg.crossplane.io/crossplane-contrib/function-go-templating:v0.12.2",
-};
+const functions = (facts: DefaultsFacts): Record<string, string> => ({
+  "function-auto-ready": imageOf("function-auto-ready", facts),
+  "function-go-templating": imageOf("function-go-templating", facts),
+});
 
 export default defineAddon({
   description: "custom APIs for platform resources, with the functions that compositions use",
@@ -37,14 +39,14 @@ export default defineAddon({
     resourcesRBACManager: { requests: { cpu: "20m", memory: "128Mi" }, limits: { memory: "512Mi" } },
     metrics: { enabled: true },
   }),
-  objects: (_, chosen) => [
-    ...Object.entries({ ...functions, ...chosen.functions }).map(([name, image]) => ({
+  objects: (facts, chosen) => [
+    ...Object.entries({ ...functions(facts), ...chosen.functions }).map(([name, image]) => ({
       apiVersion: "pkg.crossplane.io/v1",
       kind: "Function",
       metadata: { name },
       spec: { package: image },
     })),
-    ...providerObjects,
+    ...providerObjects(imageOf(name, facts)),
   ],
   provides: () => ["crd:apiextensions.crossplane.io"],
   definitions: {
@@ -66,7 +68,7 @@ const runtime = { apiVersion: "pkg.crossplane.io/v1beta1", kind: "DeploymentRunt
  * Applies Kubernetes objects for compositions. Its service account has a fixed name, and only the permissions that other
  * objects grant it.
  */
-const providerObjects: KubernetesObject[] = [
+const providerObjects = (image: string): KubernetesObject[] => [
   { ...runtime, metadata: { name }, spec: { serviceAccountTemplate: { metadata: { name } } } },
   {
     apiVersion: "pkg.crossplane.io/v1",
@@ -74,7 +76,7 @@ const providerObjects: KubernetesObject[] = [
     // The provider's definitions only exist once it is healthy.
     metadata: { name, annotations: { "pulumi.com/waitFor": "condition=Healthy" } },
     spec: {
-      package: "xpkg.crossplane.io/crossplane-contrib/provider-kubernetes:v1.2.1",
+      package: image,
       runtimeConfigRef: { ...runtime, name },
     },
   },

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import { gpuNodes, missingExtensions } from "../extensions.ts";
 import { tolerationsOf } from "../placement.ts";
-import { namedVersion, spelledLike } from "../versions/chart-version.ts";
+import { chartVersionOf } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
   /**
@@ -14,7 +14,11 @@ const settings = z.strictObject({
   sharedBy: z.number().int().min(1).default(1),
 });
 
-const version = "0.36.0";
+const chart = {
+  repository: "https://intel.github.io/helm-charts",
+  name: "intel-device-plugins-operator",
+  version: "0.36.0",
+};
 const drivers = ["siderolabs/i915", "siderolabs/xe"];
 const gpuLabel = "intel.feature.node.kubernetes.io/gpu";
 
@@ -26,11 +30,7 @@ export default defineAddon({
     "https://github.com/intel/helm-charts, intel-device-plugins-gpu-0.36.0: charts/gpu-device-plugin/templates/gpu.yaml: fields of GpuDevicePlugin",
     "https://github.com/intel/intel-device-plugins-for-kubernetes, README.md: newer plugins work with older Kubernetes",
   ],
-  chart: {
-    repository: "https://intel.github.io/helm-charts",
-    name: "intel-device-plugins-operator",
-    version: "0.36.0",
-  },
+  chart,
   // Plugins access devices of the host.
   namespace: { name: "intel-device-plugins", podSecurity: "privileged" },
   movable: true,
@@ -42,7 +42,7 @@ export default defineAddon({
       kind: "GpuDevicePlugin",
       metadata: { name: "gpu" },
       spec: {
-        image: `intel/intel-gpu-plugin:${spelledLike(version, namedVersion("intel-device-plugins", facts)?.version)}`,
+        image: `intel/intel-gpu-plugin:${chartVersionOf("intel-device-plugins", chart, facts)}`,
         sharedDevNum: sharedBy,
         logLevel: 2,
         enableMonitoring: true,

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { dnsName } from "../../config/values.ts";
+import { imageParts } from "../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { nodesForPods } from "../../facts/scheduling.ts";
 import { defineAddon, type ExpectedSecret, keptAnnotations, secretPlaceholder, type Values } from "../addon.ts";
@@ -115,8 +116,8 @@ function values(
   const small = { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } };
   return {
     // The chart's own images are no longer public. These are builds of a community fork.
-    image: { repository: "docker.io/pgsty/minio", tag: "RELEASE.2026-08-04T00-00-00Z" },
-    mcImage: { repository: "docker.io/pgsty/mc", tag: "RELEASE.2026-09-16T00-00-00Z" },
+    image: imageParts("minio", facts),
+    mcImage: imageParts("minio-client", facts),
     mode: servers === 1 ? "standalone" : "distributed",
     // Only one pod at a time can use the volume. By default, the next one starts first and waits for it.
     ...(servers === 1 ? { deploymentUpdate: { type: "Recreate" } } : {}),

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { problemIf } from "../../config/problems.ts";
 import { dnsName } from "../../config/values.ts";
+import { imageParts } from "../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { defineAddon, deployments, type ExpectedSecret, secretPlaceholder, type Values } from "../addon.ts";
 import { missingHost, storageNeed } from "../common-needs.ts";
@@ -151,7 +152,7 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Va
     initJob: { command: "zitadel", activeDeadlineSeconds: 900, resources: jobResources },
     setupJob: { activeDeadlineSeconds: 600, resources: jobResources },
     // By default, the tag is the cluster's Kubernetes version, and the image is no longer published.
-    tools: { kubectl: { image: { tag: "1.35.6" } } },
+    tools: { kubectl: { image: { tag: imageParts("zitadel-kubectl", facts).tag } } },
     login: {
       replicaCount: replicas,
       pdb,

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
+import { images } from "../../facts/defaults/images.ts";
 import { manifestOf } from "./existing-project.ts";
 import type { Files } from "./new-site.ts";
 import { earlierPatterns } from "./renovate.compat.ts";
@@ -33,6 +34,11 @@ function addonFileRule(scheme: string, description: string) {
     versioningTemplate: "semver",
   };
 }
+
+const imageRuleDescription = "Image tags in the releases. Each run of init writes this rule again.";
+const imageRepositories = Object.fromEntries(
+  Object.entries(images).map(([name, image]) => [name, image.split(":")[0]]),
+);
 
 const rules = {
   $schema: "https://docs.renovatebot.com/renovate-schema.json",
@@ -98,6 +104,16 @@ const rules = {
       datasourceTemplate: "docker",
     },
     {
+      customType: "jsonata",
+      description: imageRuleDescription,
+      fileFormat: "yaml",
+      managerFilePatterns: sharedFile,
+      matchStrings: [
+        `config.\`orrery:shared\`.releases.*.imageTags.$each($, function($v, $k) { { 'depName': $lookup(${JSON.stringify(imageRepositories)}, $k), 'currentValue': $v } })[depName]`,
+      ],
+      datasourceTemplate: "docker",
+    },
+    {
       ...addonFileRule("https?", "Charts in add-on files"),
       registryUrlTemplate: "{{{url}}}",
       datasourceTemplate: "helm",
@@ -121,6 +137,11 @@ const rules = {
       matchManagers: ["custom.regex"],
       matchDepNames: ["orrery"],
       prBodyNotes: ["Run `npm install` on this branch and commit package-lock.json."],
+    },
+    {
+      description: "The tags of MinIO are dates",
+      matchPackageNames: [imageRepositories.minio, imageRepositories["minio-client"]],
+      versioning: "regex:^RELEASE\\.(?<major>\\d{4})-(?<minor>\\d{2})-(?<patch>\\d{2})T[\\d-]+Z$",
     },
     {
       description: "Orrery decides the version of the Pulumi SDK",
@@ -165,7 +186,7 @@ export function completedRenovateFile(folder: string): string | undefined {
     ...wanted[key].filter((rule) => !listOf(key).some(isSame(rule))),
     ...listOf(key).map((rule) => {
       const isStale =
-        valueAt(rule, ["description"]) === chartRuleDescription ||
+        [chartRuleDescription, imageRuleDescription].includes(String(valueAt(rule, ["description"]))) ||
         earlierPatterns.includes(String(valueAt(rule, ["matchStrings"])));
       const current = wanted.customManagers.find(isSame(rule));
       return isStale && current ? { ...current, ...rule, matchStrings: current.matchStrings } : rule;

@@ -65,7 +65,8 @@ describe("the last copy of a volume, with a real API server", () => {
   }
 
   function round(trustedVolumeDrivers: string[] = []): void {
-    const loop = machineLoop("media", { trustedVolumeDrivers }, undefined, false, true).at(-1) ?? assert.fail();
+    const loop =
+      machineLoop({ release: {} }, "media", { trustedVolumeDrivers }, undefined, false, true).at(-1) ?? assert.fail();
     servers.apply(loop);
     const { command, env } = containerOf(loop);
     const once = command.with(2, `sleep() { :; }; wait() { exit; }\n${command[2]}`);
@@ -79,7 +80,7 @@ describe("the last copy of a volume, with a real API server", () => {
     await servers.startKubernetes();
     const data = { value: readFileSync(String(servers.env.KUBECONFIG), "base64") };
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "media-kubeconfig" }, data };
-    install(servers, [...machineLoop("media", {}), secret], "media");
+    install(servers, [...machineLoop({ release: {} }, "media", {}), secret], "media");
     account = accountKubeconfig(servers, "media", "media-machines");
   });
   afterEach(() => {

@@ -1,7 +1,7 @@
 import type { z } from "zod";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { type ClusterFacts, defineAddon, type KubernetesObject } from "../../addon.ts";
 import { appRoleProblems, appRoleSettings, vaultUrlWarnings } from "./app-role.ts";
-import { openbaoImage } from "./image.ts";
 import { openbaoPrivileges } from "./server.ts";
 import { clusterGrant, kubernetesLogin, tokenReviewers, vaultAuthority } from "./vault-login.ts";
 import { requiredAgents } from "./webhook.ts";
@@ -18,7 +18,6 @@ type Settings = z.output<typeof settings>;
 const name = "openbao-injector";
 const metadata = { name, namespace: name };
 const labels = { "app.kubernetes.io/name": name };
-const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: openbaoImage };
 
 export default defineAddon({
   description: "injects secrets and dynamic credentials from an OpenBAO or Vault outside the cluster into pods",
@@ -77,14 +76,14 @@ const webhook: KubernetesObject = {
   ],
 };
 
-function injector({ name: cluster }: ClusterFacts, chosen: Settings): KubernetesObject {
-  const { url, namespace, authority, privateAuthority, mount = kubernetesLogin.mountOf(cluster) } = chosen;
+function injector(facts: ClusterFacts, chosen: Settings): KubernetesObject {
+  const { url, namespace, authority, privateAuthority, mount = kubernetesLogin.mountOf(facts.name) } = chosen;
   const secretKeyRef = { name: vaultAuthority(name).name, key: "ca.crt" };
   const variables = {
     LISTEN: ":8080",
     VAULT_ADDR: url,
     VAULT_AUTH_PATH: `auth/${mount}`,
-    VAULT_IMAGE: images.agent,
+    VAULT_IMAGE: imageOf("openbao", facts),
     ...(namespace ? { VAULT_NAMESPACE: namespace } : {}),
     ...(authority ? { VAULT_CACERT_BYTES: authority } : {}),
     TLS_AUTO: name,
@@ -93,7 +92,7 @@ function injector({ name: cluster }: ClusterFacts, chosen: Settings): Kubernetes
   };
   const container = {
     name: "injector",
-    image: images.injector,
+    image: imageOf("vault-k8s", facts),
     args: ["agent-inject"],
     env: [
       ...Object.entries(variables).map(([key, value]) => ({ name: `AGENT_INJECT_${key}`, value })),

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { dnsName } from "../../../config/values.ts";
+import { earlierTag, imageParts } from "../../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import { nodesForPods } from "../../../facts/scheduling.ts";
 import { untrustedNamesProblem } from "../../acme.ts";
@@ -15,8 +16,7 @@ import {
 import { inRange } from "../../charts/version-range.ts";
 import { addressNeed, issuerNeed, storageNeed } from "../../common-needs.ts";
 import { canMoveReplicas, replicasOf, serviceFamilies } from "../../placement.ts";
-import { namedVersion } from "../../versions/chart-version.ts";
-import { openbaoTag } from "./image.ts";
+import { chartVersionOf } from "../../versions/chart-version.ts";
 import { openbaoNames, openbaoPrivileges, openbaoServer } from "./server.ts";
 import { openbaoSetUp } from "./set-up.ts";
 import { requiredAgents } from "./webhook.ts";
@@ -168,16 +168,19 @@ function publicService({ serviceSubnets }: ClusterFacts["addresses"], host: stri
 }
 
 function hasChart(facts: ClusterFacts, range: string): boolean {
-  return inRange(namedVersion(name, facts)?.version ?? chart.version, range);
+  return inRange(chartVersionOf(name, chart, facts), range);
 }
 
 /**
- * Replaces the image of the one chart whose OpenBAO is known to be an earlier patch. With another chart, the tag could
- * be a downgrade or an unwanted upgrade, and the user's own repository may not have it.
+ * A tag of the release applies to any chart. The default only replaces the image of the one chart whose OpenBAO is known
+ * to be an earlier patch: with another, it could be a downgrade or an unwanted upgrade. The user's own repository may
+ * have neither tag.
  */
 function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "agentImage"): Values {
   const isOwn = ["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]));
-  return hasChart(facts, "=0.29.6") && !isOwn ? { [key]: { tag: openbaoTag } } : {};
+  const isPatched = hasChart(facts, "=0.29.6") && !earlierTag("openbao", facts);
+  const applies = !isOwn && (isPatched || facts.release.imageTags?.openbao !== undefined);
+  return applies ? { [key]: { tag: imageParts("openbao", facts).tag } } : {};
 }
 
 /**

@@ -61,7 +61,7 @@ export default defineAddon({
   objects: (facts, chosen) => {
     const replicas = replicasOf(facts, chosen.replicas);
     return [
-      powerdnsServer({ ...chosen, replicas }),
+      powerdnsServer({ ...chosen, replicas }, facts),
       ...services(facts, chosen),
       ...disruptionBudgetOf(facts, replicas, { name, namespace: name, matchLabels: podLabels }),
     ];

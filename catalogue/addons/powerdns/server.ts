@@ -3,6 +3,9 @@
  * Source: github.com/PowerDNS/pdns, auth-5.0.7: Docker-README.md, Dockerfile-auth, dockerdata/startup.py,
  * pdns/pdnsutil.cc.
  */
+
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import type { KubernetesObject } from "../../addon.ts";
 import { spreadOverNodes } from "../../placement.ts";
 
@@ -18,9 +21,6 @@ export const powerdnsNames = {
 
 const { name, database, apiSecret, dnsPort, apiPort } = powerdnsNames;
 const podLabels = { ...powerdnsNames.podLabels };
-const server = "docker.io/powerdns/pdns-auth-50:5.0.7";
-/** Provides `psql`, which creates the schema. */
-const databaseTools = "docker.io/library/postgres:17.11-alpine3.24";
 
 interface PowerdnsServer {
   replicas: number;
@@ -33,7 +33,11 @@ export function nameserverOf(zone: string, { nameserver }: Pick<PowerdnsServer, 
   return nameserver ?? `ns1.${zone}`;
 }
 
-export function powerdnsServer({ replicas, zones, nameserver }: PowerdnsServer): KubernetesObject {
+export function powerdnsServer(
+  { replicas, zones, nameserver }: PowerdnsServer,
+  facts: DefaultsFacts,
+): KubernetesObject {
+  const server = imageOf("powerdns", facts);
   const resources = { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "256Mi" } };
   const securityContext = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
   const settingsFile = { name: "configuration", mountPath: "/etc/powerdns/pdns.conf", subPath: "pdns.conf" };
@@ -83,7 +87,7 @@ export function powerdnsServer({ replicas, zones, nameserver }: PowerdnsServer):
             {
               ...container,
               name: "tables",
-              image: databaseTools,
+              image: imageOf("postgres-client", facts),
               command: ["sh", "-c", writeSchema],
               volumeMounts: [schema, authority],
             },

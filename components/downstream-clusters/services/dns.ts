@@ -4,11 +4,14 @@
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: provider/pdns/pdns.go (`partitionZones`: the filter must also
  * match the name of the zone), endpoint/domain_filter.go, docs/flags.md.
  */
+
+import { usualPrefix } from "../../../catalogue/external-dns.ts";
+import { compareVersions } from "../../../config/compatibility.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf, imageParts } from "../../../facts/defaults/images.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { deployment, podSpec, servicesNamespace } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
-
-const image = "registry.k8s.io/external-dns/external-dns:v0.21.0";
 
 export interface DnsServer {
   url: string;
@@ -20,15 +23,17 @@ export interface DnsServer {
 
 /** @param zone of PowerDNS that contains the cluster's domain */
 export function clusterDns(
+  management: DefaultsFacts,
   { name, domain, hasRoutes }: { name: string; domain: string; hasRoutes: boolean },
   zone: string,
   { url, serverId, insecure, apiKey }: DnsServer,
 ): KubernetesObject {
   const literal = (text: string) => text.replaceAll(".", "[.]");
   const names = [`(.+[.])?${literal(domain)}`, ...(zone === domain ? [] : [literal(zone)])];
+  const hasOtherPrefix = compareVersions(imageParts("external-dns", management).tag, "0.22") >= 0;
   const container = {
     name: "external-dns",
-    image,
+    image: imageOf("external-dns", management),
     args: [
       "--kubeconfig=/cluster/kubeconfig",
       ...["service", "ingress", ...(hasRoutes ? ["gateway-httproute"] : [])].map((source) => `--source=${source}`),
@@ -38,6 +43,7 @@ export function clusterDns(
       "--txt-wildcard-replacement=_wildcard",
       ...["--provider=pdns", `--pdns-server=${url}`, `--pdns-server-id=${serverId}`],
       ...(insecure ? ["--pdns-skip-tls-verify"] : []),
+      ...(hasOtherPrefix ? [`--annotation-prefix=${usualPrefix}`] : []),
     ],
     env: [{ name: "EXTERNAL_DNS_PDNS_API_KEY", valueFrom: { secretKeyRef: { name: apiKey, key: "value" } } }],
     volumeMounts: [{ name: "cluster", mountPath: "/cluster", readOnly: true }],

@@ -13,13 +13,14 @@
  */
 
 import { shellScript } from "../../../catalogue/shell-script.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { LossSettings } from "../../../operations/downstream/machine-loss.ts";
 import { lastCopyHook, machineEntry } from "../../../operations/downstream/machines.ts";
 import { remoteDrivers } from "../../../operations/picture/volume-copies.ts";
 import { deployment, environment, grant, podSpec, serviceAccount } from "./objects.ts";
 
-const image = "docker.io/alpine/kubectl:1.35.4";
 export const lastCopyScript: string = shellScript(new URL("last-copy.sh", import.meta.url));
 const script = lastCopyScript + shellScript(new URL("machines.sh", import.meta.url));
 
@@ -75,6 +76,7 @@ function canRead(resource: string): object {
  * Source: github.com/kubernetes/autoscaler (`HasNoScaleDownAnnotation`).
  */
 export function machineLoop(
+  management: DefaultsFacts,
   namespace: string,
   { allowDataLoss = [], trustedVolumeDrivers = [] }: LossSettings,
   task?: MachineTask,
@@ -94,7 +96,7 @@ export function machineLoop(
   const name = `${namespace}-machines`;
   const container = {
     name: "machines",
-    image,
+    image: imageOf("kubectl", management),
     command: [
       "sh",
       "-c",

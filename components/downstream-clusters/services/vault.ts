@@ -6,10 +6,11 @@
  * the server reviews each token with that token), concepts/policies.mdx (templates), docs/api/secret/pki.
  */
 
-import { openbaoImage as image } from "../../../catalogue/addons/openbao/image.ts";
 import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
 import type { DatabaseAccess } from "../../../config/database-access.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
@@ -59,6 +60,7 @@ export function registrarAccount(): KubernetesObject {
 
 /** Returns the job for a cluster. Its pod starts once the cluster has a kubeconfig. */
 export function vaultRegistration(
+  management: DefaultsFacts,
   { name, endpoint, domain }: { name: string; endpoint: string; domain: string },
   server: VaultServer,
   databases: readonly Database[] = [],
@@ -77,7 +79,7 @@ export function vaultRegistration(
   ];
   const container = {
     name: "register",
-    image,
+    image: imageOf("openbao", management),
     command: ["sh", "-c", script],
     env: environment({
       HOME: "/tmp",

@@ -81,7 +81,14 @@ export function planServices(
     const withAccess = [
       ...secrets.flatMap((secret) => pushedInto(name, secret, use(sourceOf(name, secret, site)))),
       ...(vault
-        ? [vaultRegistration({ name, endpoint: addresses.endpoint, domain }, vault, databases(cluster, use))]
+        ? [
+            vaultRegistration(
+              site.facts,
+              { name, endpoint: addresses.endpoint, domain },
+              vault,
+              databases(cluster, use),
+            ),
+          ]
         : []),
       ...records(name, own, site, use),
       ...bucket(cluster, site, use),
@@ -91,6 +98,7 @@ export function planServices(
       ...(downstream.takesOver ? pushedLocally(credentials, use(stackSource(credentials))) : []),
       ...(downstream.takesOver && offers["network-policies"] ? [allowEgress(name)] : []),
       ...machineLoop(
+        site.facts,
         name,
         lossOf(name),
         machineTask(cluster, own),
@@ -168,7 +176,12 @@ function records(name: string, addons: readonly AddonPlan[], site: Site, use: Us
   if (!site.downstream.dns || !server || !domain || !zone) return [];
   const key = { namespace: "external-dns", name: "external-dns-powerdns", key: "api-key" };
   const hasRoutes = addons.some(({ provides }) => provides.includes("crd:gateway.networking.k8s.io"));
-  return [clusterDns({ name, domain, hasRoutes }, zone, { ...server, apiKey: use(copiedSource("powerdns-key", key)) })];
+  return [
+    clusterDns(site.facts, { name, domain, hasRoutes }, zone, {
+      ...server,
+      apiKey: use(copiedSource("powerdns-key", key)),
+    }),
+  ];
 }
 
 function bucket({ name, config }: DownstreamCluster, site: Site, use: Use): KubernetesObject[] {

@@ -23,6 +23,7 @@ const files = globSync(
     "{catalogue,components,examples,machines,operations,stacks}/**/*.ts",
     "examples/*/Pulumi.*.yaml",
     "config/compatibility.ts",
+    "facts/defaults/images.ts",
     "fleet/init/templates.ts",
   ],
   { cwd: projectFolder },

@@ -140,7 +140,8 @@ describe("operations on downstream clusters", () => {
 
   describe("a worker with a local volume", () => {
     const deployLoop = (allowDataLoss: string[] = []): void => {
-      for (const object of machineLoop("media", { allowDataLoss })) rig.api.apply(object as KubernetesObject);
+      for (const object of machineLoop({ release: {} }, "media", { allowDataLoss }))
+        rig.api.apply(object as KubernetesObject);
     };
     async function withVolume(): Promise<string> {
       await media({ workers: 2, unhealthyAfterSeconds: 60 });

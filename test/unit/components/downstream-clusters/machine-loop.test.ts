@@ -37,7 +37,14 @@ describe("the script that keeps machines with the only copy of a volume", () => 
       writeFileSync(join(folder, "kubectl"), kubectl, { mode: 0o755 });
       writeFileSync(join(folder, "sleep"), '#!/bin/sh\nkill "$PPID"', { mode: 0o755 });
       const container = valueAt(
-        machineLoop("media", settings, hasMarks ? machineLabeler("site") : undefined, true, hasMarks).at(-1),
+        machineLoop(
+          { release: {} },
+          "media",
+          settings,
+          hasMarks ? machineLabeler("site") : undefined,
+          true,
+          hasMarks,
+        ).at(-1),
         ["spec", "template", "spec", "containers", 0],
       );
       const { command, env } = container as { command: string[]; env: { name: string; value: string }[] };

@@ -69,6 +69,16 @@ for (const [title, rules] of Object.entries(sites)) {
       );
     });
 
+    it("finds the image tags of the releases", () => {
+      const stable = { imageTags: { openbao: "2.6.7", seaweedfs: "4.50", unknown: "1" } };
+      const releases = { stable, next: { imageTags: { curl: "9.0.0" } }, plain: {} };
+      return expectIn("Pulumi.shared.yaml", stringify({ config: { "orrery:shared": { releases } } }), [
+        "docker quay.io/openbao/openbao 2.6.7",
+        "docker docker.io/chrislusf/seaweedfs 4.50",
+        "docker docker.io/curlimages/curl 9.0.0",
+      ]);
+    });
+
     it("finds add-on files and Orrery itself", async () => {
       const charts = `{ chart: { version: '1.0.0', name: 'a', repository: 'oci://example.net/c/' }, namespace: { name: "n" } }
         { chart: { repository: "https://example.net", name: "b", version: "2.0.0" } }`;
