@@ -67,8 +67,9 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
   });
   const failures: CauseHooks["failures"] = async (show) => {
     const changed = changedAddons(name, addons, changes);
-    const names = new Set(changed.flatMap((each) => withNeeded(each.name, addons)));
-    return (await lastingFailures(changed, () => readAddons(names, args), show)).map(describeCause);
+    // Any chart can have routes, which are only read together with the Gateway API.
+    const names = new Set(["gateway-api", ...changed.flatMap((each) => withNeeded(each.name, addons))]);
+    return (await lastingFailures(changed, () => readAddons(names, args, true), show)).map(describeCause);
   };
   const logError = AsyncResource.bind((text: string, urn: string) =>
     pulumi.log.error(text, { urn: pulumi.output(urn) } as pulumi.Resource),
@@ -137,9 +138,17 @@ function withNeeded(name: string, addons: readonly AddonPlan[]): string[] {
   return [...names];
 }
 
-async function readAddons(names: ReadonlySet<string>, args: CauseHooksArgs): Promise<PlatformHealth> {
+async function readAddons(
+  names: ReadonlySet<string>,
+  args: CauseHooksArgs,
+  withCharts = false,
+): Promise<PlatformHealth> {
   const addons = args.addons.filter(({ name }) => names.has(name)).map(expectedAddon);
   const absentNodes = args.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []));
   const secrets = (): Promise<string[]> => Promise.all(Object.values(args.secrets ?? {}).map(whenKnown));
-  return observePlatformWith(await whenKnown(args.kubeconfig), { addons, absentNodes, isInstalling: true }, secrets);
+  return observePlatformWith(
+    await whenKnown(args.kubeconfig),
+    { addons, absentNodes, isInstalling: true, withCharts },
+    secrets,
+  );
 }

@@ -21,6 +21,7 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
       objectName("kustomize.toolkit.fluxcd.io/v1", "Kustomization", part, fluxNamespaceName),
     ),
     workloads: chart ? workloadNames(knownWorkloads(name, plan.workloads), plan.namespace.name) : [],
+    isBuiltIn: builtInFiles().has(name),
     isBase: provides.includes("cni") || provides.includes("dns"),
   };
 }

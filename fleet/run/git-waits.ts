@@ -82,7 +82,7 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Ren
   if (addons.length === 0) return;
   const stopped = run.outcome.conditions?.flatMap((each) => each.stopped ?? []) ?? [];
   const absentNodes = [...stopped, ...plan.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : []))];
-  const expected = { addons: plan.addons.map(expectedAddon), absentNodes };
+  const expected = { addons: plan.addons.map(expectedAddon), absentNodes, isDelivery: true };
   await waitFor(run, "the add-ons from Git", async (rollout) => {
     const health = await rollout.platform(expected, () => secretsOf(stack));
     return health.addons

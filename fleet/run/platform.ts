@@ -72,7 +72,7 @@ export async function addDownstreamPlatforms(
       ...expectedDownstreamAddon(plan, config?.downstream?.platform ?? "sveltos"),
       progress: addons.find((each) => each.name === plan.name) ?? unread,
     }));
-    const expected = { downstream: name, addons: planned, withControlPlane: true };
+    const expected = { downstream: name, addons: planned, withControlPlane: true, withCharts: true };
     if (nodes.every(({ state }) => state === "unknown")) return unknownPlatform(expected, silent);
     if (!run.plan) return unknownPlatform(expected, "they are unknown without a valid stack file");
     return withPrivateFolder(async ({ write }) => {

@@ -50,8 +50,9 @@ function counts({ addons, object, others = [], state }: Cause, { name, isNew, un
   return [object, ...others].some((label) => {
     if (unawaited.includes(label)) return false;
     if (/^(DaemonSet|Deployment|StatefulSet) /.test(label)) return true;
-    // A failed Job stays after its repair, and a push can follow the run.
-    if (/^(Job|GitRepository|Kustomization|Application(Set)?) /.test(label)) return false;
+    // A failed Job stays after its repair, storage recovers slowly, and a push can follow the run.
+    if (/^(Job|KopiaMaintenance|CephCluster|Volume|GitRepository|Kustomization|Application(Set)?) /.test(label))
+      return false;
     // A new object can wait for a step of the user, such as the initialization of OpenBAO.
     return state === "failed" && !isNew;
   });

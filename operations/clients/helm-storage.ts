@@ -56,10 +56,32 @@ export async function readRecords(kubectl: Kubectl, query: RecordQuery = {}): Pr
   return records.sort((a, b) => Number(b.metadata.labels.version) - Number(a.metadata.labels.version));
 }
 
-/** Returns the names of the deployed releases. Table output avoids downloading their records. */
 export async function deployedReleaseNames(kubectl: Kubectl): Promise<string[]> {
+  return (await deployedRevisions(kubectl)).map(({ name }) => name);
+}
+
+/** Returns the status of each release whose last revision has failed or is in progress, by `<namespace>/<name>`. */
+export async function unfinishedReleases(kubectl: Kubectl): Promise<Map<string, string>> {
+  const records = await readRecords(kubectl, { except: ["deployed", "superseded", "uninstalled"] });
+  // A failed revision keeps its status after a later one has succeeded.
+  const deployed = records.length > 0 ? await deployedRevisions(kubectl) : [];
+  const last = records.filter(
+    ({ metadata: { namespace, labels } }) =>
+      !deployed.some(
+        (each) => each.namespace === namespace && each.name === labels.name && each.revision > Number(labels.version),
+      ),
+  );
+  return new Map(
+    last.reverse().map(({ metadata: { namespace, labels } }) => [`${namespace}/${labels.name}`, labels.status]),
+  );
+}
+
+/** Table output avoids downloading the records. */
+async function deployedRevisions(kubectl: Kubectl): Promise<{ namespace: string; name: string; revision: number }[]> {
   const table = await kubectl("get", "secrets", "--all-namespaces", "--selector", "owner=helm,status=deployed");
-  return [...table.matchAll(/ sh\.helm\.release\.v1\.(\S+)\.v\d+ /g)].map(([, name = ""]) => name);
+  return [...table.matchAll(/(\S+) +sh\.helm\.release\.v1\.(\S+)\.v(\d+) /g)].map(
+    ([, namespace = "", name = "", revision]) => ({ namespace, name, revision: Number(revision) }),
+  );
 }
 
 /** @throws Error if the record is damaged */

@@ -34,7 +34,8 @@ export async function observeStaging(
   const { line } = foreignText(secrets);
   const problems = new Map<string, string>();
   const read = async (place: string, kubectl: Kubectl, expected: ExpectedPlatform): Promise<void> => {
-    for (const addon of (await observePlatform(kubectl, expected, async () => secrets)).addons) {
+    for (const addon of (await observePlatform(kubectl, { ...expected, withCharts: true }, async () => secrets))
+      .addons) {
       if (addon.state === "ready" || problems.has(addon.name)) continue;
       problems.set(addon.name, `add-on ${addon.name} is not ready in cluster ${place}: ${addon.reason}`);
     }

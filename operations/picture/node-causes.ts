@@ -52,6 +52,7 @@ const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
  * Matches failed pulls, except Orrery's own probes and canceled pulls: the bootstrap cancels one by restarting etcd.
  */
 const pullError = new RegExp(`retrying error: (failed to pull (?!.*(?:context canceled|:${probeTag})).*)`);
+const ntsError = /^NTS session (refresh )?for /;
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
 
 /** Returns why a node is not ready, without the consequences; empty if Talos knows no reason. Never throws. */
@@ -95,10 +96,15 @@ async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause
 }
 
 async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
-  if (!lastError(await readLog(node, talosctl), timeError, lastingMs.time)) return [];
+  const log = await readLog(node, talosctl);
+  const logged = lastError(log, timeError, lastingMs.time);
+  if (!logged) return [];
   // Confirm the error with a probe. Talos logs no success, and logs one server's error even while another one works.
   const error = await timeProblem(node, talosctl).catch(() => undefined);
-  return error ? [timeCause(node, "it reaches no time server", error)] : [];
+  if (error) return [timeCause(node, "it reaches no time server", error)];
+  // The probe uses plain NTP, so it misses a blocked key exchange. Talos does log the success of that.
+  const lacksSession = ntsError.test(logged) && log.lastIndexOf("established NTS session") < log.lastIndexOf(logged);
+  return lacksSession ? [timeCause(node, "its clock does not synchronize", logged)] : [];
 }
 
 export function causesIn(
@@ -165,7 +171,11 @@ function silence({ name, address }: NodeAddress, error: unknown): NodeCause {
 
 function timeCause({ name }: NodeAddress, problem: string, error: string): NodeCause {
   const setting = isDnsFailure(error) ? "dnsServers" : "ntpServers";
-  const next = `${adviceFor(error, "its time servers")}, or set \`${setting}\``;
+  const isBlocked = ntsError.test(error) && !/\blookup |x509|unreachable/.test(error);
+  const advice = isBlocked
+    ? "allow TCP port 4460 to its time servers, which NTS needs"
+    : adviceFor(error, "its time servers");
+  const next = `${advice}, or set \`${setting}\``;
   return { node: name, kind: "time", problem, error: readableError(error), next };
 }
 

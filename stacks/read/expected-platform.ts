@@ -1,6 +1,7 @@
 /** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
 
 import type { AddonPlan, Workload } from "../../catalogue/addon.ts";
+import { builtInFiles } from "../../catalogue/addons/index.ts";
 import {
   engineReports,
   expectedAddon,
@@ -46,8 +47,13 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
       ({ urn, outputs }) => isPartOf(urn, types.downstreamClusters) && /^(apps|batch)\//.test(`${outputs.apiVersion}`),
     )
     .flatMap(objectsOf);
-  if (services.length > 0) addons.push({ name: "downstream-services", delivery: "direct", objects: services });
-  return { addons, absentNodes: [...deployed.nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])) };
+  if (services.length > 0)
+    addons.push({ name: "downstream-services", delivery: "direct", objects: services, isBuiltIn: true });
+  return {
+    addons,
+    withCharts: true,
+    absentNodes: [...deployed.nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])),
+  };
 }
 
 function storedAddon(name: string, listed: Listed | undefined, own: Resource[], deployed: Deployed): ExpectedAddon {
@@ -65,6 +71,7 @@ function storedAddon(name: string, listed: Listed | undefined, own: Resource[], 
     delivery,
     namespace,
     chart: hasChart ? { name: entry?.chart?.name, version: listed?.version ?? "" } : undefined,
+    isBuiltIn: builtInFiles().has(name),
     fromGit: ["argocd", "flux"].includes(delivery) && own.length === 0,
     workloads: workloadNames(knownWorkloads(name, usual), namespace),
     rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),

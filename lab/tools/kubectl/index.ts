@@ -3,6 +3,7 @@ import { parse, stringify } from "yaml";
 import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
+import { withCustomStatus } from "../../kubernetes/custom-status.ts";
 import { runPsql } from "../../kubernetes/databases.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
 import { placed } from "../../kubernetes/documents.ts";
@@ -232,10 +233,11 @@ function getType(command: Command, words: string[]): ToolResult | string {
   }
   const { type, names } = targetsOf(words);
   const list = (resource: string) => command.kubernetes.list(command.clusterId, resource);
+  const api = command.kubernetes.api(command.clusterId);
   const found = type
     .split(",")
     .flatMap((each) => selected(command, each))
-    .map((each) => (each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : each));
+    .map((each) => (each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : withCustomStatus(api, each)));
   const lenient = parsed.switches["ignore-not-found"] ?? false;
   const present = lenient ? names.filter((name) => found.some(({ metadata }) => metadata.name === name)) : names;
   if (names.length > 0 && present.length === 0) return "";

@@ -5,10 +5,11 @@ import { endsWithSecretName } from "../../../config/secret-names.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { type Kubectl, readObject } from "../../clients/kubectl.ts";
 import type { DataObject, Selector } from "../../clients/objects.ts";
+import { conditionOf } from "./conditions.ts";
 import { readPage } from "./lists.ts";
 import type { Member } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
-import { conditionOf, downNodes, isPod, isWorkload, unreadyOf } from "./readiness.ts";
+import { downNodes, isPod, isWorkload, unreadyOf } from "./readiness.ts";
 import type { Evidence, SeenContainer, SeenEvent, SeenObject, SeenPod } from "./types.ts";
 
 const logBytes = 32_768;

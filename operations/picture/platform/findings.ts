@@ -2,20 +2,19 @@
 
 import { valueAt } from "../../../config/schema-tree.ts";
 import { appsApplication, appsKustomization, platformApplication } from "../../../facts/git-objects.ts";
-import { builtInKinds, isCustom } from "./lists.ts";
+import { conditionOf, failed, type Unready } from "./conditions.ts";
+import { builtInKinds, chartTypes, hasOnlyStatus, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
 import { applyChartAgain, deployAgain, lookAt, remedyOf } from "./next-steps.ts";
 import { claimReason, reasonIn } from "./pod-reasons.ts";
 import {
-  conditionOf,
   downNodes,
-  failed,
   isNode,
   isWorkload,
   labelOf,
   nodeProblems,
   podCounts,
-  type Unready,
+  undeliveredOf,
   unreadyOf,
 } from "./readiness.ts";
 import type {
@@ -85,10 +84,10 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
 function problemOf(
   object: SeenObject,
   evidence: Evidence,
-  { absentNodes = [], isInstalling }: ExpectedPlatform,
+  { absentNodes = [], isInstalling, isDelivery }: ExpectedPlatform,
   { objects, nowMs }: SeenPlatform,
 ): Unready | undefined {
-  const own = unreadyOf(object);
+  const own = isDelivery ? undeliveredOf(object) : unreadyOf(object);
   if (!own || conditionOf(object, "ReplicaFailure", "True")) return own;
   const { nodes = [], events = [] } = evidence;
   if (object.kind === "PersistentVolumeClaim" && own.state === "pending") {
@@ -110,7 +109,7 @@ function problemOf(
 }
 
 function layerOf(object: SeenObject): PlatformFault["layer"] {
-  if (!isOfEngine(object)) return isCustom(object) ? "object" : "workload";
+  if (!isOfEngine(object)) return hasOnlyStatus(object) ? "object" : "workload";
   const readsGit = /^(GitRepository|Kustomization|Application(Set)?)$/.test(object.kind);
   return readsGit && !valueAt(object, ["spec", "source", "chart"]) ? "git" : "engine";
 }
@@ -148,7 +147,8 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
     const state = fromGit ? "pending" : "failed";
     return { layer: "missing", addon, object, state, reason, next: deployAgain(addon), ...rest };
   };
-  const unread = [...addon.objects, ...(addon.optional ?? [])].some(isCustom) && seen.customFailure;
+  const listed = [...addon.objects, ...(addon.optional ?? [])];
+  const unread = (listed.some(isCustom) || chartTypes.has(name)) && seen.customFailure;
   if (unread || progress?.state === "unknown") {
     const reason = unread ? `cannot read the custom resources: ${unread}` : `${progress?.reason}`;
     const next = "fix the other problems first, or try again";
@@ -165,6 +165,11 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
   }
   // While Argo CD, Flux or Sveltos is still installing the chart, its own object reports why workloads are missing.
   if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
+  const status = chart && addon.delivery === "direct" && seen.unfinished?.get(`${addon.namespace}/${name}`);
+  if (status) {
+    const state = status === "failed" ? "failed" : "pending";
+    return [lack(`Helm release ${name}`, `its last revision has the status ${status}`, { layer: "engine", state })];
+  }
   // Report an uninstalled release separately from a deleted workload. Its hint differs, because Helm cannot upgrade it.
   if (needsRecord(addon, present) && !seen.releases?.includes(name)) {
     return [lack(`Helm release ${name}`, "it is not deployed", { isOutage: true })];
@@ -178,7 +183,8 @@ export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], see
       lack(labelOf(each), "it does not exist", { ...outage, isOutage: main && isSame(main, each) }),
     );
   }
-  const stopped = main && running.find((each) => isSame(main, each) && each.spec?.replicas === 0);
+  const needed = [...(main ? [main] : []), ...(addon.isBuiltIn ? listed : [])];
+  const stopped = running.find((each) => each.spec?.replicas === 0 && needed.some((one) => isSame(one, each)));
   if (stopped) return [lack(labelOf(stopped), "it is scaled to 0 pods", { ...outage, next: "scale it up again" })];
   const versions = [versionOf(addon, present), chart?.version, addon.plannedVersion];
   const [version, stored, wanted = stored] = versions.map((text) => text?.replace(/^v/, ""));

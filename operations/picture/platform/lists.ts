@@ -26,6 +26,19 @@ export function isCustom({ apiVersion }: ObjectName): boolean {
   return !isBuiltInGroup(groupOf(apiVersion));
 }
 
+/** Returns whether only the status of an object can explain its fault, and no pod or event. */
+export function hasOnlyStatus(object: ObjectName): boolean {
+  return isCustom(object) || object.kind === "APIService";
+}
+
+/** Types whose objects come from charts or operators, by the add-on with which they are listed. */
+export const chartTypes: ReadonlyMap<string, string[]> = new Map([
+  ["gateway-api", ["gateway", "grpcroute", "httproute"].map((kind) => `${kind}.gateway.networking.k8s.io`)],
+  ["kube-prometheus-stack", ["alertmanager.monitoring.coreos.com", "prometheus.monitoring.coreos.com"]],
+  ["longhorn", ["volume.longhorn.io"]],
+  ["rook-ceph-cluster", ["cephblockpool.ceph.rook.io", "cephcluster.ceph.rook.io"]],
+]);
+
 export async function readPage<T>(
   kubectl: Kubectl,
   path: string,
@@ -56,9 +69,13 @@ export async function listControlPlane(kubectl: Kubectl): Promise<(SeenObject & 
   return items.map((pod) => ({ ...pod, apiVersion: "v1", kind: "Pod" }));
 }
 
-/** Lists the custom kinds among some objects with one call, unless the cluster lacks one of them. */
-export async function listCustom(kubectl: Kubectl, objects: readonly ObjectName[]): Promise<SeenObject[]> {
-  const types = [...new Set(objects.filter(isCustom).map(typeOf))].sort();
+/** Lists the custom kinds among some objects, and `more` types, with one call, unless the cluster lacks one of them. */
+export async function listCustom(
+  kubectl: Kubectl,
+  objects: readonly ObjectName[],
+  more: readonly string[] = [],
+): Promise<SeenObject[]> {
+  const types = [...new Set([...objects.filter(isCustom).map(typeOf), ...more])].sort();
   if (types.length === 0) return [];
   return listObjects<SeenObject>(kubectl, types.join(","), "--all-namespaces").catch(async (error: unknown) => {
     if (!failedWith(error, "missing-type")) throw error;

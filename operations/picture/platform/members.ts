@@ -1,7 +1,9 @@
 /** Assigns the objects of a cluster to its add-ons. Pure functions. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../facts/facts.ts";
-import { conditionOf, isNode, isPod, isWorkload, labelOf } from "./readiness.ts";
+import { conditionOf } from "./conditions.ts";
+import { controllerProblem } from "./controller-status.ts";
+import { isNode, isPod, isWorkload, labelOf } from "./readiness.ts";
 import type { ExpectedAddon, ExpectedPlatform, ObjectName, SeenObject } from "./types.ts";
 
 export interface Member {
@@ -61,9 +63,11 @@ function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform
   );
 }
 
-/** Finds the add-on of an operator's workload or of a Helm hook by its namespace, because nothing else links them. */
+/** Finds the add-on of an operator's workload or failed volume, or of a Helm hook, by its namespace, because nothing else links them. */
 function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatform): ExpectedAddon | undefined {
   const { namespace, annotations } = object.metadata;
+  if (object.kind === "Volume" && controllerProblem(object))
+    return addons.find((addon) => addon.chart && addon.namespace === namespace);
   const isHook = isInstalling && annotations?.["helm.sh/hook"];
   const isOfOperator = isWorkload(object) && ownerOf(object) && !/^(default|kube-system)$/.test(namespace ?? "");
   return isHook || isOfOperator ? addons.findLast((addon) => addon.chart && addon.namespace === namespace) : undefined;

@@ -1,5 +1,5 @@
 /** Finds the reason in the pod, the claim and the events of an object that is not ready. Pure functions. */
-import { conditionOf, failed, pending, type Unready, wordsOf } from "./readiness.ts";
+import { conditionOf, failed, pending, type Unready, wordsOf } from "./conditions.ts";
 import type { Evidence, SeenContainer, SeenEvent, SeenPod } from "./types.ts";
 
 /** Time in which it is normal that the probes of a new pod fail. */

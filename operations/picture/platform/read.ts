@@ -1,8 +1,8 @@
 /** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
-import { deployedReleaseNames } from "../../clients/helm-storage.ts";
-import { type Kubectl, withKubectl } from "../../clients/kubectl.ts";
+import { deployedReleaseNames, unfinishedReleases } from "../../clients/helm-storage.ts";
+import { type Kubectl, listObjects, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
 import { observe } from "../observation.ts";
 import { judgePlatform } from "./causes.ts";
@@ -10,11 +10,11 @@ import { hasLostDns } from "./cluster-dns.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
-import { builtInKinds, isCustom, listBuiltIn, listControlPlane, listCustom } from "./lists.ts";
+import { builtInKinds, chartTypes, hasOnlyStatus, listBuiltIn, listControlPlane, listCustom } from "./lists.ts";
 import { type Member, membersOf } from "./members.ts";
 import { containerReason } from "./pod-reasons.ts";
 import { downNodes, labelOf, unreadyOf } from "./readiness.ts";
-import type { ExpectedPlatform, PlatformHealth, SeenPlatform } from "./types.ts";
+import type { ExpectedPlatform, PlatformHealth, SeenObject, SeenPlatform } from "./types.ts";
 
 /** Numbers of objects that are examined. The others are reported with their own status. */
 const examined = { platform: 16, applications: 3, atOnce: 4 };
@@ -73,22 +73,28 @@ export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): 
  * @throws Error if a list fails
  */
 export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
-  const { addons, isInstalling } = expected;
+  const { addons, isInstalling, withCharts } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
   const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);
-  const [lists, custom, pods] = await Promise.all([
+  const ofCharts = withCharts ? addons.flatMap(({ name }) => chartTypes.get(name) ?? []) : [];
+  const [lists, custom, pods, services, unfinished] = await Promise.all([
     Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind))),
     // Continue if this list fails. An add-on's conversion webhook may be down, and the workloads then show why.
-    observe(() => listCustom(kubectl, named)),
+    observe(() => listCustom(kubectl, named, ofCharts)),
     expected.withControlPlane ? listControlPlane(kubectl) : [],
+    withCharts ? listObjects<SeenObject>(kubectl, "apiservices.apiregistration.k8s.io") : [],
+    withCharts && !isInstalling && addons.some(({ delivery }) => delivery === "direct")
+      ? unfinishedReleases(kubectl)
+      : undefined,
   ]);
   const builtIn = lists.flat();
   const silent = new Set([...downNodes(builtIn), ...(expected.absentNodes ?? [])]);
   const broken = pods.filter((pod) => !silent.has(pod.spec.nodeName ?? "") && containerReason(pod, []));
   const seen: SeenPlatform = {
-    objects: [...broken, ...builtIn, ...(custom.isKnown ? custom.value : [])],
+    objects: [...broken, ...builtIn, ...services, ...(custom.isKnown ? custom.value : [])],
     customFailure: custom.isKnown ? undefined : custom.reason,
     hasLostDns: expected.withControlPlane && (await hasLostDns(kubectl, expected, builtIn)),
+    unfinished,
     evidence: {},
     nowMs: Date.now(),
   };
@@ -106,7 +112,7 @@ export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform)
 
 /** Takes one object of each add-on first, so that a large add-on does not hide the others. */
 function suspectsOf(members: readonly Member[]): Member[] {
-  const unready = members.filter(({ object }) => !isCustom(object) && unreadyOf(object));
+  const unready = members.filter(({ object }) => !hasOnlyStatus(object) && unreadyOf(object));
   const own = unready.filter(({ isPlatform }) => isPlatform);
   const firsts = own.filter(({ addon }, index) => index === 0 || addon !== own[index - 1]?.addon);
   return [

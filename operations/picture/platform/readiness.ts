@@ -4,18 +4,11 @@
  */
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { ApplicationObject } from "../../clients/custom-objects.ts";
-import type { ObjectCondition } from "../../clients/objects.ts";
 import { unmetBy } from "./argocd-status.ts";
+import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
+import { controllerProblem } from "./controller-status.ts";
 import { type ClusterSummary, progressOf } from "./sveltos-status.ts";
 import type { ObjectName, SeenObject } from "./types.ts";
-
-export interface Unready {
-  state: "failed" | "pending";
-  reason: string;
-}
-
-export const failed = (reason: string): Unready => ({ state: "failed", reason });
-export const pending = (reason: string): Unready => ({ state: "pending", reason });
 
 export function labelOf({ kind, metadata: { name, namespace } }: Omit<ObjectName, "apiVersion">): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
@@ -33,20 +26,6 @@ export function isPod({ apiVersion, kind }: ObjectName): boolean {
   return apiVersion === "v1" && kind === "Pod";
 }
 
-export function conditionOf(
-  { status }: Pick<SeenObject, "status">,
-  type: string,
-  value?: string,
-): ObjectCondition | undefined {
-  // A custom resource can use this field for something else.
-  const all = Array.isArray(status?.conditions) ? status.conditions : [];
-  return all.find((each) => each.type === type && each.status === (value ?? each.status));
-}
-
-export function wordsOf({ reason, message }: { reason?: string; message?: string }): string {
-  return [reason, message].filter(Boolean).join(": ") || "it reports no reason";
-}
-
 export function podCounts({ kind, spec, status }: SeenObject): { ready: number; wanted: number; updated: number } {
   if (kind !== "DaemonSet") {
     return { ready: status?.readyReplicas ?? 0, wanted: spec?.replicas ?? 1, updated: status?.updatedReplicas ?? 0 };
@@ -57,12 +36,17 @@ export function podCounts({ kind, spec, status }: SeenObject): { ready: number; 
 
 /** Returns undefined if the object is ready. */
 export function unreadyOf(object: SeenObject): Unready | undefined {
+  return controllerProblem(object) ?? undeliveredOf(object);
+}
+
+/** Like {@link unreadyOf}, without the rules for single controllers, as Flux judges the objects that it delivers. */
+export function undeliveredOf(object: SeenObject): Unready | undefined {
   const { apiVersion, kind, metadata, spec, status } = object;
   if (metadata.deletionTimestamp) return pending("it is being deleted");
   const own = isWorkload(object) ? ofWorkload(object) : (rules[`${apiVersion} ${kind}`] ?? ofConditions)(object);
   // Flux only updates the generation after a success, so a reported problem comes first.
   const isOutdated = !spec?.suspend && Number(status?.observedGeneration) < Number(metadata.generation);
-  return own ?? (isOutdated ? pending("its controller has not read the last change") : undefined);
+  return own ?? (isOutdated ? unread : undefined);
 }
 
 const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
@@ -81,7 +65,7 @@ const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
       : undefined,
   "argoproj.io/v1alpha1 Application": (object) => ofApplication(object as unknown as ApplicationObject),
   "argoproj.io/v1alpha1 ApplicationSet": (set) => {
-    const error = conditionOf(set, "ErrorOccurred", "True");
+    const error = conditionOf(set, "ErrorOccurred", "True") ?? conditionOf(set, "ResourcesUpToDate", "False");
     return error && failed(wordsOf(error));
   },
   "config.projectsveltos.io/v1beta1 ClusterSummary": (summary) => {

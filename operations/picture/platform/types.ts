@@ -28,6 +28,8 @@ export interface ExpectedAddon {
   fromGit?: boolean;
   /** Whether it is the network plugin or the DNS, without which most other pods fail. */
   isBase?: boolean;
+  /** Whether Orrery itself defines its objects, so that each of their Deployments needs a pod. */
+  isBuiltIn?: boolean;
   /** Only in a downstream cluster: what the engine of the management cluster reports. */
   progress?: Progress | { state: "unknown"; reason: string };
 }
@@ -43,6 +45,10 @@ export interface ExpectedPlatform {
   isInstalling?: boolean;
   /** Whether the static pods of the control plane and Talos' own DNS server count. @default false */
   withControlPlane?: boolean;
+  /** Whether Helm's records count, and the APIServices, routes and storage of charts. @default false */
+  withCharts?: boolean;
+  /** Whether only the delivery counts. A push must not wait for a certificate or an address of a gateway. @default false */
+  isDelivery?: boolean;
 }
 
 /** An object of any kind, with the fields that decide its readiness. */
@@ -135,6 +141,8 @@ export interface SeenPlatform {
   evidence: Record<string, Evidence>;
   /** Names of the deployed Helm releases. Only read if a chart has no workload. */
   releases?: string[];
+  /** Status of each Helm release whose last revision is not deployed, by `<namespace>/<name>`. */
+  unfinished?: Map<string, string>;
   /** Why the custom resources could not be listed. */
   customFailure?: string;
   /** Whether the Service for DNS exists, but no workload for it. */

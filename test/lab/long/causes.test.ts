@@ -14,6 +14,7 @@ describe("add-ons that do not work", () => {
   const addons = {
     "cert-manager": true,
     coredns: true,
+    "envoy-gateway": { settings: { gateway: {} } },
     flux: { settings: { repository: { url: "https://git.example.net/clusters.git" } } },
     reloader: { delivery: "flux" },
   };
@@ -29,6 +30,19 @@ describe("add-ons that do not work", () => {
       summary.platform?.addons.map(({ name, state }) => [name, state]),
       summary.addons.map(({ name }) => [name, "ready"]),
     );
+  });
+
+  it("include a Gateway without an address", async () => {
+    const disablePools = (disabled?: boolean): void =>
+      changeCluster(({ objects }) => {
+        for (const { kind, spec } of Object.values(objects))
+          if (kind === "CiliumLoadBalancerIPPool") spec.disabled = disabled;
+      });
+    disablePools(true);
+    const text = renderOutcome(await runCommand(site, 1, "status", "luna", "--strict"), site.folder);
+    assert.match(text, /problem: add-on envoy-gateway: Gateway envoy-gateway-system\/public: AddressNotAssigned/);
+    disablePools();
+    await runCommand(site, 0, "status", "luna", "--strict");
   });
 
   it("fail the `up` that has changed them although Helm succeeds, but no later one", async () => {

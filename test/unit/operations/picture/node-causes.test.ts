@@ -1,5 +1,10 @@
 import assert from "node:assert/strict";
-import { causesIn, describeCause, type NodeReport } from "../../../../operations/picture/node-causes.ts";
+import {
+  causesIn,
+  describeCause,
+  diagnoseUplink,
+  type NodeReport,
+} from "../../../../operations/picture/node-causes.ts";
 
 const [schematic, digest] = ["b92fda38".repeat(8), "21074258".repeat(8)];
 const image = `factory.talos.dev/nocloud-installer/${schematic}@sha256:${digest}`;
@@ -26,6 +31,27 @@ describe("the causes that Talos reports", () => {
       ).join();
     assert.match(causeOf("server misbehaving"), /reach its DNS servers.*`dnsServers`/);
     assert.match(causeOf("no such host"), /check the name of its time servers, or set `ntpServers`/);
+  });
+
+  it("names a blocked port of NTS although plain NTP works, until a session is established", async () => {
+    const blocked = time("NTS session for time.cloudflare.com: dial tcp 192.0.2.1:4460: i/o timeout");
+    const established = 'established NTS session {"server": "time.cloudflare.com"}';
+    const causesAfter = async (...lines: string[]): Promise<string> => {
+      const servers = JSON.stringify({ spec: { timeServers: ["time.cloudflare.com"] } });
+      const call = async (_: unknown, [verb]: string[]) => ({
+        code: 0,
+        stdout: verb === "get" ? servers : log(...lines),
+      });
+      return (await diagnoseUplink({ name: "a", address: "192.0.2.9" }, { call, tryCall: call } as never))
+        .map(describeCause)
+        .join();
+    };
+    assert.match(
+      await causesAfter(established, blocked),
+      /^its clock does not synchronize: .*allow TCP port 4460 .*`ntpServers`/,
+    );
+    assert.equal(await causesAfter(blocked, established), "");
+    assert.equal(await causesAfter(time("read udp: i/o timeout")), "");
   });
 
   it("names the first unmet condition, and no pull that has failed long ago", () => {

@@ -54,6 +54,10 @@ async function observe(
   const kubectl = async (...args: string[]): Promise<string> => {
     requests.push(args.join(" "));
     if (fails.test(args.join(" "))) throw new Error("forbidden");
+    const itemsOf = (kind: string): string => JSON.stringify({ items: objects.filter((each) => each.kind === kind) });
+    if (args[1].startsWith("apiservices")) return itemsOf("APIService");
+    if (args.join().includes("status!=deployed")) return itemsOf("Secret");
+    if (args.join().includes("status=deployed")) return rest.deployed ?? "";
     if (args[1] === "secrets") return JSON.stringify({ data: { a: btoa("of-the-pod") } });
     if (args[2].includes("/log?")) return "\x1b[31mcannot use of-the-pod or of-the-stack\n";
     const list = (type: string): Open[] => objects.filter(({ kind }) => `${kind.toLowerCase()}s` === type);
@@ -207,6 +211,60 @@ describe("a platform", () => {
     const count = (name: string) =>
       expectedAddon({ ...plan, name, workloads: [{ kind: "Deployment", name }] }).workloads?.length;
     assert.deepEqual(["my-definitions", "coredns"].map(count), [0, 1]);
+  });
+
+  it("is degraded by the last revision of a Helm release, but not by an earlier one", async () => {
+    const record = object("v1", "Secret", "a", { metadata: { labels: { name: "a", status: "failed", version: "9" } } });
+    const addons = [addon("a", { namespace: "n", chart: { version: "1.0.0" } })];
+    const linesWith = async (namespace: string, revision: number): Promise<string[]> => {
+      const deployed = `${namespace}   sh.helm.release.v1.a.v${revision}   1d`;
+      return (await observe(addons, [workload("a", running), record], { withCharts: true, deployed })).lines;
+    };
+    const failed = ["add-on a: Helm release a: its last revision has the status failed"];
+    assert.deepEqual(
+      [await linesWith("n", 8), await linesWith("other", 10), await linesWith("n", 10)],
+      [failed, failed, []],
+    );
+  });
+
+  it("is degraded by the APIService and the storage of a chart", async () => {
+    const metadata = {
+      annotations: { "meta.helm.sh/release-name": "longhorn", "meta.helm.sh/release-namespace": "n" },
+    };
+    const objects = [
+      workload("longhorn", running),
+      object("apiregistration.k8s.io/v1", "APIService", "own", { metadata, status: failing("Available") }),
+      object("apiregistration.k8s.io/v1", "APIService", "foreign", { status: failing("Available") }),
+      ...["faulted", "degraded"].map((robustness) =>
+        object("longhorn.io/v1beta2", "Volume", robustness, { status: { robustness } }),
+      ),
+    ];
+    const addons = [addon("longhorn", { namespace: "n", chart: { version: "1.0.0" } })];
+    assert.deepEqual((await observe(addons, objects, { withCharts: true })).objects, [
+      "APIService n/own",
+      "Volume n/faulted",
+    ]);
+    assert.equal(
+      (await observe(addons, [objects[0]], { withCharts: true, fails: /volume.longhorn/ })).state,
+      "unknown",
+    );
+  });
+
+  it("is degraded by one of Orrery's own Deployments without a pod, but not by the user's", async () => {
+    const objects = [{ ...workload("a"), spec: { replicas: 0 } }];
+    const linesOf = async (isBuiltIn: boolean) =>
+      (await observe([addon("a", { workloads: [], objects, isBuiltIn })], objects)).lines;
+    assert.deepEqual(
+      [await linesOf(true), await linesOf(false)],
+      [["add-on a: Deployment n/a: it is scaled to 0 pods"], []],
+    );
+  });
+
+  it("is delivered although its Gateway does not work", async () => {
+    const objects = [object("gateway.networking.k8s.io/v1", "Gateway", "a", { status: failing("Programmed") })];
+    const stateOf = async (isDelivery: boolean) =>
+      (await observe([addon("a", { workloads: [], objects })], objects, { isDelivery })).state;
+    assert.deepEqual([await stateOf(false), await stateOf(true)], ["degraded", "healthy"]);
   });
 
   it("needs a refresh for an uninstalled release", async () => {

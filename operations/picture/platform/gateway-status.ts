@@ -1,0 +1,64 @@
+/**
+ * Reads the conditions of the Gateway API, which has none called `Ready`. Pure functions.
+ * Source: github.com/envoyproxy/gateway, v1.9.0: internal/gatewayapi (status/gateway.go, route.go, validate.go).
+ */
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { ObjectCondition } from "../../clients/objects.ts";
+import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
+import type { SeenObject } from "./types.ts";
+
+/** The object itself, a listener, or the entry for one parent. */
+interface Part {
+  name?: string;
+  conditions?: (ObjectCondition & { observedGeneration?: number })[];
+}
+
+/** The most specific one is first. `BackendsAvailable` does not count, because an application can be stopped on purpose. */
+const required = ["ResolvedRefs", "Accepted", "Programmed"];
+
+/** Normal while the proxies start, or while cert-manager issues the certificate of a listener. */
+const waiting = /^(Pending|\w*InProgress|NoResources|NoReadyListeners|InvalidCertificateRef: .*does not exist)/;
+
+/** For a Gateway or a GatewayClass. */
+export function ofGateway(object: SeenObject): Unready | undefined {
+  const own: Part = object.status ?? {};
+  const isRead = conditionOf(object, object.kind === "Gateway" ? "Programmed" : "Accepted") && isCurrent(own, object);
+  return worstOf([own, ...partsOf(object, "listeners")], object) ?? (isRead ? undefined : unread);
+}
+
+export function ofRoute(route: SeenObject): Unready | undefined {
+  const parents = partsOf(route, "parents");
+  if (parents.some((part) => isCurrent(part, route))) return worstOf(parents, route);
+  // A mesh need not report on a route whose parent is a Service.
+  const references = (valueAt(route, ["spec", "parentRefs"]) ?? []) as { kind?: string }[];
+  return references.some(({ kind = "Gateway" }) => kind === "Gateway")
+    ? pending("no Gateway has accepted it")
+    : undefined;
+}
+
+/** A policy has no status while it applies to nothing. */
+export function ofPolicy(policy: SeenObject): Unready | undefined {
+  return worstOf(partsOf(policy, "ancestors"), policy);
+}
+
+function partsOf({ status }: SeenObject, field: string): Part[] {
+  return (valueAt(status, [field]) ?? []) as Part[];
+}
+
+/** The entry of a former parent can stay in the status, with its old generation. */
+function isCurrent({ conditions = [] }: Part, { metadata }: SeenObject): boolean {
+  return conditions.some(({ observedGeneration }) => !(Number(observedGeneration) < Number(metadata.generation)));
+}
+
+function worstOf(parts: readonly Part[], object: SeenObject): Unready | undefined {
+  const problems = parts.flatMap(({ name, conditions = [] }) => {
+    const current = conditions.filter((each) => isCurrent({ conditions: [each] }, object));
+    const [unmet] = required.flatMap((type) => current.filter((each) => each.type === type && each.status !== "True"));
+    if (!unmet) return [];
+    const words = wordsOf(unmet);
+    return (unmet.status === "False" && !waiting.test(words) ? failed : pending)(
+      name ? `listener ${name}: ${words}` : words,
+    );
+  });
+  return problems.find(({ state }) => state === "failed") ?? problems[0];
+}
