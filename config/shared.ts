@@ -2,6 +2,7 @@ import { z } from "zod";
 import { chartVersion } from "./addons.ts";
 import { siteBackup } from "./backup.ts";
 import { defaultTimeServers } from "./default-time-servers.ts";
+import { defaultsVersions, imageNames } from "./defaults.ts";
 import { officialExtensionName } from "./node.ts";
 import {
   apiUrl,
@@ -90,8 +91,17 @@ export const releaseSchema = z.strictObject({
     .string()
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
-  /** Versions of charts, by the names of their add-ons: [chart-versions.md](chart-versions.md). @default those of the catalogue */
+  /**
+   * Version of Orrery whose charts, images and default values the clusters get: [chart-versions.md](chart-versions.md#defaults).
+   * @default those that each cluster has; for a new cluster, those that the site began with
+   */
+  defaults: z.enum(defaultsVersions).optional(),
+  /** Versions of charts, by the names of their add-ons: [chart-versions.md](chart-versions.md). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
+  /** Tags of the images that no chart selects: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
+  imageTags: z
+    .partialRecord(z.enum(imageNames), z.string().regex(/^\w[\w.-]{0,127}$/, 'a tag such as "2.6.6"'))
+    .optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
   /** Talos platform of VMs. Bare-metal machines always use `metal`. @default nocloud */

@@ -3,6 +3,7 @@
  * resource, so that a preview shows names, counts and addresses.
  */
 
+import type { Defaults, ImageName } from "../config/defaults.ts";
 import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
 import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
@@ -157,6 +158,8 @@ export interface SharedFacts {
   images: Record<string, PublishedImage>;
   /** Absent if no SDN zone is configured. */
   sdn?: { zone: string; mtu: number };
+  /** Defaults of a new cluster whose release names none. @default the oldest */
+  defaults?: Defaults;
 }
 
 export const defaultDnsDomain = "cluster.local";
@@ -183,6 +186,10 @@ export interface ClusterFacts {
   charts?: Readonly<Record<string, string>>;
   /** Deployed versions that stay while new ones wait, by add-on, or by `<downstream cluster>/<add-on>`. @default none */
   heldCharts?: Readonly<Record<string, string>>;
+  /** Defaults for a release that names none. Read them with `defaultsOf`. @default the oldest */
+  defaults?: Defaults;
+  /** Deployed default versions of Orrery 1.3 and earlier. `charts` has the keys of `heldCharts`. @default none */
+  earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Partial<Record<ImageName, string>>> };
   /** True if a downstream cluster has a Kubernetes that the current Cluster API no longer supports. @default false */
   hasOldDownstream?: true;
   /**

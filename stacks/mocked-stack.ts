@@ -2,6 +2,7 @@
  * Runs a stack in a test with Pulumi's mocks. The stack counts as new, and no running system is queried, even if the
  * environment has credentials. Nothing is downloaded or written.
  */
+
 import * as pulumi from "@pulumi/pulumi";
 import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, type StackFiles, usesProxmox } from "../config/index.ts";
@@ -11,6 +12,7 @@ import { Leftovers } from "../machines/proxmox/leftovers.ts";
 import { nameGroups, suffixOf } from "../machines/proxmox/stored-groups.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { knownValue } from "../operations/hooks/after-up.ts";
+import { siteDefaults } from "./charts/kept-defaults.ts";
 import type { CheckedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
@@ -36,7 +38,9 @@ export async function mockedStack(stack: string, files: StackFiles, options: Pro
   const reference = sharedReference();
   const { releases, sdn } = files.shared;
   const ofFile = { releases, images: publishedImages(files.shared, []), sdn: sdn && { zone: sdn.zone, mtu: sdn.mtu } };
-  const published = (await knownValue(reference.outputs)) ? await readShared(ofFile, reference) : ofFile;
+  const published = (await knownValue(reference.outputs))
+    ? await readShared(ofFile, reference)
+    : { ...ofFile, defaults: siteDefaults() };
   const deployed: Located = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [], isLocated: true };
   const planned = planCluster(stack, files, { published, groups, deployed, guests: [] });
   const expected = expectedSecrets(planned);

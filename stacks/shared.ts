@@ -16,6 +16,7 @@ import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
+import { defaultsOutput, siteDefaults } from "./charts/kept-defaults.ts";
 import type { Outputs } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
@@ -90,6 +91,7 @@ export async function shared(
   if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
   return {
     releases: config.releases,
+    ...defaultsOutput(siteDefaults({ ...previous, releases: running })),
     images,
     ...(zone ? { sdn: zone } : {}),
     retiredReleases,
@@ -139,12 +141,14 @@ function installersOf(
 }
 
 /** Returns the previous outputs of this stack, which can read itself. */
-async function previousImages(): Promise<PreviousImages> {
+async function previousImages(): Promise<PreviousImages & { orreryDefaults: unknown }> {
   const self = new pulumi.StackReference("previous", { name: fullStackName(pulumi.getStack()) });
-  const [releases, retiredReleases, images] = await Promise.all(
-    ["releases", "retiredReleases", "images"].map(async (output) => (await self.getOutputDetails(output)).value),
+  const [releases, retiredReleases, images, orreryDefaults] = await Promise.all(
+    ["releases", "retiredReleases", "images", "orreryDefaults"].map(
+      async (output) => (await self.getOutputDetails(output)).value,
+    ),
   );
-  return { releases, retiredReleases, images };
+  return { releases, retiredReleases, images, orreryDefaults };
 }
 
 /** Creates resource mappings: names for devices of the hosts, so that VMs can use them without root's password. */

@@ -6,7 +6,13 @@ import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
 import { ownershipProblems } from "../ownership/stack-keys.ts";
-import { effectiveChart, isOtherVersion, withOverrides, withOwnVersions } from "../versions/chart-version.ts";
+import {
+  effectiveChart,
+  isOtherVersion,
+  newestVersion,
+  withOverrides,
+  withOwnVersions,
+} from "../versions/chart-version.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
@@ -40,7 +46,10 @@ export function planAddons(
   const facts = withOverrides(cluster, config);
   const isDownstream = Boolean(facts.clusterApi);
   // The values of another version are compared with the chart itself, after its download.
-  const versioned = known.map((addon) => (isOtherVersion(addon, facts) ? { ...addon, valueKeys: undefined } : addon));
+  const hasKnownKeys = (addon: Addon): boolean =>
+    !isOtherVersion(addon, facts) &&
+    (!addon.chart || effectiveChart(addon, facts)?.version === newestVersion(addon, facts));
+  const versioned = known.map((addon) => (hasKnownKeys(addon) ? addon : { ...addon, valueKeys: undefined }));
   const placed = withNamespaces(config, versioned, isDownstream);
   const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);

@@ -1,7 +1,11 @@
-/** Selects the version of a chart: that of the cluster, or else of its release, or else of the catalogue. Pure functions. */
+/** Selects the version of a chart: that of the cluster, or else of its release, or else of its defaults. Pure functions. */
+
 import { plainVersion } from "../../config/addons.ts";
+import { defaultsVersions } from "../../config/defaults.ts";
 import type { ClusterConfig, Release } from "../../config/index.ts";
+import { withDefaults } from "../../facts/defaults/defaults.ts";
 import type { Addon, Chart, ClusterFacts } from "../addon.ts";
+import { versionInDefaults } from "./default-versions.ts";
 import { versionGroup } from "./upgrade-rules.ts";
 
 export type VersionsByAddon = Readonly<Record<string, string>>;
@@ -58,9 +62,19 @@ export function namedVersion(name: string, { release, charts, heldCharts }: Vers
   return undefined;
 }
 
-/** Returns the version that an add-on gets without a named one; empty if it has no chart. */
-export function defaultVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFacts): string {
+/** Returns the version of an add-on in the newest defaults; empty if it has no chart. */
+export function newestVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFacts): string {
   return typeof chart?.version === "function" ? chart.version(facts) : (chart?.version ?? "");
+}
+
+/** Returns the version that an add-on gets without a named one; empty if it has no chart. */
+export function defaultVersion(addon: Pick<Addon, "name" | "chart">, facts: ClusterFacts): string {
+  return versionInDefaults(addon.name, newestVersion(addon, facts), facts);
+}
+
+/** Returns the version of its chart that a cluster gets, for an add-on whose values depend on it. */
+export function chartVersionOf(name: string, chart: Addon["chart"], facts: ClusterFacts): string {
+  return effectiveChart({ name, chart }, facts)?.version ?? "";
 }
 
 /** Returns the chart that a cluster gets for an add-on. */
@@ -79,7 +93,8 @@ export function spelledLike(usual: string, version: string = usual): string {
 /** Returns whether a cluster gets a version other than those whose values the catalogue knows. */
 export function isOtherVersion(addon: Pick<Addon, "name" | "chart" | "isTested">, facts: ClusterFacts): boolean {
   const { version } = effectiveChart(addon, facts) ?? {};
-  return version !== undefined && !(addon.isTested?.(version) ?? version === defaultVersion(addon, facts));
+  const isDefault = defaultsVersions.some((each) => version === defaultVersion(addon, withDefaults(facts, each)));
+  return version !== undefined && !(addon.isTested?.(version) ?? isDefault);
 }
 
 /** Completes the charts of own add-ons that leave their version to the release. */

@@ -1,8 +1,10 @@
 /** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
+
 import { minorNumber } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Chart, ClusterFacts, KubernetesObject, PlannedAddons } from "../addon.ts";
+import { versionInDefaults } from "./default-versions.ts";
 
 export const operatorAddon = "cluster-api-operator";
 export const operatorApi = "operator.cluster.x-k8s.io/v1alpha2";
@@ -58,13 +60,18 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
 
 /**
- * Returns the default version of a provider. The current core provider needs Kubernetes 1.33 in the management cluster
- * and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
+ * Returns the version of a provider in the newest defaults. The current core provider needs Kubernetes 1.33 in the
+ * management cluster and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
  */
-export function usualVersion({ name, chart }: Provider, { release, hasOldDownstream }: ClusterFacts): string {
+export function newestProvider({ name, chart }: Provider, { release, hasOldDownstream }: ClusterFacts): string {
   return name === coreProvider && (hasOldDownstream || minorNumber(release.kubernetes) < 33)
     ? "v1.12.10"
     : chart.version;
+}
+
+/** Returns the version that a provider gets without a named one. */
+export function usualVersion(provider: Provider, facts: ClusterFacts): string {
+  return versionInDefaults(provider.name, newestProvider(provider, facts), facts);
 }
 
 /** Returns whether a downstream cluster is older than Kubernetes 1.31, which the current core provider needs. */

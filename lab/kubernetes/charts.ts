@@ -7,6 +7,7 @@ import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { providers } from "../../catalogue/versions/providers.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { minorNumber } from "../../config/compatibility.ts";
+import { defaultsVersions } from "../../config/defaults.ts";
 import type { Release } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
@@ -70,10 +71,16 @@ export function publishVersions(versions: typeof otherVersions): void {
   otherVersions = versions;
 }
 
-/** Returns the versions that the catalogue selects for these releases. */
-export function defaultVersions({ chart }: ChartSource, releases: readonly Release[]): string[] {
-  if (typeof chart?.version !== "function") return chart ? [chart.version] : [];
-  return releases.map((release) => defaultVersion({ chart }, { release } as ClusterFacts));
+/** Returns the versions that the catalogue selects for these releases, with all of its defaults, the newest first. */
+export function defaultVersions(source: ChartSource, releases: readonly Release[]): string[] {
+  if (!source.chart) return [];
+  const relevant = typeof source.chart.version === "function" ? releases : [{}];
+  const versions = defaultsVersions
+    .toReversed()
+    .flatMap((defaults) =>
+      relevant.map((release) => defaultVersion(source, { release: { ...release, defaults } } as ClusterFacts)),
+    );
+  return [...new Set(versions)];
 }
 
 /** Returns all versions of a chart in its repository. */

@@ -15,10 +15,11 @@ import {
   isOtherVersion,
   type NamedVersion,
   namedVersion,
+  newestVersion,
   releaseKeys,
 } from "../../catalogue/versions/chart-version.ts";
 import { breaksOf } from "../../catalogue/versions/limits.ts";
-import { installingAddon, plannedProviders, providers, usualVersion } from "../../catalogue/versions/providers.ts";
+import { installingAddon, newestProvider, plannedProviders, providers } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { type ClusterConfig, pathOf } from "../../config/index.ts";
@@ -43,6 +44,8 @@ export interface PlannedChart extends ChartId {
   isUntested: boolean;
   /** The version without a named one. */
   usual: string;
+  /** The version in the newest defaults. */
+  newest: string;
   /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler and providers, which only a release can change. */
   clusterPath?: string;
   /** Path of its version below `orrery:shared`. */
@@ -92,7 +95,7 @@ export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan)
     ...chartsAt(
       own,
       plannedProviders(addons),
-      providers.map((each) => ({ ...each, chart: { ...each.chart, version: usualVersion(each, facts) } })),
+      providers.map((each) => ({ ...each, chart: { ...each.chart, version: newestProvider(each, facts) } })),
     ),
     ...ofDownstream,
   ];
@@ -122,6 +125,7 @@ function chartsAt(
       followsRelease: source === "release" || typeof entry?.chart?.version === "function",
       isUntested: entry !== undefined && isOtherVersion(entry, facts),
       usual: entry ? defaultVersion(entry, facts) : chart.version,
+      newest: entry ? newestVersion(entry, facts) : chart.version,
       clusterPath: keysOf && pathOf([...keysOf(written), "addons", written, "chart"]),
       releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
       allowFrom: ofGroup("allowFrom").filter((version) => typeof version === "string"),

@@ -8,6 +8,7 @@ import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
+import { oldestDefaults } from "../../config/defaults.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../../config/index.ts";
 import { soakMs } from "../../config/soak.ts";
 import type { Warning } from "../../facts/effects.ts";
@@ -108,11 +109,14 @@ export function withCurrentRelease(
   };
 }
 
-/** Returns the versions of charts that only the next release names: `cert-manager v1.21.2`. */
-function namedChartChanges(before: Partial<Release>, { charts = {} }: Release): string[] {
-  return Object.entries(charts).flatMap(([addon, version]) =>
-    before.charts?.[addon] === version ? [] : `${addon} ${version}`,
-  );
+/** Returns the versions of add-ons that only the next release names: `cert-manager v1.21.2`. */
+function namedChartChanges(before: Partial<Release>, next: Release): string[] {
+  const namedIn = ({ defaults, charts = {}, imageTags = {} }: Partial<Release>): string[] => [
+    ...(defaults ? [`the defaults ${defaults}`] : []),
+    ...Object.entries(charts).map(([addon, version]) => `${addon} ${version}`),
+    ...Object.entries(imageTags).map(([image, tag]) => `the image ${image} ${tag}`),
+  ];
+  return namedIn(next).filter((each) => !namedIn(before).includes(each));
 }
 
 function minorsOf({ talos, kubernetes }: Versions): string {
@@ -166,7 +170,8 @@ export function soakWait(cause: string, start: string | undefined, soak: string,
 }
 
 export function isSameRelease(record: Deployed["release"], release: Release): boolean {
-  const plain = ({ charts = {}, ...rest }: Partial<Release>) => [
+  const plain = ({ charts = {}, defaults = oldestDefaults, ...rest }: Partial<Release>) => [
+    defaults,
     JSON.parse(JSON.stringify(rest)),
     new Map(Object.entries(charts).map(([addon, version]) => [addon, plainVersion(version)])),
   ];

@@ -14,7 +14,10 @@ import { rejectUnlessDestroyed, warnOfEarlyEnd } from "../../operations/guards/r
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
+import { earlierVersionsOfStaging } from "../charts/earlier-versions.compat.ts";
+import { keptDefaults } from "../charts/kept-defaults.ts";
 import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
+import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/canaries.ts";
 import { checkRetiredKeys } from "../checks/retired-keys.ts";
 import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
@@ -74,7 +77,8 @@ export async function checkedPlan(
     : await targetOf(stack, files, { available, guests, deployed }, args, isPreview);
   const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
-  const existing = { published, isHeld: held !== undefined, guests, groups: args.groups };
+  const kept = keptDefaults(own, deployed, published.defaults);
+  const existing = { published, isHeld: held !== undefined, kept, guests, groups: args.groups };
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
   const known = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
@@ -82,8 +86,10 @@ export async function checkedPlan(
   const first = await planWith(known);
   const noPlugin = kind === "up" ? await whyNoPlugin(first, deployed) : undefined;
   if (noPlugin) hookLog("warn")(noPlugin);
-  const compared = { ...known, keepsBuiltInBarman: noPlugin !== undefined };
-  const wanted = noPlugin ? await planWith(compared) : first;
+  const ofStaging =
+    kind === "up" ? await earlierVersionsOfStaging(first, storedCharts(deployed), readCluster) : undefined;
+  const compared = { ...known, kept: ofStaging ?? kept, keepsBuiltInBarman: noPlugin !== undefined };
+  const wanted = noPlugin || ofStaging ? await planWith(compared) : first;
   const changes = kind === "up" ? stagedChanges(wanted, deployed) : [];
   const releaseWait = held && { cause: "the cluster keeps its release" };
   const { heldCharts, warnings } = await holdCharts(wanted.config, changes, readCluster, releaseWait);

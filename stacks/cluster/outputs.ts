@@ -1,13 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { providerVersions } from "../../catalogue/versions/providers.ts";
+import { checkChangedAddons } from "../../components/platform-addons/final-check.ts";
 import { addonSummaries } from "../../components/stack-plan.ts";
 import type { NodeSummary } from "../../components/talos-cluster.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
+import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
+import { defaultsOutput } from "../charts/kept-defaults.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
 import { isSameRelease } from "../checks/staging.ts";
@@ -63,6 +66,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
         (isSameRelease(deployed.release, facts.release) && deployed.release?.since) ||
         afterUp(new Date().toISOString()),
     },
+    ...defaultsOutput(defaultsOf(facts)),
     addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
     ...(Object.keys(clusterApiProviders).length > 0 ? { clusterApiProviders } : {}),
     ...(changes ? { chartChanges: changes } : {}),
@@ -116,6 +120,8 @@ export async function changeNodes(
   // The run that removes a node upgrades no other node.
   const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
   const canaries = isUpgraded ? planned : unfinished(before);
+  // A recovery has further steps, and reports the add-ons at its own end.
+  if (!isLeaving && !plan.recovery) await checkChangedAddons(platform);
   return {
     ...(canaries ? { canaries } : {}),
     ...Object.fromEntries(Object.entries(repaired).filter(([, nodes]) => nodes.length > 0)),

@@ -1,4 +1,5 @@
 /** The guards that compare a cluster's plan with what runs, in their order. */
+
 import { join } from "node:path";
 import type { Warning, WarningLog } from "../../facts/effects.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
@@ -10,6 +11,8 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
+import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
 import {
@@ -25,6 +28,7 @@ import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
 import { takeoverVerdict } from "../checks/foreign-objects.ts";
+import { irreversibleSteps } from "../checks/irreversible-steps.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
@@ -121,6 +125,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<v
     await warnOfSettings(context);
     await warnOfCharts(context);
   }
+  if (kind === "up") announceIrreversible(context);
   warnOfDroppedVms(context);
 }
 
@@ -185,13 +190,22 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
   }
 }
 
-async function warnOfCharts({ plan, run, deployed, warn }: CheckContext): Promise<void> {
+async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckContext): Promise<void> {
   const charts = plannedCharts(plan);
   const stored = storedCharts(deployed);
   const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts), ...stepWarnings(charts, stored)];
+  // The release that the cluster waits for can already have the fixes.
+  if (!heldBecause) ofVersions.push(...advisoryWarnings(plan));
   const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
   for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
     warn(warning);
+}
+
+/** The warnings of an update are shown at its end, which is too late for these. */
+function announceIrreversible({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
+  const log = isPreview ? warn : hookLog("info");
+  for (const text of irreversibleSteps(plan, { ...(confirmed ?? deployed), charts: storedCharts(deployed) }, canaries))
+    log(text, isPreview ? { effects: ["irreversible"] } : undefined);
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

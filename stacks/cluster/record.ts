@@ -4,6 +4,7 @@ import type { Outputs } from "../options.ts";
 const plain = [
   "nodes",
   "release",
+  "orreryDefaults",
   "endpoint",
   "addons",
   "chartChanges",

@@ -13,7 +13,7 @@ import type { ClusterPlan } from "./plan.ts";
  * @returns a refusal that lists all charts that are not available
  */
 export async function provideCharts(plan: ClusterPlan, folder: string, stored?: VersionOf): Promise<Verdict> {
-  // An update of Orrery can raise a version in a site that does not reach the repository.
+  // Newer defaults can raise a version in a site that does not reach the repository.
   const wayBack = (chart: Chart, store: ChartStore): string => {
     const changes = stored ? changedCharts(plannedCharts(plan), stored) : [];
     const { from = "", clusterPath } = changes.find((each) => each.chart === chart) ?? {};

@@ -38,6 +38,7 @@ import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import type { DataBackups } from "../../operations/backup/data/record.ts";
+import { type KeptDefaults, keptDefaults } from "../charts/kept-defaults.ts";
 import { newlyNamedCharts } from "../charts/stored-charts.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
 import { contractProblems } from "../checks/cluster-api-range.ts";
@@ -100,6 +101,8 @@ export interface Existing extends WithGroups {
   /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
   isHeld?: boolean;
   heldCharts?: ClusterFacts["heldCharts"];
+  /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
+  kept?: KeptDefaults;
   /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
   keepsBuiltInBarman?: boolean;
   /** Installers with digests for downstream clusters. @default those that were published */
@@ -279,6 +282,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...keptIssuer(deployed, addresses.plan.endpoint),
     ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
     ...(Object.keys(heldCharts).length > 0 ? { heldCharts } : {}),
+    ...(existing.kept ?? keptDefaults(config, deployed, published?.defaults)),
+    // A downstream cluster whose release names no defaults has those of this cluster.
+    ...(release.defaults ? { defaults: release.defaults } : {}),
     ...(hasOldDownstream(config, shared) ? { hasOldDownstream: true as const } : {}),
   };
   const facts = withOverrides(ofRelease, config);

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import { fullStackName } from "../../operations/hooks/read-state.ts";
+import { siteDefaults } from "../charts/kept-defaults.ts";
 import { sharedStack } from "../names.ts";
 
 /** A run can only create it once. */
@@ -34,14 +35,17 @@ export async function readShared(
   whileMissing?: SharedFacts,
   reference: pulumi.StackReference = sharedReference(),
 ): Promise<SharedFacts> {
-  const [releases, images, sdn] = await Promise.all(
-    ["releases", "images", "sdn"].map(async (output) => (await reference.getOutputDetails(output)).value),
+  const [releases, images, sdn, orreryDefaults] = await Promise.all(
+    ["releases", "images", "sdn", "orreryDefaults"].map(
+      async (output) => (await reference.getOutputDetails(output)).value,
+    ),
   );
+  const defaults = siteDefaults({ releases, orreryDefaults });
   if (releases === undefined || images === undefined) {
-    if (whileMissing) return whileMissing;
+    if (whileMissing) return { ...whileMissing, defaults };
     throw new pulumi.RunError(
       `stack "${fullStackName(sharedStack)}" has no outputs; deploy it first: ${deployCommand("shared")}`,
     );
   }
-  return { releases, images, sdn };
+  return { releases, images, sdn, defaults };
 }

@@ -6,6 +6,7 @@
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { downstreamEngine } from "../../../catalogue/delivery/repository-folders.ts";
+import { chartVersionOf } from "../../../catalogue/versions/chart-version.ts";
 import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
 import {
   type DownstreamObjects,
@@ -222,8 +223,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   return {
     downstream: {
       clusters: planned.map((args) => {
-        const held = management.facts.heldCharts?.[`${args.name}/${autoscalerChart.name}`];
-        const release = held ? { ...args.release, charts: { [autoscalerChart.name]: held } } : args.release;
+        const own = platform.addonFacts[args.name] ?? management.facts;
+        const charts = { [autoscalerChart.name]: chartVersionOf(autoscalerChart.name, autoscalerChart, own) };
+        const release = { ...args.release, charts };
         const plan = planDownstreamCluster({ ...args, release });
         const [backups, bucket] = [platform.backups[args.name], bucketOf(config)];
         const snapshots = backups && bucket ? snapshotObjects(args.name, management.facts.name, bucket) : [];

@@ -17,7 +17,7 @@ import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-p
 import { downstreamKeyProblems } from "../../../catalogue/plan/downstream-keys.ts";
 import { ineffectiveLabels } from "../../../catalogue/plan/label-typos.ts";
 import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
-import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
+import { type VersionsByAddon, withOverrides } from "../../../catalogue/versions/chart-version.ts";
 import { applicationsOf } from "../../../components/downstream-clusters/crossplane/applications.ts";
 import { withLocalServices } from "../../../components/downstream-clusters/crossplane/local-services.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
@@ -286,13 +286,17 @@ function factsOf(
 ): ClusterFacts {
   const { name, labels, release, releaseName, addresses } = target;
   const zone = downstream.domain ?? management.domain;
-  const { podsOnControlPlanes: _, charts: _charts, heldCharts, ...site } = management;
-  const held = Object.entries(heldCharts ?? {}).flatMap(([key, version]) =>
-    key.startsWith(`${name}/`) ? [[key.slice(name.length + 1), version]] : [],
-  );
+  const { podsOnControlPlanes: _, charts: _charts, heldCharts, earlierVersions, ...site } = management;
+  const ownOf = (versions: VersionsByAddon): VersionsByAddon =>
+    Object.fromEntries(
+      Object.entries(versions).flatMap(([key, version]) =>
+        key.startsWith(`${name}/`) ? [[key.slice(name.length + 1), version]] : [],
+      ),
+    );
   return {
     ...site,
-    ...(heldCharts ? { heldCharts: Object.fromEntries(held) } : {}),
+    ...(heldCharts ? { heldCharts: ownOf(heldCharts) } : {}),
+    ...(earlierVersions ? { earlierVersions: { ...earlierVersions, charts: ownOf(earlierVersions.charts) } } : {}),
     name,
     clusterApi: true,
     ...(isAutoscaled(target.config) ? { hasAutoscaler: true } : {}),

@@ -1,0 +1,22 @@
+/** Default versions of Orrery 1.3 and earlier that 1.4 has replaced. A cluster that runs one keeps it with the defaults v1.4. */
+import type { ImageName } from "../../config/defaults.ts";
+
+const istio = { version: "1.29.6", replacedBy: "1.29.10" };
+
+export const earlierCharts: Readonly<Record<string, { version: string; replacedBy: string }>> = {
+  argocd: { version: "10.1.1", replacedBy: "10.4.0" },
+  "cert-manager": { version: "v1.21.1", replacedBy: "v1.21.2" },
+  "cluster-api": { version: "v1.12.10", replacedBy: "v1.14.2" },
+  "istio-base": istio,
+  "istio-cni": istio,
+  "istio-ztunnel": istio,
+  istiod: istio,
+  openbao: { version: "0.29.2", replacedBy: "0.29.6" },
+  sveltos: { version: "1.13.0", replacedBy: "1.14.0" },
+  zitadel: { version: "9.34.0", replacedBy: "9.34.1" },
+};
+
+export const earlierImages = {
+  openbao: "2.6.2",
+  "postgres-client": "17.6-alpine3.22",
+} satisfies Partial<Record<ImageName, string>>;

@@ -1,0 +1,21 @@
+/** Changes of Orrery's own values and objects, other than versions. A cluster gets them with newer defaults. */
+import type { Defaults } from "../../config/defaults.ts";
+import { type DefaultsFacts, defaultsOf, includesDefaults } from "./defaults.ts";
+
+export interface DefaultChange {
+  since: Defaults;
+  /** `outdated` lists the change for clusters in which the newer defaults change one of these add-ons. */
+  addons: readonly string[];
+  /** What is different afterwards, without a full stop. */
+  text: string;
+}
+
+export const defaultChanges = {
+  cephDrivers: { since: "v1.5", addons: ["rook-ceph"], text: "Orrery creates the CSI drivers for Rook 1.20 and later" },
+  zitadelImage: { since: "v1.5", addons: ["zitadel"], text: "Zitadel gets a newer image than its chart has, and migrates its database" },
+} satisfies Record<string, DefaultChange>;
+
+export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {
+  const { since }: DefaultChange = defaultChanges[name];
+  return includesDefaults(defaultsOf(facts), since);
+}

@@ -1,0 +1,51 @@
+/** Finds the defaults that a cluster keeps as long as its release names none. */
+
+import { type Defaults, defaultsVersions, newestDefaults, oldestDefaults } from "../../config/defaults.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
+import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
+import { earlierVersionsIn } from "./earlier-versions.compat.ts";
+import { storedCharts } from "./stored-charts.ts";
+
+/** Without any field, these are the oldest defaults, so a plan that knows no state upgrades nothing. */
+export type KeptDefaults = Pick<ClusterFacts, "defaults" | "earlierVersions">;
+
+interface Outputs {
+  releases?: unknown;
+  orreryDefaults?: unknown;
+}
+
+/** The oldest defaults have no output, because an update of Orrery must not change a stack. */
+export function defaultsOutput(defaults: Defaults): { orreryDefaults?: Defaults } {
+  return defaults === oldestDefaults ? {} : { orreryDefaults: defaults };
+}
+
+function recordedIn({ orreryDefaults = oldestDefaults }: Outputs): Defaults {
+  return defaultsVersions.find((each) => each === orreryDefaults) ?? newestDefaults;
+}
+
+/** Returns the defaults that a site began with. @param shared the outputs of that stack; none before its first `up` */
+export function siteDefaults(shared: Outputs = {}): Defaults {
+  return shared.releases === undefined ? newestDefaults : recordedIn(shared);
+}
+
+/** Returns whether the versions of a cluster with this release depend on what is deployed. */
+export function needsState({ defaults = oldestDefaults }: Pick<ClusterFacts["release"], "defaults">): boolean {
+  return defaults === oldestDefaults;
+}
+
+/** Returns undefined before the first successful `up` of a cluster. */
+export function deployedDefaults({ outputs }: Deployed): Defaults | undefined {
+  return outputs && recordedIn(outputs());
+}
+
+/** @param ofSite for a cluster that is not deployed yet */
+export function keptDefaults(
+  config: ClusterConfig | undefined,
+  deployed: Deployed | undefined,
+  ofSite: Defaults = oldestDefaults,
+): KeptDefaults {
+  const defaults = (deployed && deployedDefaults(deployed)) ?? ofSite;
+  if (defaults !== oldestDefaults) return { defaults };
+  return config && deployed ? earlierVersionsIn(config, storedCharts(deployed), deliveredIn(deployed)()) : {};
+}

@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { compareVersions } from "../../../config/compatibility.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { advisoryWarnings } from "../../../stacks/charts/advisory-warnings.ts";
+import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
+import { siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
+import { holdRelease } from "../../../stacks/checks/staging.ts";
+import { defaultsSite } from "../../support/defaults-site.ts";
+
+describe("the defaults of a cluster", () => {
+  const site = defaultsSite();
+  const addons = { "istio-base": true };
+  const istio = (stack: string, existing?: object) => site.version(stack, "istio-base", existing) ?? "";
+  const published = (outputs?: object) => {
+    const { releases } = readStackFiles(site.folder).shared;
+    return { releases, images: {}, defaults: siteDefaults(outputs) };
+  };
+  const isRaised = (version: string) => compareVersions(version, "1.30") >= 0;
+  beforeEach(() => site.cluster("a", { addons }));
+
+  it("are the newest in a new site, and those of the site in a further cluster", () => {
+    assert.ok(isRaised(istio("a", { published: published() })));
+    assert.ok(isRaised(istio("a", { published: published({ releases: {}, orreryDefaults: "v1.5" }) })));
+    assert.equal(istio("a", { published: published({ releases: {} }) }), "1.29.10");
+  });
+
+  it("are those of 1.4 in a program that plans without a state", () => assert.equal(istio("a"), "1.29.10"));
+
+  it("stay as deployed until the release names others, and when it no longer does", () => {
+    site.up("a");
+    assert.equal(istio("a", { published: published() }), "1.29.10");
+    site.release({ defaults: "v1.5" });
+    assert.ok(isRaised(istio("a")));
+    site.up("a");
+    site.release();
+    assert.ok(isRaised(istio("a")));
+  });
+
+  it("apply again when a named version is reverted", () => {
+    site.release({ charts: { "istio-base": "1.29.11" } });
+    site.up("a");
+    site.release();
+    assert.equal(istio("a"), "1.29.10");
+  });
+
+  it("include the versions of 1.3, also for a further chart of their group", () => {
+    site.up("a", { "istio-base": "1.29.6" });
+    site.cluster("a", { addons: { ...addons, istiod: true } });
+    assert.deepEqual([istio("a"), site.version("a", "istiod")], ["1.29.6", "1.29.6"]);
+    site.release({ charts: { istiod: "1.29.10" } });
+    assert.equal(istio("a"), "1.29.10");
+  });
+
+  it("give a new add-on in production the earlier version that staging runs", async () => {
+    site.up("a", { "istio-base": "1.29.6" });
+    site.cluster("b", { addons, after: "a" });
+    const kept = await earlierVersionsOfStaging(
+      site.plan("b"),
+      () => undefined,
+      async () => site.deployed.get("a"),
+    );
+    assert.equal(istio("b", { kept }), "1.29.6");
+  });
+
+  it("wait for staging if they are newer, but not if the release only names the deployed ones", async () => {
+    site.cluster("b", { addons, after: "a" });
+    for (const stack of ["a", "b"]) site.up(stack);
+    const deployed = site.deployed.get("b");
+    deployed.release.published = { fileIds: {} };
+    const hold = () => holdRelease(site.plan("b").config, published(), deployed, async () => site.deployed.get("a"));
+    site.release({ defaults: "v1.4" });
+    assert.equal(await hold(), undefined);
+    site.release({ defaults: "v1.5" });
+    const held = await hold();
+    assert.match(held.reason.text, /does not get the defaults v1.5, because cluster a does not run/);
+    assert.equal(istio("b", { published: held.published, isHeld: true }), "1.29.10");
+  });
+
+  it("have one warning for a version with several faults, with a step that ends it", () => {
+    const known = ["has a fault", "has no support"].map((text) => ({ chart: "istio-base", versions: "<1.30", text }));
+    const warnings = () => advisoryWarnings(site.plan("a"), known);
+    site.cluster("a", { addons: { ...addons, istiod: true } });
+    assert.equal(warnings().length, 1);
+    assert.match(
+      warnings()[0],
+      /1.29.10 has a fault, and has no support; to raise it, run `.*outdated --update defaults/,
+    );
+    site.release({ defaults: "v1.5" });
+    assert.deepEqual(warnings(), []);
+    site.cluster("a", { addons: { "istio-base": { chart: { version: "1.29.3" } } } });
+    assert.match(String(warnings()), /to raise it, remove addons.istio-base.chart.version, and run/);
+  });
+});
