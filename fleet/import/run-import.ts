@@ -13,6 +13,7 @@ import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
+import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
@@ -25,10 +26,12 @@ import type { LabSettings } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { clusterFiles, writeClusterFiles } from "../picture/cluster-files.ts";
 import { select } from "../picture/stack-selection.ts";
+import { readSiteDefaults } from "../picture/stored-defaults.ts";
 import type { Stop } from "../progress/stop.ts";
 import { Tracker } from "../progress/tracker.ts";
 import { projectFolder } from "../project/folders.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
+import { assumedDefaultsWarnings } from "./assumed-defaults.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
 import { formerCredentials } from "./downstream-access.compat.ts";
 import { hostsOfVms, listedGuests } from "./existing-vms.ts";
@@ -115,10 +118,14 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
     if (file.files.size > 0) result.patchFiles = [...file.files.keys()];
   }
 
-  const written = select(folders.project, { verb: "up", stacks: [name], lab: request.lab }).plans[name];
+  const selection = select(folders.project, { verb: "up", stacks: [name], lab: request.lab });
+  // An imported stack `shared` gets the oldest defaults.
+  const kept = isComplete(shared) ? { defaults: await readSiteDefaults(engine) } : {};
+  const written = checkCluster(name, selection.files, { kept }).plan;
   if (!written) throw new Error(`${stackFileName(name)} has no cluster`);
+  if (!isNew && !isComplete(shared)) warn(...assumedDefaultsWarnings(name, selection.files, written));
   const hosts = isNew || request.dryRun ? undefined : await locateVms(run, written.facts.nodes);
-  const plan = hosts?.size ? (planOn(hosts, run) ?? written) : written;
+  const plan = hosts?.size ? (planOn(hosts, kept, run) ?? written) : written;
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({
     name,
@@ -173,9 +180,9 @@ async function locateVms({ engine, files, request }: ImportRun, nodes: NodePlan[
 }
 
 /** Plans the cluster with its VMs on their hosts. The program reports the problems of this plan. */
-function planOn(hosts: ReadonlyMap<string, string>, { request, files }: ImportRun) {
+function planOn(hosts: ReadonlyMap<string, string>, kept: KeptDefaults, { request, files }: ImportRun) {
   const nodes = new Map([...hosts].map(([name, host]) => [name, { host }]));
-  return checkCluster(request.stack, files, { deployed: { ...deployedIn({}), nodes } }).plan;
+  return checkCluster(request.stack, files, { kept, deployed: { ...deployedIn({}), nodes } }).plan;
 }
 
 async function importStack(run: ImportRun, name: string, cluster?: Import["cluster"]): Promise<string[]> {

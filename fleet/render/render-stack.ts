@@ -10,6 +10,7 @@ import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
+import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { disabledAddonWarnings } from "../../stacks/checks/disabled-downstream-addons.ts";
@@ -24,7 +25,9 @@ import { withoutPlan } from "../picture/program-clusters.ts";
 import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
 import { engineWarnings } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
+import { irreversibleInFiles } from "./harmful-commits.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
+import { renderedDefaults } from "./rendered-defaults.ts";
 import type { Held, States } from "./staged-render.ts";
 import { changesIn, manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
 
@@ -62,7 +65,12 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 
 /** Plans the files with the versions that `up` would deploy now. @param given by a caller that has access to the states */
 export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
-  const first = planRender(request, project);
+  const oldest = planRender(request, project);
+  const planWith = (kept: KeptDefaults): RenderPlan =>
+    Object.keys(kept).length > 0 ? planRender(request, project, { kept }) : oldest;
+  const { kept, doubt } = await renderedDefaults(request.stack, oldest, planWith, given);
+  const first = planWith(kept);
+  const warnings = doubt ? [doubt] : [];
   const { delivery, keptForms } = first.downstream ?? {};
   // On the first render, the downstream clusters may already run, created by Pulumi. No earlier file then shows which
   // form of machine configuration they use, so that must be read from the state.
@@ -72,16 +80,20 @@ export async function planStaged(request: RenderRequest, project: string, given?
     !first.config.downstream?.talosForm &&
     !formsIn(Object.values(first.earlier).flatMap(objectsIn));
   const canWait = first.config.after !== undefined || Boolean(first.config.rollout.canaries?.length);
-  if (!canWait && !needsForms) return { plan: first, warnings: [] };
+  if (!canWait && !needsForms) return { plan: first, warnings };
   // Imported on demand, because it loads the engine.
   const { readForms, stageRender, statesOf, unstagedInFiles } = await import("./staged-render.ts");
   const states = given ?? statesOf(request, project);
   const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
-  const plan = forms?.length ? planRender(request, project, {}, forms) : first;
-  if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings: doubts };
+  warnings.push(...doubts);
+  const plan = forms?.length ? planRender(request, project, { kept }, forms) : first;
+  if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings };
   const held = await stageRender(request.stack, states, plan, given !== undefined);
-  const staged = held.heldCharts || held.releases ? planRender(request, project, held, forms) : plan;
-  return { plan: staged, warnings: [...doubts, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)] };
+  const staged = held.heldCharts || held.releases ? planRender(request, project, { ...held, kept }, forms) : plan;
+  return {
+    plan: staged,
+    warnings: [...warnings, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)],
+  };
 }
 
 /** Returns the rendered files that a cluster can have applied, and all files of other tools. */
@@ -124,7 +136,7 @@ function validFiles(project: string, stack: string): StackFiles {
 function planRender(
   { stack, to, files, installers = [] }: RenderRequest,
   project: string,
-  { heldCharts, releases: heldReleases }: Partial<Held> = {},
+  { heldCharts, releases: heldReleases, kept }: Partial<Held> & { kept?: KeptDefaults } = {},
   storedForms: string[] = [],
 ): RenderPlan {
   const { shared: written, clusters } = files ?? validFiles(project, stack);
@@ -136,6 +148,7 @@ function planRender(
       installers: [...installers, ...pinnedImages(images)],
       downstreamAccess,
       heldCharts,
+      kept,
       target: "repository",
     } as const;
     const forms = (): string[] => formsIn(delivered?.() ?? []) ?? storedForms;
@@ -187,6 +200,7 @@ export function renderStack(
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
   warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
+  warnings.push(...irreversibleInFiles(plan, applied(plan.earlier, plan)));
   if (downstream?.delivery === "git")
     warnings.push(...disabledAddonWarnings(downstream, Object.values(plan.earlier).flatMap(objectsIn)));
   warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));

@@ -33,6 +33,7 @@ export async function preview(run: StackRun): Promise<void> {
     return;
   }
   const stack = await engine.openOrCreate(run.stack);
+  await run.planWithState(stack);
   addOverrides(run, stack.opened);
   // The engine refreshes before it runs the program.
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));

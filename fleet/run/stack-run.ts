@@ -8,6 +8,7 @@ import type { FleetRequest } from "../command-line/arguments.ts";
 import type { ConditionReader } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { Selection } from "../picture/stack-selection.ts";
+import { withStoredDefaults } from "../picture/stored-defaults.ts";
 import type { Display } from "../progress/display.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
@@ -26,7 +27,7 @@ export interface FleetRun {
   afterStack?: (run: StackRun) => Promise<void>;
   /** True after a preview of `shared` with changes. The previews of clusters then use its planned outputs. */
   hasSharedChanges?: boolean;
-  /** Reboots and deletions to which the user has agreed. @default none */
+  /** Reboots and deletions to which the user has agreed, and steps that were announced. @default none */
   confirmed?: string[];
 }
 
@@ -45,6 +46,8 @@ export class StackRun {
   touched = false;
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
+  /** Steps that cannot be undone, in the files that this run pushes. */
+  irreversibleInGit: string[] = [];
   /** Resources that a refresh must skip, and the warnings that say why. @default none */
   unreadable?: { urns: string[]; warnings: string[] };
   /** Only after a preview with `--refresh`. */
@@ -60,6 +63,12 @@ export class StackRun {
   /** Undefined for the stack `shared`. */
   get plan(): ClusterPlan | undefined {
     return this.fleet.selection.plans[this.stack];
+  }
+
+  /** Gives the plan the versions that the cluster keeps. Until then, it only knows the stack files. */
+  async planWithState(stack: EngineStack): Promise<void> {
+    const { plans, files } = this.fleet.selection;
+    if (this.plan) plans[this.stack] = await withStoredDefaults(this.plan, files, stack);
   }
 
   /** Aborted when no new operations must be started. */

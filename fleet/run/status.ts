@@ -39,6 +39,7 @@ export async function status(run: StackRun): Promise<void> {
   const { folders } = engine;
   run.begin("reading");
   const stack = await engine.open(run.stack);
+  if (stack) await run.planWithState(stack);
   addOverrides(run, stack?.opened);
   const picture = stack && (await ClusterPicture.read(stack));
   const outputs = picture?.outputs ?? {};

@@ -51,10 +51,11 @@ import { stopIfRefused } from "./verdicts.ts";
 export async function up(run: StackRun): Promise<void> {
   const { engine, request, options, selection } = run.fleet;
   const { folders } = engine;
-  const { plan } = run;
   const opening = run.begin("opening");
   await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
+  await run.planWithState(stack);
+  const { plan } = run;
   await stopIfBehind(run, stack);
   // A killed run, or plain Pulumi, can have left the recovery file outdated.
   stack.noteChange();

@@ -1,3 +1,4 @@
+import { withoutUndefined } from "../../catalogue/merge.ts";
 import { orrery } from "../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { isObject } from "../../config/is-object.ts";
@@ -7,6 +8,7 @@ import type { Release } from "../../config/shared.ts";
 import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { storedCharts } from "../../stacks/charts/stored-charts.ts";
+import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
 import { releaseProblem, waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
@@ -49,8 +51,11 @@ export async function runUpgrade(
   let running: Deployed["release"];
   let deployed = deployedOf({});
   let failing: string | undefined;
-  const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async ({ stack, fleet: { engine } }) => {
+  let withState = plan;
+  const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async (run) => {
+    const [{ stack }, { engine }] = [run, run.fleet];
     if (stack !== request.stack) return;
+    withState = run.plan ?? plan;
     running = await runningRelease(engine, stack, target);
     deployed = deployedOf((await engine.readState(stack)) ?? {});
     // Check the staging cluster here. The intermediate upgrades run without `after`, so the program does not check it.
@@ -81,7 +86,8 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
-  const run = upOfSteps(fleet, { ...options, command }, path);
+  const irreversible = irreversibleSteps(plan, { ...deployed, charts: storedCharts(deployed) });
+  const run = upOfSteps(fleet, { ...options, command }, path, irreversible);
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.
     const isStarted = step.talos === upgradingTo?.talos && step.kubernetes === upgradingTo.kubernetes;
@@ -92,25 +98,31 @@ export async function runUpgrade(
       `step ${index + 1} of ${path.length}: Talos ${release.talos}, Kubernetes ${release.kubernetes}, Cilium ${release.cilium}`,
     );
     if (isLast) return run();
-    const charts = chartsOfStep(plan, storedCharts(deployed), path.slice(0, index + 1));
-    const changes = changesFor(request.stack, { ...release, charts });
+    const charts = chartsOfStep(withState, storedCharts(deployed), path.slice(0, index + 1));
+    // Like named charts, new defaults and images wait for the last step.
+    const { defaults, imageTags } = deployed.release ?? {};
+    const changes = changesFor(request.stack, { ...release, charts, defaults, imageTags });
     const outcome = await withChangedStackFiles(foldersOf(project, request.lab), changes, run);
     if (!outcome?.ok) return outcome;
   }
   return undefined;
 }
 
-/** Returns the `up` for each step. Once the user has agreed to one step, the later ones do not ask. */
+/**
+ * Returns the `up` for each step. Once the user has agreed to one step, the later ones do not ask.
+ * @param irreversible what cannot be undone in all steps together
+ */
 function upOfSteps(
   request: FleetRequest,
   options: RunOptions,
   path: ReleaseVersions[],
+  irreversible: string[],
 ): (stackFiles?: string) => Promise<FleetOutcome | undefined> {
   let { yes } = request;
   const later = path.map(({ talos, kubernetes }) => `  Talos ${talos}, Kubernetes ${kubernetes}`);
   const heading = "These steps follow without a question. Each new version of Talos reboots all nodes:";
   const ask = async (lines: string[]): Promise<boolean> => {
-    yes = await options.ask?.(later.length > 0 ? [...lines, heading, ...later] : lines);
+    yes = await options.ask?.(later.length > 0 ? [...lines, heading, ...later, ...irreversible] : lines);
     return yes === true;
   };
   return (stackFiles) => {
@@ -172,13 +184,13 @@ function releaseFor(step: ReleaseVersions, target: Release, releases: Release[])
 
 function changesFor(
   stack: string,
-  { ciliumOfRelease: _, charts, ...release }: ClusterRelease,
+  { ciliumOfRelease: _, ...release }: ClusterRelease,
 ): Parameters<typeof withChangedStackFiles>[1] {
   const name = `upgrade-of-${stack}`;
   return {
     [sharedStack]: (config) => {
       const shared = config[sharedKey] as { releases: Record<string, unknown> };
-      shared.releases[name] = charts ? { ...release, charts } : release;
+      shared.releases[name] = withoutUndefined(release);
     },
     [stack]: (config) => {
       const cluster = config[clusterKey] as { release: string; after?: string; soak?: string };

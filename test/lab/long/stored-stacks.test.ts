@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Outdated } from "../../../fleet/outdated/outdated.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
+import { runCommand } from "../support/command-line.ts";
 import { storedSite } from "../support/stored-site.ts";
 
 /** A second profile for the namespace of Capsule, which Sveltos refused. The namespace stays. */
@@ -63,6 +65,15 @@ for (const { commit, deleted, edit, hasOutage } of releases) {
         Array(6).fill("ready"),
       );
     });
+
+    if (commit === "0349232c") {
+      it("have kept the version of each chart, and of Cluster API", async () => {
+        const { versions, defaults }: Outdated = await runCommand(site, 0, "outdated", "sol");
+        assert.equal(versions.find(({ name }) => name === "cluster-api")?.running, "v1.12.10");
+        assert.doesNotMatch(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json"), /"chartChanges"/);
+        assert.match(String(defaults?.[0]?.changes), /cluster-api v1.12.10 -> v1.14/);
+      });
+    }
 
     it(`have no changes afterwards${edit ? ", even if an extension gets a digest" : ""}`, async () => {
       const text = site.read("Pulumi.shared.yaml");

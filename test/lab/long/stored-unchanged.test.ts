@@ -1,9 +1,12 @@
 /** An update from version 1.4 changes nothing. If a test fails, fix Orrery; do not add a list of expected changes. */
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { renderStaged } from "../../../fleet/render/render-stack.ts";
 import { runCommand } from "../support/command-line.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
 import { storedSite } from "../support/stored-site.ts";
 
 const archives = [
@@ -26,6 +29,8 @@ for (const { name, isDeployedAgain, hasGit } of archives) {
     // The sites have nearly the same stack `shared`, so one preview of it is enough.
     it("has an empty preview", () => assertUnchanged(isDeployedAgain ? "preview sol" : "preview sol --only"));
 
+    it("has no drift", () => runCommand(site, 0, "drift", "sol"));
+
     if (hasGit) {
       it("renders the files that Git already has", async () => {
         const clone = join(site.folder, "clone");
@@ -36,10 +41,21 @@ for (const { name, isDeployedAgain, hasGit } of archives) {
         cpSync(join(site.folder, ".orrery/lab/work/vendor"), join(site.folder, "vendor"), { recursive: true });
         await runCommand(site, 0, "render", "sol", "--to", clone);
         assert.equal(git("-C", clone, "status", "--short") + git("-C", clone, "diff"), "");
+        // A job that only renders has no state.
+        const request = { verb: "render", stack: "sol", to: clone, json: false, lab: true } as const;
+        const { added, changed, removed } = await renderStaged(request, site.folder);
+        assert.deepEqual([...added, ...changed, ...removed], []);
       });
     }
 
     if (isDeployedAgain) {
+      it("has an empty preview with plain Pulumi", async () => {
+        for (const stack of ["shared", "sol"]) {
+          const { code, output } = await pulumiCli(site, ["preview", "--stack", stack, "--expect-no-changes"]);
+          assert.equal(code, 0, output);
+        }
+      });
+
       it("gets no change and no Helm revision from `up --refresh`", async () => {
         await assertUnchanged("up sol --only --refresh");
         assert.deepEqual([interrupted(), records("helm.upgrade"), records("kubernetes.delete")], [[], [], []]);
