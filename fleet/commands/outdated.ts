@@ -3,24 +3,30 @@ import { commonOptions, defineCommand, exitCodes } from "../command-line/command
 export default defineCommand({
   names: "[clusters...]",
   details: `Shows for Talos, Kubernetes, Cilium and each chart the deployed version, the newest patch, and the newest version that
-fits the others. Reads the states, and does not connect to the clusters.
+fits the others. Also shows what newer defaults of Orrery change, and known security faults.
+Reads the states, and does not connect to the clusters.
 
 --update only edits the stack files. A release changes for all clusters that use it, even those that you do not name.
+  deployed  records the defaults that the clusters have, and changes no version
+  defaults  the charts, images and values of this version of Orrery, as far as one \`up\` can deploy them
+  patches   the newest patches of Talos, Kubernetes and the charts
+  newest    their newest versions that fit, and the newest defaults
 
 Exit codes
   0  all sources have answered
-  1  a version is unknown, or a stack file cannot be edited
+  1  a version is unknown or was not written, or a stack file cannot be edited
   2  the command line or a stack file is invalid`,
   examples: [
     ["Show the newer versions for all clusters", "outdated"],
     ["Write the newest patches to the stack files", "outdated --update patches"],
+    ["Get the add-ons that this version of Orrery proposes", "outdated --update defaults"],
     ["Write the newest versions that fit the cluster luna", "outdated luna --update newest"],
   ],
   options: {
     update: {
       type: "string",
-      choices: ["patches", "newest"],
-      description: "write the newest patches, or the newest versions that fit",
+      choices: ["patches", "newest", "defaults", "deployed"],
+      description: "write these versions to the stack files",
     },
     ...commonOptions,
   },

@@ -1,6 +1,6 @@
 /** Reasons against a newer version, in addition to the problems that `up` finds in the plan. */
 import { inRange } from "../../catalogue/charts/version-range.ts";
-import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
+import { newestVersion } from "../../catalogue/versions/chart-version.ts";
 import { breaksOf, kubernetesOf, minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
 import { entryOf, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
@@ -42,11 +42,11 @@ export function releaseRefusal({ name, chart, facts, version: current }: Part, v
   const addon = entryOf(name);
   if (!addon || name === "cilium" || minorOf(version) === minorOf(current)) return undefined;
   // The catalogue selects an older version for a reason, such as the version of Cilium.
-  const usual = defaultVersion(
+  const usual = newestVersion(
     addon,
     name === "gateway-api" ? { ...facts, release: { ...release, gatewayApi: firstRelease.gatewayApi } } : facts,
   );
-  const newest = defaultVersion(addon, { ...facts, charts: undefined, release: { ...release, ...firstRelease } });
+  const newest = newestVersion(addon, { ...facts, charts: undefined, release: { ...release, ...firstRelease } });
   const isLimited = compareVersions(usual, newest) < 0 && compareVersions(minorOf(version), usual) > 0;
   return isLimited ? `Orrery selects ${minorOf(usual)} for the other versions of cluster ${facts.name}` : undefined;
 }

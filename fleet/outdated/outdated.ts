@@ -9,14 +9,19 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { withEngine } from "../context/with-engine.ts";
 import { select } from "../picture/stack-selection.ts";
+import { readSiteDefaults } from "../picture/stored-defaults.ts";
 import { projectFolder } from "../project/folders.ts";
 import { addStoredClusters } from "../run/stored-selection.ts";
+import { deployedUpdates } from "./deployed-defaults.ts";
 import { editedYaml } from "./edit-yaml.ts";
 import { caveatOf } from "./known.ts";
+import { type DefaultsRow, defaultsRows } from "./newer-defaults.ts";
 import type { Part } from "./parts.ts";
-import { type Choice, newerOf, Proposal, type Reach, type Survey } from "./proposal.ts";
+import { type Choice, newerOf, Proposal, type Reach } from "./proposal.ts";
+import { defaultsUpdates } from "./raise-defaults.ts";
 import { runningVersion } from "./running.ts";
 import { VersionSources } from "./sources.ts";
+import { clusterOf, clustersOf, type Survey, type Update } from "./survey.ts";
 
 export interface VersionRow {
   /** The stack, or `<stack>/<downstream cluster>`. */
@@ -41,32 +46,33 @@ export interface VersionRow {
   reason?: string;
 }
 
-export interface Change {
+export interface Change extends Omit<Update, "place"> {
   file: string;
   path: string;
-  from: string;
-  to: string;
-  /** All clusters that get it, including those that the command does not name. */
-  clusters: string[];
-  /** Doubt about the new version. @default it is known to fit */
-  caveat?: string;
 }
+
+/** `defaults` and `deployed` do not look for the newest versions. */
+export type UpdateKind = Reach | "defaults" | "deployed";
 
 /** Result of `outdated`; `--json` prints it. */
 export interface Outdated {
   /** False if anything is unknown. */
   ok: boolean;
   versions: VersionRow[];
+  /** Only without `--update`. */
+  defaults?: DefaultsRow[];
   /** Only with `--update`. */
   changes?: Change[];
-  /** Stacks that have no rows, with the reason. */
+  /** Stacks that have no rows, and versions that were not written, with the reason. */
   skipped: string[];
 }
 
 const unknown = "unknown";
 
 /** @throws UsageError or ConfigError before any request */
-export async function findOutdated(request: ProjectRequest & { stacks: string[]; update?: Reach }): Promise<Outdated> {
+export async function findOutdated(
+  request: ProjectRequest & { stacks: string[]; update?: UpdateKind },
+): Promise<Outdated> {
   const project = projectFolder(request);
   const reading = { verb: "status", lab: request.lab, readsStates: true } as const;
   // Every cluster limits the release that it uses.
@@ -89,14 +95,24 @@ export async function findOutdated(request: ProjectRequest & { stacks: string[];
     }
     const stacks = named.includes(sharedStack) ? clusters : named;
     const programs = [...selection.withoutCluster.keys()];
-    const survey = { project, files, stacks, deployed, unreadable, programs, sources: new VersionSources() };
+    // Only a cluster that is not deployed needs these.
+    const defaults = await readSiteDefaults(engine).catch((error: unknown): undefined => {
+      for (const stack of clusters.filter((each) => !deployed.get(each)?.outputs && !unreadable.has(each)))
+        unreadable.set(stack, `cannot read the state of ${sharedStack}: ${messageOf(error)}`);
+    });
+    const survey = { project, files, stacks, deployed, unreadable, programs, defaults, sources: new VersionSources() };
     const result = await compare(survey, texts, request.update);
     return { ...result, skipped: [...selection.skipped, ...result.skipped] };
   });
 }
 
 /** @param texts of the stack files from which the survey was read, by stack */
-export async function compare(survey: Survey, texts: Record<string, string>, update?: Reach): Promise<Outdated> {
+export async function compare(survey: Survey, texts: Record<string, string>, update?: UpdateKind): Promise<Outdated> {
+  if (update === "defaults" || update === "deployed") {
+    const { updates, skipped } =
+      update === "deployed" ? deployedUpdates(survey) : await defaultsUpdates(survey, survey.files, true);
+    return { ok: skipped.length === 0, versions: [], skipped, changes: write(survey.project, texts, updates) };
+  }
   const proposal = await Proposal.find(survey, update ?? "newest");
   const rows = survey.stacks.flatMap((stack) =>
     proposal.choices.flatMap((choice) =>
@@ -108,7 +124,10 @@ export async function compare(survey: Survey, texts: Record<string, string>, upd
     stack in survey.files.clusters ? [] : (survey.unreadable.get(stack) ?? []),
   );
   const ok = skipped.length === 0 && versions.every(({ status }) => status !== unknown);
-  return { ok, versions, skipped, ...(update ? { changes: write(survey.project, texts, proposal) } : {}) };
+  if (!update) return { ok, versions, defaults: defaultsRows(survey), skipped };
+  const last = update === "newest" ? await defaultsUpdates(survey, proposal.files, false) : undefined;
+  const changes = write(survey.project, texts, [...updatesOf(proposal), ...(last?.updates ?? [])]);
+  return { ok, versions, skipped: [...skipped, ...(last?.skipped ?? [])], changes };
 }
 
 async function rowOf(part: Part, proposal: Proposal, { error, refused }: Choice, survey: Survey): Promise<VersionRow> {
@@ -138,19 +157,25 @@ function caveatIn(proposal: Proposal, part: Part): string | undefined {
   return caveatOf(proposal.now(part), proposal.partsNow(part.stack));
 }
 
-/** Writes no file unless it can edit all. */
-function write(project: string, texts: Record<string, string>, proposal: Proposal): Change[] {
-  const edits = proposal.choices.flatMap(({ place: { stack, paths }, parts, version }) => {
+function updatesOf(proposal: Proposal): Update[] {
+  return proposal.choices.flatMap(({ place, parts, version }) => {
     if (!version) return [];
-    const common = { from: parts[0]?.version ?? "", to: version, clusters: [...new Set(parts.map(clusterOf))] };
     const caveat = parts.map((part) => caveatIn(proposal, part)).find(Boolean);
-    return paths.map((path) => ({
+    const from = parts[0]?.version ?? "";
+    return { place, from, to: version, clusters: clustersOf(parts), ...(caveat ? { caveat } : {}) };
+  });
+}
+
+/** Writes no file unless it can edit all. */
+function write(project: string, texts: Record<string, string>, updates: readonly Update[]): Change[] {
+  const edits = updates.flatMap(({ place: { stack, paths }, ...update }) =>
+    paths.map((path) => ({
       stack,
       path: ["config", stack === sharedStack ? sharedKey : clusterKey, ...path],
-      value: version,
-      change: { file: stackFileName(stack), path: pathOf(path), ...common, ...(caveat ? { caveat } : {}) },
-    }));
-  });
+      value: update.to,
+      change: { file: stackFileName(stack), path: pathOf(path), ...update },
+    })),
+  );
   const edited = [...Map.groupBy(edits, ({ stack }) => stack)].map(([stack, own]) => {
     const file = stackFileName(stack);
     const before = readFileSync(join(project, file), "utf8");
@@ -166,8 +191,4 @@ function write(project: string, texts: Record<string, string>, proposal: Proposa
   // Writing into a file keeps its mode and its links.
   for (const { file, text } of edited) writeFileSync(join(project, file), text);
   return edits.map(({ change }) => change);
-}
-
-function clusterOf({ stack, downstream }: Part): string {
-  return downstream ? `${stack}/${downstream}` : stack;
 }

@@ -8,6 +8,7 @@ import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscal
 import { compareVersions } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
@@ -29,6 +30,8 @@ export interface Part {
   name: string;
   version: string;
   chart?: Chart;
+  /** Version of the chart in the newest defaults. Absent for Talos and Kubernetes. */
+  newest?: string;
   facts: ClusterFacts;
   /** All add-ons of its cluster. */
   addons: PlannedAddons;
@@ -51,10 +54,12 @@ export function partsOf(stack: string, plan: ClusterPlan): Part[] {
     const { kubernetes } = plan.facts.release;
     return parts.map((part) => (part.name === scaler?.name ? { ...part, kubernetes } : part));
   });
-  return [
-    ...partsOfCluster(stack, plan, plan.facts, [...plan.addons, ...plannedProviders(plan.addons)]),
-    ...downstream,
-  ];
+  const own = partsOfCluster(stack, plan, plan.facts, [...plan.addons, ...plannedProviders(plan.addons)]);
+  const newest = new Map(plannedCharts(plan).map((each) => [chartKey(each), each.newest]));
+  return [...own, ...downstream].map((part) => ({
+    ...part,
+    newest: part.chart && newest.get(chartKey({ addon: part.name, cluster: part.downstream })),
+  }));
 }
 
 function partsOfCluster(

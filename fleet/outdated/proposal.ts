@@ -1,34 +1,17 @@
 /** Raises the versions of a site one at a time, and keeps each change that the plans of all clusters accept. */
+
 import { plainVersion } from "../../config/addons.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { StackFiles } from "../../config/load.ts";
-import { ConfigError, describe, type Problem } from "../../config/problems.ts";
 import { releaseSchema } from "../../config/shared.ts";
 import { sharedProblems } from "../../config/shared-rules.ts";
-import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { sharedStack } from "../../stacks/names.ts";
-import { checkCluster } from "../../stacks/plan/plan.ts";
-import { withValue } from "./edit-yaml.ts";
 import { kubernetesRefusal, limitRefusal, releaseRefusal, stepRefusal } from "./fit.ts";
-import { type Part, type Place, partsOf } from "./parts.ts";
+import type { Part, Place } from "./parts.ts";
 import { newerThan, type VersionSources } from "./sources.ts";
+import { newProblem, type Planned, planAll, planIn, reasonOf, type Survey, withUpdate } from "./survey.ts";
 
 export type Reach = "patches" | "newest";
-
-export interface Survey {
-  project: string;
-  files: StackFiles;
-  /** The clusters whose versions are raised. The others only limit the releases that they share. */
-  stacks: readonly string[];
-  /** By stack; without those that have no state. */
-  deployed: ReadonlyMap<string, Deployed>;
-  /** Why the state of a stack cannot be read. */
-  unreadable: ReadonlyMap<string, string>;
-  /** Stacks whose settings are in a program. */
-  programs: readonly string[];
-  sources: VersionSources;
-}
 
 /** The result for one place. */
 export interface Choice {
@@ -41,11 +24,6 @@ export interface Choice {
   refused?: { version: string; reason: string };
   /** Why it is unknown whether a newer version fits. */
   error?: string;
-}
-
-interface Planned {
-  parts: Part[];
-  problems: Problem[];
 }
 
 /** The default versions of the other charts follow from these. */
@@ -62,13 +40,14 @@ export class Proposal {
   private readonly survey: Survey;
   private readonly reach: Reach;
   private readonly plans: Map<string, Planned>;
-  private files: StackFiles;
+  /** With all changes so far. */
+  files: StackFiles;
 
   private constructor(survey: Survey, reach: Reach) {
     this.survey = survey;
     this.reach = reach;
     this.files = survey.files;
-    this.plans = new Map(Object.keys(this.files.clusters).map((stack) => [stack, this.plan(stack, this.files)]));
+    this.plans = planAll(survey);
     const all = [...this.plans.values()].flatMap(({ parts }) => parts).filter(({ chart }) => !chart?.local);
     const rank = ({ name }: Part): number => (first.includes(name) ? first.indexOf(name) : first.length);
     all.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
@@ -136,11 +115,7 @@ export class Proposal {
   /** Keeps the version, or returns the reason against it. */
   private async attempt(choice: Choice, version: string): Promise<string | undefined> {
     const { place, parts } = choice;
-    const top = place.stack === sharedStack ? ["shared"] : ["clusters", place.stack];
-    const files = place.paths.reduce(
-      (all, path) => withValue(all, { path: [...top, ...path], value: version }),
-      this.files,
-    );
+    const files = withUpdate(this.files, { place, to: version });
     const [issue] = Object.values(files.shared.releases).flatMap(
       (each) => releaseSchema.safeParse(each).error?.issues ?? [],
     );
@@ -149,10 +124,9 @@ export class Proposal {
     if (invalid) return reasonOf(invalid);
     const plans = new Map<string, Planned>();
     for (const stack of new Set(parts.map((part) => part.stack))) {
-      const planned = this.plan(stack, files);
-      const known = this.plans.get(stack)?.problems.map(describe) ?? [];
-      const problem = planned.problems.find((each) => !known.includes(describe(each)));
-      if (problem) return reasonOf(problem);
+      const planned = planIn(this.survey, stack, files);
+      const problem = newProblem(this.plans.get(stack), planned);
+      if (problem) return problem;
       for (const after of planned.parts) {
         if (parts.some(({ id }) => id === after.id) && plainVersion(after.version) !== plainVersion(version)) {
           return `cluster ${after.facts.name} would get ${after.version} with Cilium ${after.facts.release.cilium}`;
@@ -170,15 +144,4 @@ export class Proposal {
     choice.version = version;
     return undefined;
   }
-
-  /** A setting that `up` only tolerates is a problem too. */
-  private plan(stack: string, files: StackFiles): Planned {
-    const { plan, problems } = checkCluster(stack, files, { deployed: this.survey.deployed.get(stack) });
-    if (!plan && files === this.survey.files) throw new ConfigError(problems);
-    return { parts: plan ? partsOf(stack, plan) : [], problems: [...problems, ...(plan?.tolerated ?? [])] };
-  }
-}
-
-function reasonOf({ file, path, message, allowed, hint }: Problem): string {
-  return describe({ file, path, message, allowed, hint });
 }

@@ -1,8 +1,10 @@
 /** Versions of charts other than the current ones of the catalogue. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { overridesOf, spelledLike } from "../../catalogue/versions/chart-version.ts";
-import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { compareVersions } from "../../config/compatibility.ts";
 import type { Release, StackFiles } from "../../config/index.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { chartSources, defaultVersions, publishVersions } from "../kubernetes/charts.ts";
@@ -35,8 +37,20 @@ export function publishNamedVersions(folder: string, releases: readonly Release[
     const own = named.flatMap(([addon, version]) =>
       versionGroup(source.name).includes(addon) ? spelledLike(usual[0] ?? "", version) : [],
     );
-    versions.set(source.name, [...new Set([...(versions.get(source.name) ?? []), ...usual, ...own])]);
+    versions.set(source.name, [
+      ...new Set([...(versions.get(source.name) ?? []), ...usual, ...stepsOf(source.name, usual), ...own]),
+    ]);
   }
   writeAtomically(file, JSON.stringify([...versions]));
   publishVersions(versions);
+}
+
+/** Returns the first patch of each minor version that the upgrade path of a chart needs between these versions. */
+function stepsOf(addon: string, versions: readonly string[]): string[] {
+  const sorted = versions.toSorted(compareVersions);
+  const [oldest = "", newest = ""] = [sorted[0], sorted.at(-1)];
+  const { between } = (addon !== "cilium" && refusedStep(addon, oldest, newest)) || {};
+  if (!between || oldest.split(".")[0] !== newest.split(".")[0]) return [];
+  const step = spelledLike(oldest, `${between}.0`);
+  return [step, ...stepsOf(addon, [step, newest])];
 }

@@ -93,7 +93,10 @@ describe("outdated", () => {
   async function written(published: Parameters<typeof run>[0], options: Options = {}): Promise<string[] | undefined> {
     const { changes } = await run(published, { update: "newest", ...options });
     for (const [stack, state] of deployed) planCluster(stack, readStackFiles(folder), { deployed: state });
-    return changes?.map(({ path, to, clusters }) => `${path.replace("releases.stable.", "")} ${to} ${clusters}`);
+    // defaults.test.ts covers the line for the defaults.
+    return changes
+      ?.filter(({ path }) => !path.endsWith(".defaults"))
+      .map(({ path, to, clusters }) => `${path.replace("releases.stable.", "")} ${to} ${clusters}`);
   }
   const rowOf = ({ versions }: Outdated, name: string) => versions.find((row) => row.name === name) ?? assert.fail();
   const app = { chart: { repository: "https://charts.example.net", version: "1.0.0" } };

@@ -1,0 +1,45 @@
+/** The stored sites get the newest defaults with the commands that their warnings name. */
+import assert from "node:assert/strict";
+import { readStackFiles } from "../../../config/load.ts";
+import type { Outdated } from "../../../fleet/outdated/outdated.ts";
+import { plannedCharts } from "../../../stacks/charts/planned-charts.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { runCommand } from "../support/command-line.ts";
+import { storedSite } from "../support/stored-site.ts";
+
+const archives = [
+  { name: "aed55744", up: "up sol" },
+  { name: "aed55744-catalogue", up: "up sol" },
+  { name: "aed55744-argocd", up: "up sol --push" },
+  { name: "aed55744-flux", up: "up sol --push" },
+  { name: "aed55744-sveltos", up: "up sol --push" },
+];
+
+for (const { name, up } of archives) {
+  describe(`the site ${name}`, function () {
+    this.timeout(1_200_000);
+    const { site, interrupted } = storedSite(name);
+    const outdated = (...words: string[]): Promise<Outdated> => runCommand(site, 0, "outdated", ...words);
+
+    it("gets the newest defaults along the upgrade paths, and keeps its machines and volumes", async () => {
+      let rounds = 0;
+      for (; (await outdated("--update", "defaults")).changes?.length; rounds++) {
+        assert.ok(rounds < 4);
+        await site.succeed(up);
+        await site.pass(600);
+      }
+      assert.ok(rounds > 0);
+      const charts = plannedCharts(planCluster("sol", readStackFiles(site.folder)));
+      assert.deepEqual(
+        charts.filter(({ chart, newest }) => chart.version !== newest).map(({ addon }) => addon),
+        [],
+      );
+      const { versions, defaults } = await outdated();
+      assert.deepEqual(
+        versions.filter(({ running, wanted }) => running !== null && running !== wanted),
+        [],
+      );
+      assert.deepEqual([defaults?.[0]?.changes, defaults?.[0]?.warnings, interrupted()], [[], [], []]);
+    });
+  });
+}
