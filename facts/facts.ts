@@ -3,7 +3,7 @@
  * resource, so that a preview shows names, counts and addresses.
  */
 
-import type { Defaults, ImageName } from "../config/defaults.ts";
+import type { Defaults } from "../config/defaults.ts";
 import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
 import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
@@ -188,8 +188,8 @@ export interface ClusterFacts {
   heldCharts?: Readonly<Record<string, string>>;
   /** Defaults for a release that names none. Read them with `defaultsOf`. @default the oldest */
   defaults?: Defaults;
-  /** Deployed default versions of Orrery 1.3 and earlier. `charts` has the keys of `heldCharts`. @default none */
-  earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Partial<Record<ImageName, string>>> };
+  /** Deployed default versions of Orrery 1.3 and earlier, with keys like those of `heldCharts`. @default none */
+  earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Record<string, string>> };
   /** True if a downstream cluster has a Kubernetes that the current Cluster API no longer supports. @default false */
   hasOldDownstream?: true;
   /**

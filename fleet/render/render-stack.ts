@@ -10,6 +10,7 @@ import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { limitWarnings, untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
+import { generatedChartsIn } from "../../stacks/charts/earlier-images.compat.ts";
 import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
@@ -48,6 +49,8 @@ export interface RenderPlan extends ClusterPlan {
   part: RepositoryPart;
   /** Manifests of the last rendering, by path. */
   earlier: Record<string, string>;
+  /** The charts of the last rendering, as `generatedChartsIn` returns them. @default none */
+  generated?: ReturnType<Delivered>;
   /** Earlier files of clusters that never existed, which the guards ignore. @default none */
   unapplied?: readonly string[];
 }
@@ -164,7 +167,11 @@ function planRender(
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
   const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts), delivered);
-  return { ...plan, earlier: manifestsFor(plan.part) };
+  return {
+    ...plan,
+    earlier: manifestsFor(plan.part),
+    generated: generatedChartsIn({ ...noLongerRendered(folder, first), ...renderedAgain(folder, first) }),
+  };
 }
 
 /**

@@ -7,13 +7,13 @@ import { deployedDefaults, type KeptDefaults, needsState, siteDefaults } from ".
 import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
 import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+import { type Delivered, deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import type { RepositoryPart } from "../../stacks/plan/git-repository.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { States } from "./staged-render.ts";
 
 type Files = Readonly<Record<string, string>>;
-type Rendering = ChartsPlan & { part: RepositoryPart; earlier: Files };
+type Rendering = ChartsPlan & { part: RepositoryPart; earlier: Files; generated?: ReturnType<Delivered> };
 
 export interface RenderedDefaults {
   kept: KeptDefaults;
@@ -31,9 +31,9 @@ export async function renderedDefaults(
   render: (kept: KeptDefaults) => Rendering,
   states?: States,
 ): Promise<RenderedDefaults> {
-  const { config, facts, earlier } = first;
+  const { config, facts, earlier, generated = [] } = first;
   if (!needsState(facts.release)) return { kept: {} };
-  const objects = Object.values(earlier).flatMap(objectsIn);
+  const objects = [...Object.values(earlier).flatMap(objectsIn), ...generated];
   const inFiles = versionsIn(objects);
   const seen = await states?.(async (read): Promise<KeptDefaults | undefined> => {
     const deployed = await read(stack);

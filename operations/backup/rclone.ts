@@ -2,9 +2,6 @@
 import { shellScript } from "../../machines/tools/shell-script.ts";
 import type { BucketAccess } from "./bucket.ts";
 
-/** Based on Alpine, so it has a shell. */
-export const rcloneImage = "docker.io/rclone/rclone:1.71.2";
-
 /** Returns the variables for a folder of the bucket, without the credentials. */
 export function rcloneVariables(
   { endpoint, region, bucket }: Pick<BucketAccess, "endpoint" | "region" | "bucket">,

@@ -1,12 +1,12 @@
 /** Finds the default versions of Orrery 1.3 and earlier that a cluster still runs. */
-import { earlierCharts, earlierImages } from "../../catalogue/versions/earlier-versions.compat.ts";
+import { earlierCharts } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
-import { type ImageName, oldestDefaults } from "../../config/defaults.ts";
+import { oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { defaultsOf } from "../../facts/defaults/defaults.ts";
-import { imageOf, imageParts } from "../../facts/defaults/images.ts";
 import type { ClusterFacts, Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
+import { earlierImagesIn } from "./earlier-images.compat.ts";
 import { type ChartsPlan, chartKey, plannedCharts } from "./planned-charts.ts";
 import { isSameVersion, storedCharts, type VersionOf } from "./stored-charts.ts";
 
@@ -14,30 +14,17 @@ type Earlier = Pick<ClusterFacts, "earlierVersions">;
 type Objects = readonly Partial<KubernetesObject>[];
 
 /** @param objects of a state or of rendered files */
-export function earlierVersionsIn({ downstream }: ClusterConfig, versionOf: VersionOf, objects: Objects): Earlier {
-  const charts = [undefined, ...Object.keys(downstream?.clusters ?? {})].flatMap((cluster) =>
+export function earlierVersionsIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): Earlier {
+  const charts = [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) =>
     Object.entries(earlierCharts).flatMap(([addon, { version }]) => {
       const found = versionGroup(addon).flatMap((each) => versionOf({ addon: each, cluster }) ?? []);
       const runs = found.length > 0 && found.every((each) => isSameVersion(each, version));
       return runs ? [[chartKey({ addon, cluster }), version]] : [];
     }),
   );
-  const images = earlierImagesIn(objects);
+  const images = earlierImagesIn(config, versionOf, objects);
   if (charts.length + images.length === 0) return {};
   return { earlierVersions: { charts: Object.fromEntries(charts), images: Object.fromEntries(images) } };
-}
-
-function earlierImagesIn(objects: Objects): [ImageName, string][] {
-  const textOf = (list: Objects): string => JSON.stringify(list.map(({ spec, data, values }) => [spec, data, values]));
-  const text = textOf(objects);
-  const replacing = { release: { defaults: oldestDefaults } };
-  // The values of the server named no tag, so it has the image of its chart.
-  const server = objects.filter(({ name, metadata }) => /^openbao(-values)?$/.test(metadata?.name ?? String(name)));
-  const hasImageOfChart = /raft/.test(textOf(server)) && !textOf(server).includes(imageParts("openbao", replacing).tag);
-  return (Object.entries(earlierImages) as [ImageName, string][]).filter(([name, tag]) => {
-    if (text.includes(imageOf(name, replacing))) return false;
-    return text.includes(`${imageParts(name, replacing).repository}:${tag}`) || (name === "openbao" && hasImageOfChart);
-  });
 }
 
 /**
@@ -68,7 +55,8 @@ export async function earlierVersionsOfStaging(
   for (const each of added) {
     const version = earlierVersions.charts[each.addon];
     if (version) charts[chartKey(each)] = version;
-    if (chartKey(each) === "openbao" && earlierVersions.images.openbao) images.openbao = earlierVersions.images.openbao;
+    if (each.addon === "openbao" && earlierVersions.images.openbao)
+      images[chartKey(each)] = earlierVersions.images.openbao;
   }
   return { earlierVersions: { charts, images } };
 }

@@ -37,7 +37,7 @@ import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
-import type { DataBackups } from "../../operations/backup/data/record.ts";
+import { type DataBackups, withRcloneImage } from "../../operations/backup/data/record.ts";
 import { type KeptDefaults, keptDefaults } from "../charts/kept-defaults.ts";
 import { newlyNamedCharts } from "../charts/stored-charts.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
@@ -296,7 +296,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     (each) => planAddons(each, facts, undefined, target),
     (addons) => (existing.keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups),
   );
-  const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
+  const { backups: saved, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
+  const backups = saved && withRcloneImage(saved, facts);
   if (addonProblems.length === 0) problems.push(...backupProblems);
   const planned = withHostSpread(withCephSizes(ordered, config, facts, deployed), config, facts, deployed);
   problems.push(...addonProblems);
@@ -352,7 +353,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(patched?.warnings.length ? { patchWarnings: patched.warnings } : {}),
     ...(images.warnings.length > 0 ? { imageWarnings: images.warnings } : {}),
   };
-  const pinged = withPing(addons, config, { name: facts.name, backups }, downstream?.clusters);
+  const pinged = withPing(addons, config, { ...facts, backups }, downstream?.clusters);
   const plan = {
     facts,
     addons: pinged,

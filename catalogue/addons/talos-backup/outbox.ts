@@ -3,8 +3,11 @@
  * pod, the *outbox*, and rclone uploads the file.
  * Source: github.com/minio/minio-go, v7.0.84: api-put-object-streaming.go; rclone.org/commands/rclone_serve_s3.
  */
+
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
-import { rcloneImage, rcloneVariables } from "../../../operations/backup/rclone.ts";
+import { rcloneVariables } from "../../../operations/backup/rclone.ts";
 import { shellScript } from "../../shell-script.ts";
 import type { BackupSettings } from "./backup-store.ts";
 
@@ -20,12 +23,13 @@ export function withOutbox(
   snapshot: object,
   prefix: string,
   settings: BackupSettings,
+  facts: DefaultsFacts,
   container: (env: Record<string, string>) => { resources: object },
 ): object[] {
   const trust = podTrust(settings.authority);
   const variables = rcloneVariables(settings, prefix);
   const volumeMounts = [{ name: "tmp", mountPath: "/tmp" }, ...trust.volumeMounts];
-  const common = { image: rcloneImage, workingDir: "/tmp", volumeMounts };
+  const common = { image: imageOf("rclone", facts), workingDir: "/tmp", volumeMounts };
   const server = container({ ADDRESS: address, BUCKET: settings.bucket, RCLONE_CONFIG: "/dev/null", HOME: "/tmp" });
   return [
     {

@@ -3,8 +3,11 @@
  * snapshots of etcd would hide a database whose backups have stopped.
  * Source: healthchecks.io/docs/http_api; github.com/louislam/uptime-kuma: server/routers/api-router.js (`/api/push`).
  */
+
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
-import { rcloneImage, rcloneVariables } from "../../../operations/backup/rclone.ts";
+import { rcloneVariables } from "../../../operations/backup/rclone.ts";
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../addon.ts";
 import { shellScript } from "../../shell-script.ts";
 import { type BackupSettings, backupAddon } from "./backup-store.ts";
@@ -18,7 +21,6 @@ export interface ExpectedBackup {
 }
 
 const name = "backup-ping";
-const image = "docker.io/curlimages/curl:8.21.0";
 
 export const pingSecret: ExpectedSecret = {
   configKey: "backupPingUrl",
@@ -28,19 +30,23 @@ export const pingSecret: ExpectedSecret = {
   keys: { PING_URL: secretPlaceholder },
 };
 
-export function pingJob(expected: readonly ExpectedBackup[], settings: BackupSettings): KubernetesObject {
+export function pingJob(
+  expected: readonly ExpectedBackup[],
+  settings: BackupSettings,
+  facts: DefaultsFacts,
+): KubernetesObject {
   const trust = podTrust(settings.authority);
   const lines = expected.map(({ maxAgeHours, folder, pattern }) => `${maxAgeHours} ${folder} ${pattern}`);
   const check = {
     name: "check",
-    image: rcloneImage,
+    image: imageOf("rclone", facts),
     command: ["sh", "-c", shellScript(new URL("./check-ages.sh", import.meta.url))],
     ...container({ ...rcloneVariables(settings, ""), BACKUPS: lines.join("\n"), ...trust.env }),
     volumeMounts: [{ name: "tmp", mountPath: "/tmp" }, ...trust.volumeMounts],
   };
   const ping = {
     name: "ping",
-    image,
+    image: imageOf("curl", facts),
     command: ["sh", "-c", shellScript(new URL("./ping.sh", import.meta.url))],
     workingDir: "/tmp",
     ...container({ HOME: "/tmp" }),

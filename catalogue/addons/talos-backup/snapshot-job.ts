@@ -1,8 +1,10 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
 
 import { keysIn } from "../../../config/public-keys.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
-import { rcloneImage, rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
+import { rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
 import type { KubernetesObject, Values } from "../../addon.ts";
 import { type BackupSettings, backupAddon, maxAgeHours, storeSecretName } from "./backup-store.ts";
 import { outboxEndpoint, withOutbox } from "./outbox.ts";
@@ -20,14 +22,17 @@ interface Job {
 }
 
 /** talos-backup deletes nothing. rclone only runs after it has succeeded, so the newest snapshot always remains. */
-export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: BackupSettings): KubernetesObject {
+export function snapshotJob(
+  { name, cluster, prefix, fetch }: Job,
+  settings: BackupSettings,
+  facts: DefaultsFacts,
+): KubernetesObject {
   const { endpoint, region, bucket, publicKey, everyHours, keepDays, keepAtLeast } = settings;
   const trust = podTrust(settings.authority);
   const [firstKey = "", ...otherKeys] = keysIn(publicKey);
   const snapshot = {
     name: "snapshot",
-    // A build of the main branch. The last release sends checksums that several S3 services refuse.
-    image: "ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3-10-gb9fd478",
+    image: imageOf("talos-backup", facts),
     command: ["/talos-backup"],
     workingDir: "/tmp",
     ...container({
@@ -51,7 +56,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
   };
   const retention = {
     name: "retention",
-    image: rcloneImage,
+    image: imageOf("rclone", facts),
     command: thenExpire(new URL("./unlock.sh", import.meta.url), new URL("./keep-earlier.sh", import.meta.url)),
     workingDir: "/tmp",
     ...container({
@@ -80,7 +85,7 @@ export function snapshotJob({ name, cluster, prefix, fetch }: Job, settings: Bac
       { name: "talos", mountPath: "/talos" },
     ],
   };
-  const steps = settings.objectLock ? withOutbox(snapshot, prefix, settings, container) : [snapshot];
+  const steps = settings.objectLock ? withOutbox(snapshot, prefix, settings, facts, container) : [snapshot];
   const pod = {
     restartPolicy: "Never",
     ...(fetch ? { serviceAccountName: name } : { automountServiceAccountToken: false }),

@@ -43,7 +43,7 @@ export default defineAddon({
   objects: (facts, settings) => [
     // Talos creates a Secret of the same name with a talosconfig.
     { apiVersion: "talos.dev/v1alpha1", kind: "ServiceAccount", metadata, spec: { roles: [role] } },
-    snapshotJob({ name, cluster: facts.name, prefix: snapshotPrefix(facts.name) }, settings),
+    snapshotJob({ name, cluster: facts.name, prefix: snapshotPrefix(facts.name) }, settings, facts),
   ],
   // Talos registers the kind when the machine configuration allows the access.
   definitions: { "talos.dev/v1alpha1": { namespaced: ["ServiceAccount"] } },

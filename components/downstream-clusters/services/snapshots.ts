@@ -12,22 +12,28 @@ import {
 } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { snapshotJob } from "../../../catalogue/addons/talos-backup/snapshot-job.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
-import type { KubernetesObject } from "../../../facts/facts.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
+import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 import { downstreamJob } from "../../../operations/backup/scheduled-job.ts";
 import { downstreamPrefix } from "../../../operations/backup/store.ts";
 import { grant, serviceAccount } from "./objects.ts";
 
-const image = "docker.io/alpine/kubectl:1.35.4";
-
-/** @param management name of the management cluster */
-export function snapshotObjects(cluster: string, management: string, settings: BackupSettings): KubernetesObject[] {
+export function snapshotObjects(
+  cluster: string,
+  management: ClusterFacts,
+  settings: BackupSettings,
+): KubernetesObject[] {
   const name = downstreamJob(cluster);
   const rule = { apiGroups: [""], resources: ["secrets"], resourceNames: [`${cluster}-talosconfig`], verbs: ["get"] };
   const command = ["sh", "-c", shellScript(new URL("talosconfig.sh", import.meta.url)), "talosconfig", cluster];
-  const prefix = downstreamPrefix(snapshotPrefix(management), cluster);
+  const prefix = downstreamPrefix(snapshotPrefix(management.name), cluster);
   return [
     serviceAccount(name, backupAddon),
     ...grant({ name, namespace: cluster }, { name, namespace: backupAddon }, [rule]),
-    snapshotJob({ name, cluster, prefix, fetch: { image, command } }, settings),
+    snapshotJob(
+      { name, cluster, prefix, fetch: { image: imageOf("kubectl", management), command } },
+      settings,
+      management,
+    ),
   ];
 }

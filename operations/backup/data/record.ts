@@ -1,11 +1,26 @@
 /** The output `backups` of a cluster, from which the program and the commands make their context. */
+
+import { oldestDefaults } from "../../../config/defaults.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { BackupItem, DataContext } from "./types.ts";
 
-export interface DataBackups extends Pick<DataContext, "schedule" | "keepDays" | "keepAtLeast" | "barmanPlugin"> {
+export interface DataBackups
+  extends Pick<DataContext, "schedule" | "keepDays" | "keepAtLeast" | "barmanPlugin" | "rcloneImage"> {
   items: BackupItem[];
   /** Age of an item's newest backup that causes a warning. */
   maxAgeHours: number;
+}
+
+export function rcloneImageOf({ rcloneImage }: Pick<DataContext, "rcloneImage">): string {
+  return rcloneImage ?? imageOf("rclone", { release: { defaults: oldestDefaults } });
+}
+
+/** The image of the oldest defaults is left out, because an update of Orrery must not change a stack. */
+export function withRcloneImage({ rcloneImage: _, ...backups }: DataBackups, facts: DefaultsFacts): DataBackups {
+  const rcloneImage = imageOf("rclone", facts);
+  return rcloneImage === rcloneImageOf({}) ? backups : { ...backups, rcloneImage };
 }
 
 /**

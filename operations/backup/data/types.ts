@@ -39,6 +39,8 @@ export interface DataContext {
   keepAtLeast: number;
   /** True if databases use the Barman Cloud plugin. @default they use the Barman in their images */
   barmanPlugin?: true;
+  /** Read it with `rcloneImageOf`. @default that of the oldest defaults */
+  rcloneImage?: string;
   /** Time in ISO 8601 whose data a lost item gets. @default its latest backup */
   until?: string;
   /** Whose backups lost items get if two clusters have written them. @default such items are not restored */

@@ -4,6 +4,7 @@ import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/add
 import { type ExpectedBackup, pingJob } from "../../../catalogue/addons/talos-backup/ping-job.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
 import { rootOf } from "../../../operations/backup/data/folders.ts";
 import { type DataBackups, dataOwner } from "../../../operations/backup/data/record.ts";
 import { downstreamPrefix } from "../../../operations/backup/store.ts";
@@ -20,7 +21,7 @@ const patterns = { volume: "/*/snapshots/*", database: "/*/base/*/data.tar*", op
 export function withPing(
   addons: AddonPlan[],
   config: ClusterConfig,
-  own: Cluster,
+  own: Cluster & DefaultsFacts,
   downstream: readonly Cluster[] = [],
 ): AddonPlan[] {
   const bucket = bucketOf(config);
@@ -38,7 +39,7 @@ export function withPing(
       backups ? [ofEtcd(downstreamPrefix(prefix, name)), ...ofData(dataOwner(own.name, name), backups)] : [],
     ),
   ];
-  return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, pingJob(expected, bucket)] }));
+  return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, pingJob(expected, bucket, own)] }));
 }
 
 /** Returns the data backups whose age is checked. Backups of Secrets are omitted, because they have no schedule. */

@@ -228,7 +228,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         const release = { ...args.release, charts };
         const plan = planDownstreamCluster({ ...args, release });
         const [backups, bucket] = [platform.backups[args.name], bucketOf(config)];
-        const snapshots = backups && bucket ? snapshotObjects(args.name, management.facts.name, bucket) : [];
+        const snapshots = backups && bucket ? snapshotObjects(args.name, management.facts, bucket) : [];
         const { overrideBudgets, drainTimeoutSeconds } = downstreamRollout(config, args.name);
         return {
           ...plan,

@@ -35,7 +35,7 @@ import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
 import { isAutoscaled, patchesByGroup } from "../../../facts/machine-groups.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
-import type { DataBackups } from "../../../operations/backup/data/record.ts";
+import { type DataBackups, withRcloneImage } from "../../../operations/backup/data/record.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
@@ -110,7 +110,7 @@ export function planPlatform(
     const { addons: planned, problems: own, facts, platformFacts } = lenient.problems.length === 0 ? lenient : exact;
     addonFacts[target.name] = withOverrides(facts, ownConfig);
     const saved = planDownstreamBackups(target.name, ownConfig, planned, site);
-    if (saved.backups) backups[target.name] = saved.backups;
+    if (saved.backups) backups[target.name] = withRcloneImage(saved.backups, facts);
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
     warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
@@ -296,7 +296,9 @@ function factsOf(
   return {
     ...site,
     ...(heldCharts ? { heldCharts: ownOf(heldCharts) } : {}),
-    ...(earlierVersions ? { earlierVersions: { ...earlierVersions, charts: ownOf(earlierVersions.charts) } } : {}),
+    ...(earlierVersions
+      ? { earlierVersions: { charts: ownOf(earlierVersions.charts), images: ownOf(earlierVersions.images) } }
+      : {}),
     name,
     clusterApi: true,
     ...(isAutoscaled(target.config) ? { hasAutoscaler: true } : {}),

@@ -26,7 +26,8 @@ const files = globSync(
     "facts/defaults/images.ts",
     "fleet/init/templates.ts",
   ],
-  { cwd: projectFolder },
+  // These files record versions that must not be raised.
+  { cwd: projectFolder, exclude: ["catalogue/versions/{advisories,earlier-versions.compat}.ts"] },
 );
 
 function foundIn(file: string, managers = customManagers) {

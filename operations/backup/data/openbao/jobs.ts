@@ -6,8 +6,9 @@
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { shellScript } from "../../../../machines/tools/shell-script.ts";
 import { podTrust } from "../../authority.ts";
-import { rcloneImage, rcloneVariables, thenExpire } from "../../rclone.ts";
+import { rcloneVariables, thenExpire } from "../../rclone.ts";
 import { passLabels } from "../hold.ts";
+import { rcloneImageOf } from "../record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 
 /** Settings of the servers' pods that the jobs also use. */
@@ -137,13 +138,19 @@ function baoContainer(name: string, server: ServerPod, volume: string, env: Reco
 function rcloneContainer(
   name: string,
   item: BackupItem,
-  { access }: DataContext,
+  context: DataContext,
   command: string[],
   env: Record<string, string>,
 ): object {
-  const trust = podTrust(access.authority);
+  const trust = podTrust(context.access.authority);
   const envFrom = [{ secretRef: { name: backupName(item) } }];
-  return { name, image: rcloneImage, command, envFrom, ...container({ ...env, ...trust.env }, trust.volumeMounts) };
+  return {
+    name,
+    image: rcloneImageOf(context),
+    command,
+    envFrom,
+    ...container({ ...env, ...trust.env }, trust.volumeMounts),
+  };
 }
 
 function container(env: Record<string, string>, mounts: object[]): object {

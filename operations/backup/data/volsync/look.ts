@@ -5,10 +5,9 @@ import { tryUntil } from "../../../../machines/wait.ts";
 import { readObject } from "../../../clients/kubectl.ts";
 import type { JobObject } from "../../../clients/objects.ts";
 import { endOf, podProblem } from "../../job-result.ts";
-import { rcloneImage } from "../../rclone.ts";
 import { passLabels } from "../hold.ts";
 import { createMissing } from "../objects.ts";
-import { itemId } from "../record.ts";
+import { itemId, rcloneImageOf } from "../record.ts";
 import type { BackupItem, DataContext } from "../types.ts";
 import { type Filling, placementFor } from "./fill.ts";
 import { Mover } from "./mover.ts";
@@ -62,7 +61,7 @@ async function specOf(filling: Filling, context: DataContext): Promise<object> {
   const add = "runAsNonRoot" in user && user.runAsNonRoot ? [] : ["DAC_OVERRIDE"];
   const container = {
     name: "look",
-    image: rcloneImage,
+    image: rcloneImageOf(context),
     command: ["sh", "-c", shellScript(new URL("./look.sh", import.meta.url))],
     env: [
       { name: "DATA", value: "/data" },
