@@ -5,6 +5,7 @@ import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.
 /**
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
  * the preview cannot tell whether a node reboots. `new-machine` replaces a machine of a downstream cluster.
+ * `irreversible` is an upgrade whose reversal Orrery refuses.
  */
 export type EffectKind =
   | "reboot"
@@ -13,6 +14,7 @@ export type EffectKind =
   | "new-machine"
   | "data-loss"
   | "device-loss"
+  | "irreversible"
   | "unknown"
   | "refusal";
 

@@ -16,6 +16,8 @@ export interface RunOptions extends LabSettings {
   confirmRestore?: (consequence: string, name: string) => Promise<boolean>;
   /** Shows reboots and deletions in a site with the setting `confirm`; false stops them. @default always yes */
   ask?: (lines: string[]) => Promise<boolean>;
+  /** Prints the steps that cannot be undone, in a run without questions. @default nothing is printed */
+  announce?: (lines: string[]) => void;
   /** Folder with the stack files to use instead of those of the project. @default the project's folder */
   stackFiles?: string;
   /** Command that continues after a failure. @default that of the request */

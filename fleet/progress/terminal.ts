@@ -33,6 +33,7 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
     confirmRestore: lab ? undefined : confirm,
     // Scripts have never needed --yes for a replacement.
     confirmReplace: canAsk ? confirmReplace : undefined,
+    announce: (lines) => lines.forEach(log),
     ask: canAsk ? (lines) => askToContinue(lines, options.stop.run) : undefined,
   };
   return { options, log };

@@ -8,6 +8,7 @@ import { hasOtherCni } from "../../config/network-plugin.ts";
 import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
+import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -57,6 +58,12 @@ export function harmfulCommitProblems(
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
   });
   return [...locate(problems, stackFileName(stack), clusterKey), ...steps];
+}
+
+/** Returns the steps of a commit that cannot be undone. The state lacks the versions of what only Git manages. */
+export function irreversibleInFiles(plan: ClusterPlan, before: Files): string[] {
+  const objects = Object.values(before).flatMap(objectsIn);
+  return irreversibleSteps(plan, { charts: versionsIn(objects), downstream: deployedDownstream(objects) });
 }
 
 export function renderedCharts(files: Files): VersionOf {

@@ -24,13 +24,15 @@ interface StackPlan {
 
 /**
  * Asks about the plan that a stack has just made, unless it is harmless or the user has already agreed to it.
+ * A run without questions only announces the steps that cannot be undone.
  * @throws NotConfirmed
  */
 export async function confirmDeployment(run: StackRun, stack: EngineStack): Promise<void> {
   const { fleet, phase, tracker } = run;
   const { ask, previewFirst } = fleet.options;
-  if (!ask || !previewFirst || fleet.request.yes || !fleet.selection.files.shared.confirm) return;
+  if (!previewFirst) return;
   const own = planOf(run, stack);
+  if (!ask || fleet.request.yes || !fleet.selection.files.shared.confirm) return announceIrreversible(fleet, own);
   if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
   const all = run.stack === sharedStack ? [own, ...(await planClusters(fleet))] : [own];
   const plans = all.filter((plan) => keysOf(plan).some((key) => !fleet.confirmed?.includes(key)));
@@ -44,10 +46,24 @@ export async function confirmDeployment(run: StackRun, stack: EngineStack): Prom
   if (run.tracker !== tracker) run.returnTo(phase, tracker);
 }
 
-function planOf({ stack, outcome, changes, tracker }: StackRun, { opened }: EngineStack): StackPlan {
+async function announceIrreversible(fleet: FleetRun, { stack, consequences }: StackPlan): Promise<void> {
+  const all = consequences.flatMap(({ kind, text }) => (kind === "irreversible" ? `${stack}: warning: ${text}` : []));
+  const lines = [...new Set(all)].filter((line) => !fleet.confirmed?.includes(line));
+  if (lines.length === 0) return;
+  fleet.confirmed = [...(fleet.confirmed ?? []), ...lines];
+  const print = async (): Promise<void> => fleet.options.announce?.(lines);
+  await (fleet.display.pause?.(print) ?? print());
+}
+
+function planOf({ stack, outcome, changes, tracker, irreversibleInGit }: StackRun, { opened }: EngineStack): StackPlan {
   const comparison = { before: viewOf(plainOutputs(opened)), after: viewOf(tracker.outputs) };
   const effects = plannedEffects({ ...outcome, changes, comparison }, tracker.reported);
-  return { stack, counts: countChanges(changes, true), consequences: consequencesOf(effects, changes) };
+  for (const text of irreversibleInGit) effects.push({ kind: "irreversible", text });
+  return {
+    stack,
+    counts: changes.length === 0 && outcome.git ? "changes in Git" : countChanges(changes, true),
+    consequences: consequencesOf(effects, changes),
+  };
 }
 
 /** The words for a reboot can change once `shared` is deployed. */

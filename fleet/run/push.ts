@@ -7,6 +7,7 @@ import { gitInSite } from "../../machines/tools/git.ts";
 import { verdictsIn } from "../../stacks/summary/reports.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
+import { irreversibleInFiles } from "../render/harmful-commits.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
 import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
@@ -50,6 +51,7 @@ export async function previewPush(run: StackRun): Promise<void> {
     const { before, after } = await render(run, await run.fleet.engine.openOrCreate(run.stack), clone);
     if (before.size + after.size === 0) return;
     outcome.result = "planned";
+    outcome.warnings.push(...run.irreversibleInGit.filter((text) => !run.warnings.includes(text)));
     delete outcome.upToDate;
     if (before.size > 0) dropWaitingRefusals(tracker);
   });
@@ -147,6 +149,7 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
   const problem = reasonsIn(await prunedDataVerdicts(plan, wanted, deployed));
   if (problem) throw new Error(problem);
+  if (deployed.hasSecrets) run.irreversibleInGit = irreversibleInFiles(plan, plan.earlier);
   const { added, changed, removed, kept } = rendered;
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));

@@ -7,9 +7,8 @@ import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
 import { type ChartInputs, ownDefinitionsNotice } from "../../catalogue/delivery/own-definitions.ts";
 import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../catalogue/versions/limits.ts";
-import { providerNamed } from "../../catalogue/versions/providers.ts";
-import { entryOf, refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
-import { compareVersions } from "../../config/compatibility.ts";
+import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -22,11 +21,13 @@ import { changedCharts, isSameVersion, type VersionOf } from "./stored-charts.ts
 
 /**
  * Returns one warning for each untested version, however many add-ons and downstream clusters have it. A version that is
- * deployed needs no action, unless a newer one is tested.
+ * deployed needs no action, unless a newer one is tested. Neither does a first installation of a newer patch, which `init` selects.
  */
 export function untestedWarnings(charts: readonly PlannedChart[], stored?: VersionOf): string[] {
   const isSettled = (each: PlannedChart): boolean =>
-    isSameVersion(stored?.(each), each.chart.version) && compareVersions(each.chart.version, each.usual) >= 0;
+    (isSameVersion(stored?.(each), each.chart.version) ||
+      (stored !== undefined && !stored(each) && isPatchOfTested(each))) &&
+    compareVersions(each.chart.version, each.usual) >= 0;
   const untested = charts.filter((each) => each.isUntested && each.source !== "held" && !isSettled(each));
   const groups = Map.groupBy(untested, ({ addon, chart }) => `${versionGroup(addon)} ${chart.version}`);
   return [...groups.values()].map((group) => {
@@ -39,6 +40,12 @@ export function untestedWarnings(charts: readonly PlannedChart[], stored?: Versi
     ];
     return notes.join("; ");
   });
+}
+
+function isPatchOfTested({ addon, chart: { version }, usual }: PlannedChart): boolean {
+  if (version !== usual) return minorOf(version) === minorOf(usual);
+  const earlier = Array.from({ length: Number(version.split(".")[2]) }, (_, patch) => `${minorOf(version)}.${patch}`);
+  return earlier.some((each) => entryOf(addon)?.isTested?.(each));
 }
 
 /** Returns warnings about the limits that the add-ons know. `up` refuses a breaking version that is new. */
@@ -64,9 +71,7 @@ export function limitWarnings(charts: readonly PlannedChart[]): string[] {
 
 export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf): string[] {
   return changedCharts(charts, stored).flatMap((each) => {
-    const { addon, from, chart, releasePath } = each;
-    if (providerNamed(addon) && refusedStep(addon, chart.version, from))
-      return `provider ${addon}: the upgrade from ${from} to ${chart.version} cannot be undone; to postpone it, set ${releasePath} to ${from} in ${stackFileName(sharedStack)}`;
+    const { addon, from, chart } = each;
     const warning = entryOf(addon)?.stepWarning?.(from, chart.version);
     return warning ? `${subjectOf([each])}: ${warning}` : [];
   });

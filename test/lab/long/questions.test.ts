@@ -25,11 +25,16 @@ describe("a person at a terminal", () => {
   const release = (versions: object) =>
     site.edit("shared", ({ releases }) => Object.assign((releases as { stable: object }).stable, versions));
   const log = () => {};
+  /** Each line, with the lab's mark at the time. */
+  const announced: [string, number][] = [];
+  const announce = (lines: string[]): void => {
+    for (const line of lines) announced.push([line, site.mark()]);
+  };
 
   function type<T>(lines: string[], work: (options: RunOptions) => Promise<T>) {
     const keys = lines.map((line) => `${line}\n`);
     return withKeyboard(keys, () =>
-      work({ ...openTerminal({ json: false, lab: false }).options, display: () => silent }),
+      work({ ...openTerminal({ json: false, lab: false }).options, display: () => silent, announce }),
     );
   }
 
@@ -125,6 +130,7 @@ describe("a person at a terminal", () => {
       ["skipped", "skipped"],
     );
     assert.match(declined.screen, /drains and reboots:\n +lunacp01: upgrade.*These steps follow/s);
+    assert.match(declined.screen, /These steps follow.*from 1.33.13 to 1.35.12 cannot be undone/s);
     const { result, screen } = await type(["yes"], upgrade);
     assert.deepEqual([result?.ok, screen], [true, declined.screen]);
   });
@@ -139,6 +145,18 @@ describe("a person at a terminal", () => {
       renderOutcome(outcome, site.folder),
       /^luna: healthy, 1 of 1 nodes ready\n.*│ v1\.14\.1 +│ 1\.35\.12 /s,
     );
+  });
+
+  it("is asked about a step that cannot be undone, which a script only announces", async () => {
+    release({ kubernetes: "1.36.8" });
+    const text = "Kubernetes in luna: the upgrade from 1.35.12 to 1.36.8 cannot be undone";
+    assert.ok((await decline("no", run("up luna"))).screen.includes(`upgrades permanently:\n    ${text}`));
+    await site.succeed("up shared");
+    announced.length = 0;
+    const mark = site.mark();
+    const outcome = await run("up luna --only")({ display: () => silent, stop: neverStopped, announce });
+    assert.deepEqual([outcome?.stacks[0].result, announced], ["changed", [[`luna: warning: ${text}`, mark]]]);
+    assert.doesNotMatch(String(outcome?.stacks[0].warnings), /undone/);
   });
 
   it("gets no green line for a silent cluster, and exit code 1 only with --wait", async () => {
