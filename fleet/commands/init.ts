@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { inTests } from "../../tools/setup/in-tests.js";
 import { createLocalBackend, localBackendOf, newBackendUrl } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -32,6 +33,9 @@ opens one connection to port 50000 of each candidate. The defaults below apply w
 
 At a terminal, it asks for the login and for the values that you do not give as options. Otherwise, it logs in with
 PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
+
+A new site gets the newest patches of Talos, Kubernetes and its charts, as with outdated --update patches. If their
+sources do not answer within 10 seconds, it keeps the versions that come with Orrery.
 
 It never overwrites a file: in a folder with stack files, it only adds what is missing, also to its renovate.json.`,
   tools: "none",
@@ -135,6 +139,10 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (tokens.length > 0) lines.push(`created  ${tokensFile}`);
     // After all files: npm needs `.npmrc`, and an interruption must not lose a new token.
     if (replacesSdk) lines.push(...(await installTestedSdk(folder)));
+    if (site && !process.env[inTests]) {
+      const { writeNewestPatches } = await import("../outdated/new-site.ts");
+      lines.push("", ...(await writeNewestPatches(folder)));
+    }
     const local = localPackageProblem(folder);
     if (local) lines.push("", `warning: ${local.message}; ${local.fix}`);
     if (site || url) lines.push(...nextSteps(folder, site));

@@ -1,4 +1,5 @@
 import { stringify } from "yaml";
+import { newestDefaults } from "../../config/defaults.ts";
 import type { Answers } from "./answers.ts";
 import type { Layout } from "./layout.ts";
 
@@ -6,7 +7,13 @@ import type { Layout } from "./layout.ts";
  * Versions of the release in a new site: the Talos of the pinned `talosctl`, and the newest Kubernetes that both Talos and
  * Cilium support.
  */
-export const firstRelease = { talos: "v1.14.1", kubernetes: "1.36.8", cilium: "1.20.5", gatewayApi: "1.6.1" };
+export const firstRelease = {
+  talos: "v1.14.1",
+  kubernetes: "1.36.8",
+  cilium: "1.20.5",
+  gatewayApi: "1.6.1",
+  defaults: newestDefaults,
+};
 
 /** Makes editors complete and check a stack file. */
 const schemaLine = "# yaml-language-server: $schema=node_modules/orrery/config/stack.schema.json";
@@ -77,6 +84,8 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
         kubernetes: ${firstRelease.kubernetes}
         cilium: ${firstRelease.cilium}
         gatewayApi: ${firstRelease.gatewayApi}
+        # Selects the versions and values of the other add-ons. An update of Orrery does not change them.
+        defaults: ${firstRelease.defaults}
         image: { source: factory }
         extensions:
           - name: siderolabs/qemu-guest-agent

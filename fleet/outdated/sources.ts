@@ -19,9 +19,6 @@ import { download, type Route, request, Unavailable } from "../../machines/tools
 import { allPages, readJson } from "../../machines/tools/pages.ts";
 import { listTags } from "../../machines/tools/registry.ts";
 
-const charts: Route = { mirror: "ORRERY_CHART_MIRROR", timeoutMs: 60_000, stopsAtLimit: true };
-const images: Route = { ...charts, mirror: "ORRERY_IMAGE_MIRROR" };
-
 const githubReleases = z.array(
   z.object({ tag_name: z.string(), prerelease: z.boolean(), assets: z.array(z.object({ name: z.string() })) }),
 );
@@ -31,26 +28,35 @@ type Source = Omit<Chart, "version">;
 /** Reads each source once. All methods throw if the source does not return its whole list. */
 export class VersionSources {
   private readonly started = new Map<string, Promise<unknown>>();
+  private readonly charts: Route;
+  private readonly images: Route;
+
+  /** @param deadline ends all requests. @default each one has a minute */
+  constructor(deadline?: AbortSignal) {
+    this.charts = { mirror: "ORRERY_CHART_MIRROR", timeoutMs: 60_000, stopsAtLimit: true, deadline };
+    this.images = { ...this.charts, mirror: "ORRERY_IMAGE_MIRROR" };
+  }
 
   /** The list has one page, without versions that are marked as broken. Source: siderolabs/image-factory, docs/api.md. */
   async talos({ image }: Release): Promise<string[]> {
     const url = new URL("/versions", image.source === "factory" ? image.url : "https://factory.talos.dev").href;
-    const body = await this.once(url, () => download(url, {}, images));
+    const body = await this.once(url, () => download(url, {}, this.images));
     return readJson(url, body, (json) => z.array(z.string()).parse(json));
   }
 
   /** Nodes can only run a version once Talos has a kubelet image for it. */
   async kubernetes(): Promise<string[]> {
     const url = "https://ghcr.io/v2/siderolabs/kubelet";
-    return (await this.once(url, () => listTags(url, charts))).map(plainVersion);
+    return (await this.once(url, () => listTags(url, this.charts))).map(plainVersion);
   }
 
   async chart(source: Source): Promise<string[]> {
     const { repository, name, manifests } = source;
-    if (manifests) return this.once(`${repository} ${manifests.file}`, () => releasesWith(repository, manifests.file));
+    if (manifests)
+      return this.once(`${repository} ${manifests.file}`, () => releasesWith(repository, manifests.file, this.charts));
     if (!repository.startsWith("oci://")) return (await this.index(source)).map(({ version }) => version);
     const url = registryUrl(`${repository}/${name}`);
-    return (await this.once(url, () => listTags(url, charts))).map((tag) => tag.replace("_", "+"));
+    return (await this.once(url, () => listTags(url, this.charts))).map((tag) => tag.replace("_", "+"));
   }
 
   /**
@@ -69,7 +75,7 @@ export class VersionSources {
         if (!entry) throw missing;
         return entry.kubeVersion?.toString();
       }
-      const archive = existsSync(path) ? readFileSync(path) : await downloadFromRegistry(chart, charts);
+      const archive = existsSync(path) ? readFileSync(path) : await downloadFromRegistry(chart, this.charts);
       const [about] = filesIn(archive, /^[^/]+\/Chart\.yaml$/);
       if (about === undefined) throw missing;
       return kubeVersionIn(about);
@@ -79,7 +85,7 @@ export class VersionSources {
   private index({ repository, name }: Source): Promise<Listed[]> {
     const url = repository.replace(/\/?$/, "/index.yaml");
     return this.once(`${url} ${name}`, async () => {
-      const index = await this.once(url, () => download(url, {}, charts));
+      const index = await this.once(url, () => download(url, {}, this.charts));
       try {
         return versionsIn(index.toString("utf8"), name);
       } catch {
@@ -109,12 +115,12 @@ export function newerThan(current: string, published: readonly string[]): string
 }
 
 /** A page has up to 100 releases, and GitHub allows 60 requests an hour without a login. */
-function releasesWith(repository: string, file: string): Promise<string[]> {
+function releasesWith(repository: string, file: string, route: Route): Promise<string[]> {
   const { hostname, pathname } = new URL(repository);
   if (hostname !== "github.com") throw new Unavailable(`cannot list the versions of ${repository}`);
   return allPages(
     `https://api.github.com/repos${pathname}/releases?per_page=100`,
-    (url) => request(url, { accept: "application/vnd.github+json" }, charts),
+    (url) => request(url, { accept: "application/vnd.github+json" }, route),
     (json) => ({
       items: githubReleases
         .parse(json)

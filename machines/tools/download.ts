@@ -19,6 +19,8 @@ export interface Route {
   timeoutMs: number;
   /** Whether status 429 is final. GitHub can ban clients that continue after it. @default false */
   stopsAtLimit?: boolean;
+  /** Ends a request before its own timeout. @default none */
+  deadline?: AbortSignal;
 }
 
 const charts: Route = { mirror: "ORRERY_CHART_MIRROR", timeoutMs: 60_000 };
@@ -55,11 +57,12 @@ export function hashOf(url: string, route: Route): Promise<string> {
 async function receive<T>(
   url: string,
   headers: Record<string, string>,
-  { mirror, timeoutMs, stopsAtLimit }: Route,
+  { mirror, timeoutMs, stopsAtLimit, deadline }: Route,
   read: (response: Response) => Promise<T>,
 ): Promise<T> {
   try {
-    const signal = AbortSignal.timeout(timeoutMs);
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const signal = deadline ? AbortSignal.any([timeout, deadline]) : timeout;
     return await withRetries(async ({ isLast }) => {
       const response = await fetch(routed(url, mirror), { headers, signal });
       if (!isLast && !(stopsAtLimit && response.status === 429)) await rejectTransient(response);

@@ -53,7 +53,8 @@ describe("a new site passes init, npm ci and start", () => {
       mkdirSync(site);
       await run(site, npmLine(root, installArguments(specs[source] ?? "")));
       // `init` needs no tool other than Node.js.
-      await run(site, [...orrery, "init", "--yes"], { [inTests]: "" });
+      // This mirror lists no versions, so the site keeps those of the package.
+      await run(site, [...orrery, "init", "--yes"], { [inTests]: "", ORRERY_IMAGE_MIRROR: server.url });
       assert.ok(existsSync(join(root, "tools/node")));
       const { dependencies } = JSON.parse(readFileSync(join(site, "package.json"), "utf8"));
       assert.equal(dependencies["@pulumi/pulumi"], pinnedPulumi());

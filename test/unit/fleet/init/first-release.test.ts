@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../config/compatibility.ts";
+import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { completeAnswers } from "../../../../fleet/init/answers.ts";
 import { plannedSite, stackFilesFor } from "../../../../fleet/init/new-site.ts";
@@ -16,12 +17,13 @@ describe("the release of a new site", function () {
     const kubernetes = knownPatches("kubernetes").findLast(
       (version) => kubernetesRange(talos)?.holds(version) && isCiliumTestedWith(cilium, version),
     );
-    assert.deepEqual(firstRelease, { talos, kubernetes, cilium, gatewayApi });
+    assert.deepEqual(firstRelease, { talos, kubernetes, cilium, gatewayApi, defaults: newestDefaults });
   });
 
   it("is supported by the add-ons that init enables", async () => {
     const { luna } = plannedSite(stackFilesFor(await completeAnswers({})), "luna").plans;
     assert.ok(luna);
+    assert.equal(luna.shared.releases.stable.defaults, newestDefaults);
     assert.deepEqual(limitWarnings(plannedCharts(luna)), []);
   });
 });

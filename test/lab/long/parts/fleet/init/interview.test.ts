@@ -154,7 +154,13 @@ describe("init with endpoints", function () {
     const run = async (folder: string, more: object) => {
       // In a new VLAN, no address is probed.
       const args = ["init", "--insecure", "--network", "vlan", "--folder", join(HOME, folder)];
-      const env = { HOME, PROXMOX_VE_ENDPOINT: hosts[0].url, PROXMOX_VE_API_TOKEN: token, ...more };
+      const env = {
+        HOME,
+        ORRERY_IN_TESTS: "1",
+        PROXMOX_VE_ENDPOINT: hosts[0].url,
+        PROXMOX_VE_API_TOKEN: token,
+        ...more,
+      };
       return (await promisify(execFile)(process.execPath, [join(projectFolder, "fleet/main.ts"), ...args], { env }))
         .stdout;
     };
