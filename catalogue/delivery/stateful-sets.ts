@@ -26,7 +26,8 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     const path = addon?.claimValues?.find((each) => new Set(valuesAt(each)).size > 1);
     if (!addon || path === undefined) return undefined;
     const [size, wanted] = valuesAt(path);
-    const change = `cannot change ${path} of add-on ${addon.name} from ${size} to ${wanted ?? "the default"}`;
+    // The message omits both values, because a hook cannot tell whether they are secrets.
+    const change = `cannot change ${path} of add-on ${addon.name}`;
     const config = await configuration(step);
     if (config === undefined) return undefined;
     const namespace = addon.namespace.name;

@@ -21,7 +21,11 @@ describe("volume sizes of a StatefulSet", () => {
   ): Promise<void> {
     kubectl.respond = () => live;
     const { result } = await runMocked(() => fixedClaimsHook("sol-claims", pulumi.secret("kubeconfig")), {}, "sol");
-    const args = { oldInputs: { ...release, values: before }, newInputs: { ...release, values: after } };
+    const args = {
+      type: "kubernetes:helm.sh/v3:Release",
+      oldInputs: { ...release, values: before },
+      newInputs: { ...release, values: after },
+    };
     await result.callback(args as unknown as pulumi.ResourceHookArgs);
   }
   const size = (text: string) => ({ mode: "distributed", persistence: { size: text } });
@@ -29,7 +33,13 @@ describe("volume sizes of a StatefulSet", () => {
   it("cannot change, and the message explains how to enlarge the volumes", async () => {
     await assert.rejects(change(size("100Gi"), size("200Gi")), {
       message:
-        "cannot change persistence.size of add-on minio from 100Gi to 200Gi: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, run `kubectl delete statefulset minio --namespace minio --cascade=orphan`, then run `up` again",
+        "cannot change persistence.size of add-on minio: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, run `kubectl delete statefulset minio --namespace minio --cascade=orphan`, then run `up` again",
+    });
+  });
+
+  it("do not appear in the message, because they can be secrets", async () => {
+    await assert.rejects(change(pulumi.secret(size("123Gi")), pulumi.secret(size("456Gi"))), {
+      message: /^cannot change persistence.size(?!.*(123|456))/,
     });
   });
 
@@ -56,7 +66,7 @@ describe("volume sizes of a StatefulSet", () => {
         await result.callback(args as unknown as pulumi.ResourceHookArgs);
       };
       await assert.rejects(edit({ driveGiB: 200 }), ({ message }: Error) => {
-        assert.match(message, /^cannot change persistence\.size of add-on minio from 100Gi /);
+        assert.match(message, /^cannot change persistence\.size of add-on minio: /);
         // Otherwise it would immediately create the deleted StatefulSet again.
         assert.equal(
           /, pause Argo CD with `kubectl patch .*`, run `kubectl delete /.test(message),
@@ -83,7 +93,7 @@ describe("volume sizes of a StatefulSet", () => {
     const claims = JSON.stringify({ items: [{ metadata, spec: { storageClassName: "slow" } }] });
     await assert.rejects(change(values("slow"), values("fast"), claims), {
       message:
-        "cannot change persistence.storageClass of add-on minio from slow to fast: existing volumes keep their class; back up what you need, delete the claims with kubectl, then run `up` again: minio in the namespace minio",
+        "cannot change persistence.storageClass of add-on minio: existing volumes keep their class; back up what you need, delete the claims with kubectl, then run `up` again: minio in the namespace minio",
     });
     await change(values(), values("slow"), claims);
     await change(values("slow"), values("fast"), JSON.stringify({ items: [] }));
@@ -101,7 +111,7 @@ describe("volume sizes of a StatefulSet", () => {
     it("must be enlarged first, because Prometheus would use more than it has", async () => {
       await assert.rejects(change(volume("50Gi"), volume("100Gi"), claims("50Gi"), monitoring), {
         message:
-          "cannot change prometheus.prometheusSpec.storageSpec.volumeClaimTemplate.spec.resources.requests.storage of add-on kube-prometheus-stack from 50Gi to 100Gi: existing volumes keep their size; enlarge them with kubectl first: db-0 in the namespace monitoring",
+          "cannot change prometheus.prometheusSpec.storageSpec.volumeClaimTemplate.spec.resources.requests.storage of add-on kube-prometheus-stack: existing volumes keep their size; enlarge them with kubectl first: db-0 in the namespace monitoring",
       });
       await change(volume("50Gi"), volume("100Gi"), claims("100Gi"), monitoring);
       await change(volume("50Gi"), {}, claims("50Gi"), monitoring);
