@@ -35,8 +35,15 @@ export interface ObjectChange extends ChartObject {
   action: "create" | "update" | "replace" | "delete" | "keep";
   /** Empty unless the object is updated or replaced. */
   fields: FieldChange[];
+  /** Added and removed maps and lists as YAML. Each joins several of `fields`. @default none */
+  blocks?: FieldChange[];
   /** Whether only the labels with the version of the chart or its application change. @default false */
   onlyVersionLabels?: true;
+}
+
+export interface RegeneratedObject extends ChartObject {
+  /** Fields that get a new value. */
+  paths: string[];
 }
 
 export interface ImageChange {
@@ -58,8 +65,10 @@ export interface ReleaseChanges {
   images: ImageChange[];
   /** Existing workloads whose pods are replaced. */
   restarts: ChartObject[];
-  /** Objects that only differ in values that the chart generates each time. They are not in `objects`. @default none */
-  regenerated?: ChartObject[];
+  /** Objects with values that the chart generates each time. `objects` only has their other fields. @default none */
+  regenerated?: RegeneratedObject[];
+  /** Harm that does not stop `up`, such as forbidden pods, unknown fields and unused claims. @default none */
+  warnings?: string[];
   /** Jobs and pods that Helm runs as hooks. They are not in `objects`. @default none */
   hooks?: ChartObject[];
   /** Skipped checks with their reasons, each as a clause: `the chart was not rendered: <reason>`. */

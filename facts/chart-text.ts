@@ -1,7 +1,7 @@
 /** Describes the changes of charts for people. The terminal, plain Pulumi and pull requests show the same lines. */
 import { printable } from "../config/printable.ts";
 import type { ChartObject, ImageChange, ObjectChange, ReleaseChanges } from "./chart-changes.ts";
-import { fieldLines } from "./field-text.ts";
+import { objectLines } from "./field-text.ts";
 
 export interface ChartText {
   /** `chart shop: 1.0.0 -> 1.1.0` */
@@ -56,8 +56,16 @@ export function chartLines(releases: readonly ReleaseChanges[], withFields: bool
 
 /** Returns one sentence for each reason why something was not checked. */
 export function uncheckedTexts(releases: readonly ReleaseChanges[]): string[] {
-  return [...new Set(releases.flatMap(({ unchecked }) => unchecked))].map((reason) => {
-    const group = sortedReleases(releases.filter(({ unchecked }) => unchecked.includes(reason)));
+  return sentencesOf(releases, "unchecked");
+}
+
+export function warningTexts(releases: readonly ReleaseChanges[]): string[] {
+  return sentencesOf(releases, "warnings");
+}
+
+function sentencesOf(releases: readonly ReleaseChanges[], list: "unchecked" | "warnings"): string[] {
+  return [...new Set(releases.flatMap((release) => release[list] ?? []))].map((reason) => {
+    const group = sortedReleases(releases.filter((release) => release[list]?.includes(reason)));
     return printable(`${subjectOf(group)}: ${reason}`);
   });
 }
@@ -102,7 +110,7 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
   const images = section("  image", [...new Set(release.images.map(imageText))].sort());
   if (isInstallation(release) && !withFields) return images;
 
-  const objects = release.objects.toSorted((a, b) => title(a).localeCompare(title(b), "en"));
+  const objects = release.objects.toSorted((a, b) => rankOf(a) - rankOf(b) || title(a).localeCompare(title(b), "en"));
   const relabeled = objects.filter(({ onlyVersionLabels }) => onlyVersionLabels);
   // The schemas of CRDs have many fields, which would hide the changes of workloads.
   const definitions = objects.filter(isChangedDefinition);
@@ -112,24 +120,33 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
     const found = candidates.filter((object) => object.action === action);
     const text = (object: ObjectChange): string => title(object) + remarkOn(object, withFields);
     if (!withFields) return section(label, found.map(text), found.some(isLoss));
-    return found.flatMap((object) => [...section(label, [text(object)]), ...object.fields.flatMap(fieldLines)]);
+    return found.flatMap((object) => [...section(label, [text(object)]), ...objectLines(object)]);
   };
-  const generated = regenerated.map((object) => `${title(object)}: the chart can generate new values`);
+  const generated = regenerated.map((object) => {
+    const keys = object.paths.map((path) => /\["([^"]*)"\]$/.exec(path)?.[1] ?? shortPath(path.replace(/^data\./, "")));
+    return `${title(object)}: ${keys.join(", ")} ${keys.length > 1 ? "get new values" : "gets a new value"}`;
+  });
   return [
     ...changed("delete"),
     ...changed("replace"),
     ...changed("keep"),
+    ...section("! renew", generated.sort(), true),
     ...section("! restart", restarts.map(title).sort()),
     ...images,
-    ...changed("create"),
-    ...changed("update"),
+    // The complete list of new objects would push the changed workloads down.
+    ...(withFields ? [...changed("update"), ...changed("create")] : [...changed("create"), ...changed("update")]),
     ...(withFields || definitions.length < 2
       ? changed("update", definitions)
       : section("~ update", [definitionsText(definitions)])),
     ...section("~ update", relabeled.length > 0 ? [`${count(relabeled, "object")}: only version labels`] : []),
-    ...section("  note", generated.sort()),
     ...section("  hook", hooks.map(title).sort()),
   ];
+}
+
+/** Workloads come first, then data and keys. */
+function rankOf({ kind }: ChartObject): number {
+  if (/^(Deployment|StatefulSet|DaemonSet|CronJob|Job|Pod)$/.test(kind)) return 0;
+  return kind === "PersistentVolumeClaim" || kind === "Secret" ? 1 : 2;
 }
 
 function isChangedDefinition({ kind, action, onlyVersionLabels }: ObjectChange): boolean {

@@ -1,11 +1,21 @@
 /** Shows the old and the new value of a field of a Kubernetes object. */
-import type { FieldChange } from "./chart-changes.ts";
+import type { FieldChange, ObjectChange } from "./chart-changes.ts";
 
 /** Old and new values that are longer together get their own lines. */
 const inlineLength = 80;
 
 /** The comparison needs memory for each pair of lines. Beyond this number, all lines count as changed. */
 const mostPairs = 4_000_000;
+
+/** Longer lines of a value are cut. */
+const longestLine = 160;
+
+/** Shows each block once, in place of its fields. */
+export function objectLines({ fields, blocks = [] }: ObjectChange): string[] {
+  const blockOf = (field: FieldChange): FieldChange | undefined =>
+    blocks.find(({ path }) => field.path.startsWith(path) && /[.[]/.test(field.path.charAt(path.length)));
+  return [...new Set(fields.map((field) => blockOf(field) ?? field))].flatMap(fieldLines);
+}
 
 /** In the schema of a CRD, the path omits the words that each level repeats. */
 export function fieldLines({ path: fullPath, before, after }: FieldChange): string[] {
@@ -23,11 +33,24 @@ export function fieldLines({ path: fullPath, before, after }: FieldChange): stri
 /** Returns the removed and added lines, each with one unchanged line before and after it. */
 function changedLines(before: string[], after: string[]): string[] {
   const lines = comparedLines(before, after);
+  const [removed = [], added = []] = ["-", "+"].map((mark) => lines.filter((line) => line[0] === mark));
+  const counterpart = (line: string): string | undefined =>
+    added[removed.indexOf(line)] ?? removed[added.indexOf(line)];
   const isShown = (index: number): boolean => [-1, 0, 1].some((step) => /^[-+]/.test(lines[index + step] ?? ""));
   return lines.flatMap((line, index) => {
-    if (isShown(index)) return `${line[0]}     ${line.slice(1)}`;
+    if (isShown(index))
+      return `${line[0]}     ${line.length > longestLine ? excerpt(line.slice(1), counterpart(line)?.slice(1)) : line.slice(1)}`;
     return index > 0 && isShown(index - 1) ? "      ..." : [];
   });
+}
+
+/** Cuts a line around its first difference from another one. */
+function excerpt(line: string, other = ""): string {
+  let same = 0;
+  while (same < line.length && line[same] === other[same]) same++;
+  const start = same < longestLine / 2 ? 0 : same - longestLine / 4;
+  const end = start + longestLine;
+  return `${start > 0 ? "..." : ""}${line.slice(start, end)}${end < line.length ? "..." : ""}`;
 }
 
 /** Marks each line with `-`, `+` or a space. The unchanged lines are the longest common subsequence. */

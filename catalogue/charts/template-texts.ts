@@ -33,7 +33,10 @@ export function usesRevision(templates: Templates): boolean {
  * Returns whether a Helm error can depend on the cluster's objects or APIs. Searches the templates that the error
  * names, and the templates that they include.
  */
-export function dependenciesOf(error: string, templates: Templates): { onObjects: boolean; onApis: boolean } {
+export function dependenciesOf(
+  error: string,
+  templates: Templates,
+): Record<"onObjects" | "onApis" | "onRevision", boolean> {
   const isOfRun = /execution error at|executing "|YAML parse error/.test(error);
   const texts = new Set(isOfRun ? [...templates].map(([path, text]) => partBefore(error, path, text)) : []);
   const definitions = [...templates.values()].flatMap((text) => text.split(/\{\{-?\s*define\s+/).slice(1));
@@ -42,7 +45,11 @@ export function dependenciesOf(error: string, templates: Templates): { onObjects
       for (const definition of definitions) if (definition.startsWith(name)) texts.add(definition);
     }
   }
-  return { onObjects: calls(texts, /\blookup\s/), onApis: calls(texts, /\.Capabilities\.APIVersions/) };
+  return {
+    onObjects: calls(texts, /\blookup\s/),
+    onApis: calls(texts, /\.Capabilities\.APIVersions/),
+    onRevision: calls(texts, /\.Release\.Revision/),
+  };
 }
 
 /** Returns the part of a template that has run until an error; empty if the error does not name it. */

@@ -14,6 +14,7 @@ import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
 import { noteProvider, providerManager } from "./managers.ts";
 import { mountedSecrets } from "./mounted-secrets.ts";
+import { levelFor, podSecurityProblem } from "./pod-security.ts";
 import { renderChart } from "./rendered-chart.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { immutableProblem } from "./validation.ts";
@@ -288,14 +289,24 @@ export function applyChart(
   return keys.length > 0 ? keys : startRendered(api, rendered, values);
 }
 
-/** Simulates the pods that need a Secret, for a chart whose add-on lists no workloads. Returns their workloads' keys. */
+/**
+ * Simulates the pods that need a Secret or are forbidden, for a chart whose add-on lists no workloads. Returns their
+ * workloads' keys.
+ */
 function startRendered(api: ClusterApi, rendered: KubernetesObject[], values: Values): string[] {
   const { workloads } = api.state;
   return rendered.flatMap((object) => {
     const [key, needsSecrets] = [api.keyFor(object), mountedSecrets(object, values)];
-    if (needsSecrets.length === 0 && !workloads[key]) return [];
+    const pod = object.apiVersion === "apps/v1" && object.spec?.replicas !== 0 && object.spec?.template?.spec;
+    const isForbidden = pod && podSecurityProblem(api.state, object.metadata.namespace ?? "", pod);
+    if (needsSecrets.length === 0 && !isForbidden && !workloads[key]) return [];
     const hostNetwork = object.spec?.template?.spec?.hostNetwork === true;
-    workloads[key] = { hostNetwork, needsLevel: "restricted", needsSecrets, readyAtMs: workloads[key]?.readyAtMs };
+    workloads[key] = {
+      hostNetwork,
+      needsLevel: pod ? levelFor(pod) : "restricted",
+      needsSecrets,
+      readyAtMs: workloads[key]?.readyAtMs,
+    };
     return key;
   });
 }

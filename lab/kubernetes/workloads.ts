@@ -78,7 +78,7 @@ export function blockerOf(api: ClusterApi, key: string, running: RunningNode[]):
   return dnsBlockerOf(api, workload);
 }
 
-function levelOf(state: ClusterState, namespace: string): string {
+export function levelOf(state: ClusterState, namespace: string): string {
   if (namespace === "kube-system") return "privileged";
   const { labels } = state.objects[`Namespace.//${namespace}`]?.metadata ?? {};
   return labels?.["pod-security.kubernetes.io/enforce"] ?? defaultLevel;

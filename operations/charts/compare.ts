@@ -1,9 +1,10 @@
 /** Compares the objects of a chart with those in a cluster. */
 import { valueAt } from "../../config/schema-tree.ts";
-import type { ChartObject, ObjectChange, ReleaseChanges } from "../../facts/chart-changes.ts";
+import type { ChartObject, ObjectChange, RegeneratedObject, ReleaseChanges } from "../../facts/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { blocksOf } from "./blocks.ts";
 import { type Difference, differences, isVersionLabel } from "./differences.ts";
-import { dryRun, type Lookup, readLive } from "./dry-run.ts";
+import { dryRun, type Lookup, readLive, type Trial } from "./dry-run.ts";
 import { idOf, isBuiltIn, isDefinition, nameOf, normalized, titleOf } from "./manifest.ts";
 import { patched } from "./merge.ts";
 import { type Mask, maskOf, secretsIn, shownField } from "./secrecy.ts";
@@ -33,6 +34,14 @@ export interface Rejection {
   isImmutable: boolean;
 }
 
+/** A rejection that depends on other objects of the cluster. */
+export interface Denial extends Rejection {
+  /** Its entry in `unchecked`. */
+  doubt: string;
+  /** `rules` are objects such as storage classes and CRDs. A webhook, a quota or a used port can depend on `anything`. */
+  reads: "rules" | "anything";
+}
+
 /** An object before and after the change. It can contain secrets. */
 export interface Transition {
   live?: KubernetesObject;
@@ -41,8 +50,14 @@ export interface Transition {
 }
 
 export interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | "restarts" | "unchecked"> {
-  regenerated: ChartObject[];
+  regenerated: RegeneratedObject[];
+  /** Objects that are wrong in themselves. */
   rejected: Rejection[];
+  denied: Denial[];
+  warnings: string[];
+  mask: Mask;
+  /** Returns whether the cluster still has the objects that were compared. */
+  isCurrent: (kubeconfig: string) => Promise<boolean>;
   /** A function, so that the secrets in these objects cannot appear in logs. */
   transitions: () => Transition[];
 }
@@ -71,7 +86,7 @@ export async function compareObjects(kubeconfig: string | undefined, chart: Char
     const live = liveOf(object);
     return { wanted: object, live, result: live ? patched(live, object, previous.get(id)) : object };
   });
-  const steps = kubeconfig ? await tried(kubeconfig, merged) : merged;
+  const { steps, warnings } = kubeconfig ? await tried(kubeconfig, merged) : { steps: merged, warnings: [] };
   const dropped = all.flatMap((each) => liveOf(each) ?? []).filter((live) => !steps.some((each) => each.live === live));
   const deleted = dropped.filter((live) => !chart.isKept?.(live));
   const transitions: Transition[] = [...steps, ...deleted.map((live) => ({ live }))];
@@ -84,7 +99,7 @@ export async function compareObjects(kubeconfig: string | undefined, chart: Char
   const [repeated, withOtherSecrets] = [byId(chart.repeated), byId(chart.withOtherSecrets)];
   const objects: ObjectChange[] = [];
   const restarts: ChartObject[] = [];
-  const regenerated: ChartObject[] = [];
+  const regenerated: RegeneratedObject[] = [];
   for (const { wanted: object, live, result } of steps) {
     if (!live) objects.push({ ...shown(result), action: "create", fields: [] });
     const changed = live ? differences(live, result) : [];
@@ -92,18 +107,24 @@ export async function compareObjects(kubeconfig: string | undefined, chart: Char
     if (restartsPods(result, changed)) restarts.push(shown(result));
     const generated = pathsOf(object, repeated.get(idOf(object)));
     const real = changed.filter(({ path }) => !generated.has(path));
-    if (real.length === 0) {
-      regenerated.push(shown(result));
-      continue;
-    }
+    const paths = changed.flatMap(({ path }) => (generated.has(path) ? maskName(path) : []));
+    if (paths.length > 0) regenerated.push({ ...shown(result), paths });
+    if (real.length === 0) continue;
     const other = withOtherSecrets.get(idOf(object));
     const derived = pathsOf(object, other);
     const fields = real.map((each) => {
       const isDerived = other ? derived.has(each.path) : chart.withOtherSecrets !== undefined;
       return shownField(object.kind, each, mask, isDerived);
     });
-    const onlyLabels = real.every(isVersionLabel);
-    objects.push({ ...shown(result), action: "update", fields, ...(onlyLabels && { onlyVersionLabels: true }) });
+    const onlyLabels = paths.length === 0 && real.every(isVersionLabel);
+    const blocks = blocksOf(real, fields, mask);
+    objects.push({
+      ...shown(result),
+      action: "update",
+      fields,
+      ...(blocks.length > 0 && { blocks }),
+      ...(onlyLabels && { onlyVersionLabels: true }),
+    });
   }
   for (const live of dropped)
     objects.push({ ...shown(live), action: deleted.includes(live) ? "delete" : "keep", fields: [] });
@@ -112,7 +133,32 @@ export async function compareObjects(kubeconfig: string | undefined, chart: Char
     ...(from && { from: maskName(from) }),
     to: maskName(to),
   }));
-  return { objects, images, restarts, regenerated, ...failuresOf(steps, mask, shown), transitions: () => transitions };
+  const ofServer = warnings.map(
+    ({ text, objects }) => `Kubernetes warns about ${objects.map(titleOf).join(", ") || "an object"}: ${mask(text)}`,
+  );
+  return {
+    ...{ objects, images, restarts, regenerated, mask },
+    ...failuresOf(steps, mask, shown),
+    warnings: [...ofServer, ...merged.flatMap(replicaWarnings)].map(maskName),
+    transitions: () => transitions,
+    isCurrent: async (access) => {
+      const now = await readLive(access, all);
+      return all.every((each) => isSame(liveOf(each), now(each)));
+    },
+  };
+}
+
+function isSame(one: KubernetesObject | undefined, other: KubernetesObject | undefined): boolean {
+  return one && other ? differences(one, other).length === 0 : one === other;
+}
+
+/** The comparison keeps the replicas of an autoscaler, but Helm resets them in each upgrade. */
+function replicaWarnings({ wanted, result }: Step): string[] {
+  const [planned, scaled] = [wanted, result].map(({ spec }) => valueAt(spec, ["replicas"]));
+  if (!isBuiltIn(wanted) || typeof planned !== "number" || planned === scaled) return [];
+  return [
+    `${titleOf(wanted)} goes from ${scaled} to ${planned} replicas until its autoscaler reacts; to avoid this, use values with which the chart sets no replicas`,
+  ];
 }
 
 function pathsOf(object: KubernetesObject, other = object): Set<string> {
@@ -120,7 +166,10 @@ function pathsOf(object: KubernetesObject, other = object): Set<string> {
 }
 
 /** Runs a server-side dry run of the changed objects, which adds defaults and normalizes quantities in each result. */
-async function tried(kubeconfig: string, steps: readonly Step[]): Promise<Step[]> {
+async function tried(
+  kubeconfig: string,
+  steps: readonly Step[],
+): Promise<{ steps: Step[]; warnings: Trial["warnings"] }> {
   const changed = steps.filter(({ live, result }) => !live || !differences(live, result).every(isVersionLabel));
   const redefined = changed.flatMap(({ result }) => (isDefinition(result) ? [valueAt(result.spec, ["group"])] : []));
   // Skip custom resources whose CRD changes too, because the API server would validate them against the old CRD.
@@ -131,23 +180,28 @@ async function tried(kubeconfig: string, steps: readonly Step[]): Promise<Step[]
     dryRun(kubeconfig, "create", resultsOf(false)),
     dryRun(kubeconfig, "replace", resultsOf(true)),
   ]);
-  return steps.map((step) => {
+  const answered = steps.map((step) => {
     const { resultOf, errorOf } = step.live ? replaced : created;
     return { ...step, result: resultOf(step.result) ?? step.result, error: errorOf(step.result) };
   });
+  return { steps: answered, warnings: [...replaced.warnings, ...created.warnings] };
 }
 
 const immutable = /immutable|updates to .* forbidden|cannot change|may not (be )?change|can ?not be less than/;
 
-/**
- * Sorts the errors of the dry run. Only invalid objects and changes to immutable fields count as rejected. Other errors
- * count as unchecked, because the run may fix them: it can start a webhook, raise a quota, update a CRD or free a port.
- */
+/** The server has judged the object. Other errors, such as timeouts and conflicts, say nothing about it. */
+const judgment = /^Error from server \((Forbidden|Invalid)\)|^The .* is invalid|denied (the )?request/;
+
+/** These answers end without any change, or are about Orrery's own access. */
+const passing = /being terminated|is terminating|status unknown for quota|not yet ready|User ".*" cannot/;
+
+/** Sorts the errors of the dry run. A denial also counts as unchecked, because only the caller knows the rest of the run. */
 function failuresOf(
   steps: readonly Step[],
   mask: Mask,
   shown: (object: KubernetesObject) => ChartObject,
-): Pick<Comparison, "rejected" | "unchecked"> {
+): Pick<Comparison, "rejected" | "denied" | "unchecked"> {
+  const denials: Omit<Denial, "doubt">[] = [];
   const rejected: Rejection[] = [];
   const doubts = new Map<string, string[]>();
   for (const { live, result, error } of steps) {
@@ -157,12 +211,19 @@ function failuresOf(
     const isImmutable = live !== undefined && immutable.test(reason);
     // This error means that the value of a label or an annotation is not a string.
     const isMalformed = /unable to decode.*ObjectMeta/.test(error);
-    if (isMalformed || (isInvalid && (isImmutable || isBuiltIn(result))))
+    if (isMalformed || (isInvalid && (isImmutable || isBuiltIn(result)))) {
       rejected.push({ object: shown(result), reason, isImmutable });
-    else doubts.set(reason, [...(doubts.get(reason) ?? []), mask(titleOf(result))]);
+      continue;
+    }
+    doubts.set(reason, [...(doubts.get(reason) ?? []), mask(titleOf(result))]);
+    // The admission of a pod also depends on its service account, and on the configuration of the control planes.
+    if (!judgment.test(error) || passing.test(error) || result.kind === "Pod") continue;
+    const reads = /allocate|denied|quota/.test(error) ? "anything" : "rules";
+    denials.push({ object: shown(result), reason, isImmutable: false, reads });
   }
-  const unchecked = [...doubts].map(([reason, titles]) => `the dry run of ${titles.join(", ")} failed: ${reason}`);
-  return { rejected, unchecked };
+  const doubtOf = (reason: string): string => `the dry run of ${doubts.get(reason)?.join(", ")} failed: ${reason}`;
+  const denied = denials.map((each) => ({ ...each, doubt: doubtOf(each.reason) }));
+  return { rejected, denied, unchecked: [...doubts.keys()].map(doubtOf) };
 }
 
 /** Omits the values that the API server quotes, which can be whole pod templates with their secrets. */

@@ -9,6 +9,8 @@ export interface Difference {
   path: string;
   before: unknown;
   after: unknown;
+  /** The outermost map or list that is added or removed with the field, and the field's keys in it. @default none */
+  block?: { path: string; keys: (string | number)[] };
 }
 
 export function differences(before: KubernetesObject, after: KubernetesObject): Difference[] {
@@ -22,19 +24,29 @@ function contentOf(object: KubernetesObject): object {
   return { metadata: { labels: metadata.labels ?? {}, annotations }, ...content };
 }
 
-function below(path: string, field: string, before: unknown, after: unknown): Difference[] {
+function below(
+  path: string,
+  field: string,
+  before: unknown,
+  after: unknown,
+  outer?: Difference["block"],
+): Difference[] {
   if (isDeepStrictEqual(before ?? null, after ?? null)) return [];
   const sides = [before ?? undefined, after ?? undefined];
+  const block = outer ?? (sides.includes(undefined) ? { path, keys: [] } : undefined);
+  const inner = (key: string | number): Difference["block"] => block && { ...block, keys: [...block.keys, key] };
   if (sides.every((side) => side === undefined || isObject(side))) {
     const [old = {}, next = {}] = sides as (Record<string, unknown> | undefined)[];
     const keys = Object.keys({ ...old, ...next });
     // An added or removed empty map is reported below, because it can have a meaning, as in `emptyDir: {}`.
-    if (keys.length > 0) return keys.flatMap((key) => below(pathTo(path, key), key, old[key], next[key]));
+    if (keys.length > 0) return keys.flatMap((key) => below(pathTo(path, key), key, old[key], next[key], inner(key)));
   } else if (sides.every((side) => side === undefined || Array.isArray(side))) {
     const [old = [], next = []] = sides as (unknown[] | undefined)[];
-    return pairsOf(field, old, next).flatMap(([key, one, other]) => below(`${path}[${key}]`, "", one, other));
+    return pairsOf(field, old, next).flatMap(([key, one, other], at) =>
+      below(`${path}[${key}]`, "", one, other, inner(at)),
+    );
   }
-  return [{ path, before: sides[0], after: sides[1] }];
+  return [{ path, before: sides[0], after: sides[1], ...(outer && { block: outer }) }];
 }
 
 function pathTo(path: string, key: string): string {

@@ -16,8 +16,9 @@ export type Kubectl = (...args: string[]) => Promise<string>;
 /**
  * Returns kubectl with the given credentials.
  * @param kubeconfig path of the file: arguments are visible to every user of the machine
+ * @param onStderr receives the error output of a command that has succeeded, which has the server's warnings
  */
-export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
+export function kubectlFor(kubeconfig: string, signal?: AbortSignal, onStderr?: (text: string) => void): Kubectl {
   return async (...args) => {
     // kubectl ends after the time of `--timeout`, and then reports what it has waited for.
     const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
@@ -30,7 +31,10 @@ export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
       what,
       server,
     });
-    if (answer.code === 0) return answer.stdout;
+    if (answer.code === 0) {
+      onStderr?.(answer.stderr);
+      return answer.stdout;
+    }
     const reason = discoveryFailure(args, answer.stderr) ?? withoutNoise(answer.stderr);
     throw new ToolError(reason || `kubectl ended with ${answer.code}`, answer, server);
   };
@@ -44,9 +48,12 @@ export async function withKubectl<T>(
   kubeconfig: string,
   purpose: string,
   work: (kubectl: Kubectl, write: PrivateFolder["write"]) => Promise<T>,
+  onStderr?: (text: string) => void,
 ): Promise<T> {
   try {
-    return await withPrivateFolder(async ({ write }) => work(kubectlFor(await write("kubeconfig", kubeconfig)), write));
+    return await withPrivateFolder(async ({ write }) =>
+      work(kubectlFor(await write("kubeconfig", kubeconfig), undefined, onStderr), write),
+    );
   } catch (error) {
     throw new Error(`${purpose}: ${messageOf(error)}`, { cause: error });
   }

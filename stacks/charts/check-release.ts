@@ -1,73 +1,23 @@
 /** Finds out what one new or changed release does to its cluster. */
+import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
 import { generatesValues, usesLookup } from "../../catalogue/charts/template-texts.ts";
-import { definitionsIn } from "../../catalogue/delivery/chart-definitions.ts";
-import { classChanges } from "../../catalogue/plan/chart-classes.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { ChartObject, ReleaseChanges } from "../../facts/chart-changes.ts";
-import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type ReportedVerdict, refused, stopsRun, unknown } from "../../facts/verdict.ts";
+import { refused, stopsRun, unknown } from "../../facts/verdict.ts";
 import { findHelm } from "../../machines/tools/helm.ts";
-import { compareObjects, type Transition } from "../../operations/charts/compare.ts";
 import { deployedManifest } from "../../operations/charts/deployed-manifest.ts";
-import { readLive } from "../../operations/charts/dry-run.ts";
+import { differences } from "../../operations/charts/differences.ts";
 import type { HelmOutput } from "../../operations/charts/helm.ts";
-import { isKeptBy } from "../../operations/charts/kept-claims.ts";
-import { canHaveData, lossesOf } from "../../operations/charts/losses.ts";
-import {
-  hookEvents,
-  isDefinition,
-  nameOf,
-  normalized,
-  objectsIn,
-  type ParsedDocuments,
-} from "../../operations/charts/manifest.ts";
+import { idOf, objectsIn, type ParsedDocuments } from "../../operations/charts/manifest.ts";
 import { maskOf, withoutDerived } from "../../operations/charts/secrecy.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type ChangedRelease, secretPaths, withSecrets } from "./changed-releases.ts";
-import { lossFinding, rejectionRefusal } from "./release-refusals.ts";
-import {
-  archiveOf,
-  inOneLine,
-  type RenderTarget,
-  realArchiveOf,
-  refusalOf,
-  renderRefusal,
-  renderRelease,
-} from "./render-release.ts";
-
-export interface ReleaseCluster {
-  kubeconfig: string;
-  apis: () => Promise<string[]>;
-  /** Returns the source of an Application that deploys to this cluster. */
-  appliedSource: (application: string) => Promise<unknown>;
-}
-
-export interface ReleaseContext {
-  stack: string;
-  /** Folder of the project. */
-  folder: string;
-  /** Secrets of the stack, by their keys. */
-  secrets: Readonly<Record<string, string>>;
-  allowDataLoss: readonly string[];
-  /**
-   * Whether this is the only release that the run changes. Otherwise, another one could install a missing CRD.
-   * @default false
-   */
-  isAlone?: boolean;
-  /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
-  reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
-}
-
-export interface ReleaseCheck {
-  /** Absent if the chart is only a placeholder of the lab, or if it is refused because Helm cannot render it. */
-  changes?: ReleaseChanges;
-  findings: ReportedVerdict[];
-  /** Whether it is known which data the release loses. */
-  isComplete: boolean;
-}
+import { compareRelease, headOf, isHook, secretsOf } from "./compare-release.ts";
+import type { Objection, ReleaseCheck, ReleaseCluster, ReleaseContext } from "./release-check.ts";
+import { archiveOf, inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render-release.ts";
 
 /** Never throws: a check that fails is reported as incomplete. */
 export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
@@ -82,6 +32,7 @@ export async function checkRelease(release: ChangedRelease, context: ReleaseCont
 async function inspect(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
   const mask = maskOf(secretsOf(release, context));
   let gap = "the chart was not rendered";
+  let lookupRefusal: Objection["refusal"] | undefined;
   try {
     const archive = await realArchiveOf(release.chart, context.folder);
     if (!archive) return { findings: [], isComplete: false };
@@ -95,12 +46,14 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
     const values = withSecrets(release.values, context.secrets);
     const hasSecrets = secretPaths(release).length > 0;
     const otherValues = withSecrets(release.values, altered(context.secrets));
-    const { output, doubt, templates, again, missingKinds } = await renderRelease(release, values, target);
+    const { output, doubt, templates, again, missingKinds, isAnswered } = await renderRelease(release, values, target);
     if (output.error !== undefined) {
       const other = hasSecrets ? (await again(otherValues)).error : undefined;
       const error = other === undefined ? mask(output.error) : withoutDerived(mask(output.error), other);
+      const refusal = refused(renderRefusal(context.stack, release, error));
+      if (isAnswered) lookupRefusal = refusal;
       if (doubt) throw new Error(`${doubt}; for now, Helm reports: ${error}`);
-      return { findings: [refused(renderRefusal(context.stack, release, error))], isComplete: false };
+      return { findings: [refusal], isComplete: false };
     }
     gap = "the chart was not compared with the cluster";
     if (!live.isKnown) throw new Error(live.reason);
@@ -119,6 +72,12 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
       cluster && withoutSecrets(),
     ]);
     const rendered = objectsIn(output.manifest, parsed);
+    const rendersSame = async (later: ReleaseContext): Promise<boolean> => {
+      const now = await readDeployed(release, later, helm, parsed);
+      if (!isDeepStrictEqual(now.previous, previous)) return false;
+      // Only Helm knows which objects a chart looks up.
+      return !usesLookup(templates) || isSameRendering(rendered, objectsOf(await again(values)), repeated);
+    };
     return await compareRelease(release, context, target, {
       rendered,
       previous,
@@ -126,16 +85,21 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
       withOtherSecrets,
       doubt,
       missingKinds,
+      rendersSame,
     });
   } catch (error) {
-    const unchecked = [`${gap}: ${inOneLine(mask(messageOf(error)))}`];
-    const changes = { ...headOf(release), objects: [], images: [], restarts: [], unchecked };
-    return { changes, findings: [], isComplete: false };
+    const doubt = `${gap}: ${inOneLine(mask(messageOf(error)))}`;
+    const changes = { ...headOf(release), objects: [], images: [], restarts: [], unchecked: [doubt] };
+    const objections: Objection[] = lookupRefusal ? [{ refusal: lookupRefusal, doubt, reads: "lookup" }] : [];
+    return { changes, findings: [], isComplete: false, objections };
   }
 }
 
-function secretsOf({ storedSecrets }: ChangedRelease, { secrets }: ReleaseContext): string[] {
-  return [...Object.values(secrets), ...storedSecrets];
+/** Ignores the fields that the chart generates, in which `repeated` differs from `first`. */
+function isSameRendering(first: KubernetesObject[], next: KubernetesObject[], repeated = first): boolean {
+  const shapeOf = (objects: KubernetesObject[]): string[][] =>
+    objects.map((each, index) => [idOf(each), ...differences(first[index] ?? each, each).map(({ path }) => path)]);
+  return first.length === next.length && isDeepStrictEqual(shapeOf(next), shapeOf(repeated));
 }
 
 /**
@@ -148,16 +112,6 @@ function altered(secrets: ReleaseContext["secrets"]): Record<string, string> {
     return sign === first ? second : first;
   };
   return Object.fromEntries(Object.entries(secrets).map(([key, text]) => [key, text.replace(/[a-z\d]/gi, other)]));
-}
-
-function headOf({
-  name,
-  cluster,
-  namespace,
-  from,
-  chart,
-}: ChangedRelease): Pick<ReleaseChanges, "addon" | "cluster" | "namespace" | "from" | "version"> {
-  return { ...(cluster && { cluster }), addon: name, namespace, ...(from && { from }), version: chart.version };
 }
 
 interface Deployment {
@@ -185,115 +139,4 @@ async function readDeployed(
   const { output } = await renderRelease(release, values, { helm, archive, cluster, isUpgrade: false });
   if (output.error !== undefined) throw new Error(`cannot render the deployed version: ${output.error}`);
   return { cluster, previous: objectsIn(output.manifest, parsed).filter((object) => !isHook(release, object)) };
-}
-
-function isHook({ application }: ChangedRelease, object: KubernetesObject): boolean {
-  const isOfArgo = application && object.metadata.annotations?.["argocd.argoproj.io/hook"];
-  return hookEvents(object).length > 0 || Boolean(isOfArgo);
-}
-
-interface Renderings extends Pick<Deployment, "previous"> {
-  rendered: KubernetesObject[];
-  repeated?: KubernetesObject[];
-  withOtherSecrets?: KubernetesObject[];
-  doubt?: string;
-  missingKinds?: string[];
-}
-
-async function compareRelease(
-  release: ChangedRelease,
-  context: ReleaseContext,
-  { archive, cluster, isUpgrade }: RenderTarget,
-  { rendered, doubt, missingKinds = [], ...others }: Renderings,
-): Promise<ReleaseCheck> {
-  const { namespace, application } = release;
-  // A CRD that moves from the templates to the folder `crds` must not count as wanted, because Helm deletes it.
-  const definitions = appliedDefinitions(release, archive).filter(
-    ({ metadata }) => !others.previous?.some((each) => isDefinition(each) && each.metadata.name === metadata.name),
-  );
-  const { rejected, transitions, objects, unchecked, ...effects } = await compareObjects(cluster?.kubeconfig, {
-    ...others,
-    namespace,
-    wanted: [...definitions, ...rendered.filter((object) => !isHook(release, object))],
-    secrets: secretsOf(release, context),
-    isKept: (live) => isKeptBy(release, live),
-  });
-  const event = application ? /-(install|upgrade)$/ : isUpgrade ? /-upgrade$/ : /-install$/;
-  const hooks = rendered
-    .filter((object) => hookEvents(object).some((each) => event.test(each)))
-    .map((object) => normalized(object, namespace));
-  const losses = cluster
-    ? await lossesOf(cluster.kubeconfig, [...transitions(), ...(await replacedHooks(cluster.kubeconfig, hooks))])
-    : [];
-
-  // Two kinds of rejection do not fail the upgrade: Orrery's hooks recreate a changed StorageClass, and skip a CRD that
-  // they cannot update.
-  const { changed: classes } = classChanges(release.storedValues, release.values);
-  const isReplaced = ({ kind, name }: ChartObject): boolean => kind === "StorageClass" && classes.includes(name);
-  const open = rejected.filter(
-    ({ object }) => !isReplaced(object) && !definitions.some(({ metadata }) => metadata.name === object.name),
-  );
-  const doubts = open.map(
-    ({ object, reason }) => `${doubt}, so ${object.kind} ${object.name} may be invalid: ${reason}`,
-  );
-  const lacking = rendered.filter(({ apiVersion, kind }) => missingKinds.includes(`${apiVersion}/${kind}`));
-  const gaps = kindProblems(release, lacking, definitions);
-  // A missing kind only fails a release that Pulumi installs. Argo CD, Flux and Sveltos retry until the kind exists.
-  const failsNow = context.isAlone && release.source === "release";
-  const hint = "correct the values or the chart, or first install this kind with a separate `up`";
-  return {
-    changes: {
-      ...headOf(release),
-      ...effects,
-      objects: objects.map((each) =>
-        each.action === "update" && isReplaced(each) ? { ...each, action: "replace" } : each,
-      ),
-      hooks: hooks.filter(({ kind }) => kind === "Job" || kind === "Pod").map(nameOf),
-      unchecked: [...unchecked, ...(doubt ? doubts : []), ...(failsNow ? [] : gaps)],
-    },
-    findings: [
-      ...losses.map((loss) => lossFinding(release, loss, context)),
-      ...(failsNow ? gaps.map((text) => refused(refusalOf(context.stack, release.path, text, hint))) : []),
-      ...(doubt ? [] : open.map((each) => rejectionRefusal(context.stack, release, each))),
-    ],
-    isComplete: doubt === undefined,
-  };
-}
-
-/** Returns a message for each missing kind, unless an add-on or one of `definitions` will install its API group. */
-function kindProblems(
-  { neighbors }: ChangedRelease,
-  objects: readonly KubernetesObject[],
-  definitions: readonly KubernetesObject[],
-): string[] {
-  const planned = [...definitions, ...neighbors.flatMap((each) => each.objects).filter(isDefinition)];
-  const groups = [
-    ...planned.map(({ spec }) => valueAt(spec, ["group"])),
-    ...neighbors.flatMap(({ name }) => Object.keys(entryOf(name)?.definitions ?? {}).map(groupOf)),
-  ];
-  const open = objects.filter(({ apiVersion }) => !groups.includes(groupOf(apiVersion)));
-  return [
-    ...new Set(
-      open.map(({ apiVersion, kind }) => `the chart needs the kind ${kind} of ${apiVersion}, which the cluster lacks`),
-    ),
-  ];
-}
-
-/** Returns the definitions in the folder `crds`, which are applied with a new chart. Argo CD renders them itself. */
-function appliedDefinitions({ name, application, isSameChart }: ChangedRelease, archive: string): KubernetesObject[] {
-  if (application || isSameChart) return [];
-  const groups = Object.keys(entryOf(name)?.definitions ?? {}).map(groupOf);
-  const all = definitionsIn(archive, groups.length > 0 ? "all" : "top");
-  return all.filter(({ spec }) => groups.length === 0 || groups.includes(spec?.group ?? "")) as KubernetesObject[];
-}
-
-/**
- * Returns the Helm hooks that can contain data, as deletions. Helm deletes a hook's existing object before it creates
- * the new one, regardless of its resource policy.
- * Source: pkg/action/hooks.go.
- */
-async function replacedHooks(kubeconfig: string, hooks: readonly KubernetesObject[]): Promise<Transition[]> {
-  const withData = hooks.filter((hook) => canHaveData(hook) && !isDefinition(hook));
-  const liveOf = await readLive(kubeconfig, withData);
-  return withData.map((hook) => ({ live: liveOf(hook) }));
 }

@@ -6,7 +6,7 @@ import { isKeptBy } from "../../operations/charts/kept-claims.ts";
 import { possibleLosses } from "../../operations/charts/losses.ts";
 import { hookEvents, normalized, objectsIn } from "../../operations/charts/manifest.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
-import type { ReleaseContext } from "./check-release.ts";
+import type { ReleaseContext } from "./release-check.ts";
 import { lossFinding } from "./release-refusals.ts";
 import { inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render-release.ts";
 import type { RequestedChart } from "./requested-charts.ts";

@@ -18,10 +18,14 @@ import { observe } from "../../operations/picture/observation.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { type ChangedRelease, changedReleases, type ForcedReleases, keyOf } from "./changed-releases.ts";
-import { checkRelease, type ReleaseCheck, type ReleaseCluster, type ReleaseContext } from "./check-release.ts";
+import type { CheckMemory } from "./check-memory.ts";
+import { checkRelease } from "./check-release.ts";
+import { settled } from "./objections.ts";
 import { checkOffline } from "./offline-check.ts";
 import type { ChartsPlan } from "./planned-charts.ts";
+import type { CheckedRelease, ReleaseCluster, ReleaseContext } from "./release-check.ts";
 import { requestedIn } from "./requested-charts.ts";
+import { runChanges } from "./run-changes.ts";
 
 const timeoutSeconds = 30;
 
@@ -31,14 +35,19 @@ const mostAtOnce = 4;
 /** Name suffixes of the Pulumi resources that contain the version or the values of a chart. */
 const chartResources = ["", "-application", "-helmrelease", "-ocirepository", "-clusterprofile", "-configmap"];
 
-type Checked = ReleaseCheck & { release: ChangedRelease };
+export interface CheckOptions {
+  /** @default each release is fully checked */
+  memory?: CheckMemory;
+  /** Whether the run can restore objects, or has resources of the user's own code. @default false */
+  hasUnknownSteps?: boolean;
+}
 
 export class ReleaseGuard {
   private readonly plan: ChartsPlan;
   private readonly deployed: Deployed;
   private readonly context: ReleaseContext;
   private readonly clusters = new Map<string | undefined, Promise<ReleaseCluster | undefined>>();
-  private checked: Checked[] = [];
+  private checked: CheckedRelease[] = [];
 
   /** @param folder of the project */
   constructor(stack: string, plan: ChartsPlan, deployed: Deployed, folder: string) {
@@ -49,7 +58,7 @@ export class ReleaseGuard {
   }
 
   /** Reports the changes. It changes nothing in a cluster. */
-  async check(forced?: ForcedReleases): Promise<Verdict> {
+  async check(forced?: ForcedReleases, { memory, hasUnknownSteps = false }: CheckOptions = {}): Promise<Verdict> {
     // A site's unit tests must download neither charts nor Helm.
     if (isMocked()) return allowed;
     const { secrets } = this.context;
@@ -57,7 +66,9 @@ export class ReleaseGuard {
     const releases = changedReleases(this.plan, this.deployed, secrets, forced).filter(({ values }) =>
       keysIn(JSON.stringify(values)).every((key) => key in secrets),
     );
-    this.checked = await checkAll(releases, { ...this.context, isAlone: releases.length === 1 });
+    const checked = await checkAll(releases, this.context, memory);
+    if (!pulumi.runtime.isDryRun()) memory?.clear();
+    this.checked = settled(checked, () => runChanges(this.plan, this.deployed, secrets, hasUnknownSteps));
     for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
     if (changes.length > 0) reportChartChanges(changes);
@@ -94,7 +105,7 @@ export class ReleaseGuard {
   }
 
   /** An update with `--target` may change other resources, but not those that deploy a refused chart. */
-  private refuseTargets(checked: readonly Checked[]): void {
+  private refuseTargets(checked: readonly CheckedRelease[]): void {
     const stopped = checked.filter(({ findings }) => findings.some(stopsRun));
     const verdict = verdictOf(stopped.flatMap(({ findings }) => findings));
     if (!stopsRun(verdict)) return;
@@ -112,7 +123,7 @@ export class ReleaseGuard {
    * Checks a release offline if its downstream cluster is unreachable. The check cannot be postponed: Sveltos applies
    * the upgrade as soon as the cluster is back, without another `up`.
    */
-  private async findingsWithoutAnswer({ release, changes, isComplete }: Checked): Promise<ReportedVerdict[]> {
+  private async findingsWithoutAnswer({ release, changes, isComplete }: CheckedRelease): Promise<ReportedVerdict[]> {
     if (!release.cluster || release.isFresh || !changes || isComplete) return [];
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
@@ -168,7 +179,7 @@ export class ReleaseGuard {
   }
 }
 
-function needsProtection({ release, isComplete, findings }: Checked): boolean {
+function needsProtection({ release, isComplete, findings }: CheckedRelease): boolean {
   return !release.isFresh && (!isComplete || findings.some(stopsRun));
 }
 
@@ -182,11 +193,19 @@ export function clusterWith(kubeconfig: string, management = kubeconfig): Releas
   };
 }
 
-async function checkAll(releases: readonly ChangedRelease[], context: ReleaseContext): Promise<Checked[]> {
-  const checked: Checked[] = [];
+async function checkAll(
+  releases: readonly ChangedRelease[],
+  context: ReleaseContext,
+  memory?: CheckMemory,
+): Promise<CheckedRelease[]> {
+  const checked: CheckedRelease[] = [];
   const queue = releases.entries();
   const work = async (): Promise<void> => {
-    for (const [index, release] of queue) checked[index] = { ...(await checkRelease(release, context)), release };
+    for (const [index, release] of queue) {
+      const check = await (memory?.checked(release, context, checkRelease) ?? checkRelease(release, context));
+      // `renew` would keep the manifests in memory.
+      checked[index] = { ...check, renew: undefined, release };
+    }
   };
   await Promise.all(Array.from({ length: mostAtOnce }, work));
   return checked;

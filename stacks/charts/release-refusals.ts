@@ -3,12 +3,12 @@ import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { pauseStep } from "../../catalogue/delivery/release-inputs.ts";
 import { chartData, describeLoss, describeObjects, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../config/command-name.ts";
-import { groupOf } from "../../facts/facts.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { type Refused, type ReportedVerdict, refused } from "../../facts/verdict.ts";
-import type { Rejection } from "../../operations/charts/compare.ts";
+import type { Denial, Rejection } from "../../operations/charts/compare.ts";
 import type { Loss } from "../../operations/charts/losses.ts";
-import { isBuiltIn, titleOf } from "../../operations/charts/manifest.ts";
+import { hookEvents, isBuiltIn, titleOf } from "../../operations/charts/manifest.ts";
 import { keyOf, type PlannedRelease } from "./changed-releases.ts";
 import { refusalOf } from "./render-release.ts";
 
@@ -24,27 +24,44 @@ export function lossFinding(
   const change = `the upgrade of add-on ${keyOf(release)} ${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
   if (allowDataLoss.includes(entry))
     return { kind: "overridden", setting: "allowDataLoss", text: change, losesData: true };
-  const hint = `revert the change, or permanently delete the data with \`allowDataLoss: [${entry}]\``;
+  const keep = keepingStep(release, { object, isDeleted, volumes, instances });
+  const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
   return refused(refusalOf(stack, release.path, change, hint));
 }
 
-export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection): Refused {
+function keepingStep(
+  { application, cluster }: PlannedRelease,
+  { object, isDeleted, volumes, instances }: Loss,
+): string {
+  if (!isDeleted) return "set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain` in the values, or ";
+  // An annotation does not protect a hook, and a check without the cluster would not see it.
+  if (hookEvents(object).length > 0 || volumes.length + instances.length === 0) return "";
+  const annotation = application ? "argocd.argoproj.io/sync-options=Prune=false" : "helm.sh/resource-policy=keep";
+  return `first run \`${commandFor("annotate", object)} ${annotation}\`${cluster ? ` in cluster ${cluster}` : ""}, or `;
+}
+
+function commandFor(verb: string, object: KubernetesObject): string {
+  const { name, namespace } = object.metadata;
+  const type = `${object.kind.toLowerCase()}${isBuiltIn(object) ? "" : `.${groupOf(object.apiVersion)}`}`;
+  return `${cli("kubectl")} ${verb} ${type} ${shellWord(name)}${namespace ? ` --namespace ${namespace}` : ""}`;
+}
+
+export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection | Denial): Refused {
   const { object, reason, isImmutable } = rejection;
   const subject = `${titleOf({ ...object, metadata: object })} of add-on ${keyOf(release)}`;
   const message = `Kubernetes ${isImmutable ? "cannot change" : "rejects"} ${subject}: ${reason}`;
   const hint = isImmutable
     ? `revert the change, or ${replacementSteps(release, rejection)}`
-    : "correct the values or the chart";
+    : `correct the values or the chart${"reads" in rejection ? ", or first remove the cause in the cluster" : ""}`;
   return refused(refusalOf(stack, release.path, message, hint));
 }
 
 function replacementSteps({ cluster, application, source }: PlannedRelease, { object }: Rejection): string {
-  const { apiVersion, kind, name, namespace } = object;
+  const { kind } = object;
   if (kind.startsWith("PersistentVolume")) return partialDeletionHint;
   const isCustom = !isBuiltIn({ ...object, metadata: object });
   const command = [
-    `${cli("kubectl")} delete ${kind.toLowerCase()}${isCustom ? `.${groupOf(apiVersion)}` : ""} ${shellWord(name)}`,
-    ...(namespace ? [`--namespace ${namespace}`] : []),
+    commandFor("delete", { ...object, metadata: object }),
     // Otherwise, its retention policy can delete its claims.
     ...(kind === "StatefulSet" ? ["--cascade=orphan"] : []),
   ].join(" ");

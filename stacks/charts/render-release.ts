@@ -20,6 +20,8 @@ import type { PlannedRelease } from "./changed-releases.ts";
 /** Folder for charts that only Argo CD, Flux or Sveltos installs, which `vendor` does not need. */
 const cacheFolder = ".orrery/charts";
 
+const lookupDoubt = "the template looks up objects, which this run can create";
+
 /**
  * Returns whether Kubernetes is simulated by the lab. Helm cannot connect to it, and the lab's chart repositories only
  * serve placeholders.
@@ -59,6 +61,8 @@ export interface Rendering {
    * @default it renders the same
    */
   doubt?: string;
+  /** Whether the error only depends on what the cluster has answered to `lookup`. @default false */
+  isAnswered?: boolean;
   /** Kinds of an upgrade that the cluster lacks now, as `group/version/Kind`. @default none is known */
   missingKinds?: string[];
   /** Renders the chart in the same way with other values. */
@@ -89,12 +93,17 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
   const output = await again(values);
   const isInexact = isUpgrade && (usesRevision(templates) || (!kubeconfig && usesLookup(templates)));
   const inexact = isInexact ? "the chart reads its revision or objects of the cluster" : undefined;
+  const doubt = output.error ? doubtOf(output.error, release, templates, target) : inexact;
+  const hasLookedUp = kubeconfig !== undefined && !output.error?.includes("error calling lookup");
+  // `helm template` always renders the first revision.
+  const readsRevision = isUpgrade && dependenciesOf(output.error ?? "", templates).onRevision;
   return {
     output,
     templates,
     again,
     missingKinds,
-    doubt: output.error ? doubtOf(output.error, release, templates, target) : inexact,
+    doubt,
+    isAnswered: doubt === lookupDoubt && hasLookedUp && !readsRevision,
   };
 }
 
@@ -118,7 +127,7 @@ function doubtOf(
 ): string | undefined {
   if (/cluster unreachable|failing loading "http|dial tcp/.test(error)) return "a server does not answer";
   const { onObjects, onApis } = dependenciesOf(error, templates);
-  if (onObjects && !application) return "the template looks up objects, which this run can create";
+  if (onObjects && !application) return lookupDoubt;
   // Only the catalogue lists the APIs that an add-on installs.
   const hasUnknownApis = !cluster || neighbors.some((each) => each.name !== name && !entryOf(each.name));
   return onApis && hasUnknownApis ? "the template asks for APIs, which this run can install" : undefined;

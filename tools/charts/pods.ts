@@ -55,7 +55,7 @@ const restrictedVolumes = new Set(
   "configMap csi downwardAPI emptyDir ephemeral image persistentVolumeClaim projected secret".split(" "),
 );
 
-function forbidden({ spec }: { spec: Bag }, level: PodSecurity): string[] {
+export function forbidden({ spec }: { spec: Bag }, level: PodSecurity): string[] {
   const volumes = list(spec.volumes);
   const found = [
     ...["hostNetwork", "hostPID", "hostIPC"].filter((key) => spec[key] === true),

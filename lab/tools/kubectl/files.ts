@@ -3,6 +3,7 @@ import { type ClusterApi, withoutSecrets } from "../../kubernetes/api.ts";
 import { documentsIn, placed } from "../../kubernetes/documents.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { pluralOf } from "../../kubernetes/kinds.ts";
+import { podSecurityProblem } from "../../kubernetes/pod-security.ts";
 import { immutableProblem } from "../../kubernetes/validation.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { lastOf, type Parsed } from "../flags.ts";
@@ -37,6 +38,9 @@ export function writeFile(api: ClusterApi, call: Call, verb: "create" | "replace
     if (verb === "replace" && !live) throw notFound(type, name);
     const problem = live && immutableProblem(live, object);
     if (problem) throw new ApiError("Invalid", `${object.kind} "${name}" is invalid: ${problem}`);
+    const violation =
+      !live && object.kind === "Pod" && podSecurityProblem(api.state, namespace ?? "", object.spec ?? {});
+    if (violation) throw new ApiError("Forbidden", `pods "${name}" is forbidden: ${violation}`);
     return lastOf(call.parsed, "dry-run") ? withoutSecrets(object) : api.apply(object);
   });
   return { ...result, stdout: items.map(printed).join("") };

@@ -2,11 +2,31 @@ import { readFileSync } from "node:fs";
 import { stringify } from "yaml";
 import type { Servers } from "../../services/servers.ts";
 
+/** Pod Security as Talos configures it. */
+const admission = {
+  apiVersion: "apiserver.config.k8s.io/v1",
+  kind: "AdmissionConfiguration",
+  plugins: [
+    {
+      name: "PodSecurity",
+      configuration: {
+        apiVersion: "pod-security.admission.config.k8s.io/v1",
+        kind: "PodSecurityConfiguration",
+        defaults: { enforce: "baseline", warn: "restricted", audit: "restricted" },
+        exemptions: { namespaces: ["kube-system"] },
+      },
+    },
+  ],
+};
+
 /** Starts a Kubernetes control plane without nodes. Returns the path of a kubeconfig in the format of Talos. */
 export async function startControlPlane(servers: Servers): Promise<string> {
   const name = "orrery";
   const { certificate, key } = servers.certificate(name);
-  await servers.startKubernetes([`--client-ca-file=${certificate}`]);
+  await servers.startKubernetes([
+    `--client-ca-file=${certificate}`,
+    `--admission-control-config-file=${servers.file("admission.yaml", stringify(admission))}`,
+  ]);
   servers.kubectl(`create clusterrolebinding ${name} --clusterrole cluster-admin --user ${name}`);
   const flags = [`--kubeconfig=${servers.env.KUBECONFIG}`, "--leader-elect=false", "--secure-port=0"];
   servers.start(["kube-scheduler", ...flags]);

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { after, before, describe, it } from "mocha";
 import { findHelm } from "../../../../machines/tools/helm.ts";
+import { CheckMemory } from "../../../../stacks/charts/check-memory.ts";
 import { checkRelease } from "../../../../stacks/charts/check-release.ts";
+import { settled } from "../../../../stacks/charts/objections.ts";
 import { checkOffline } from "../../../../stacks/charts/offline-check.ts";
 import { releaseWith } from "../../../support/chart-releases.ts";
 import { toolReplies } from "../../../support/guards.ts";
@@ -66,12 +68,38 @@ describe("the check of a release with the real Helm", () => {
     assert.match(findings[0].text, /1 claim would lose its volume: shop\/old/);
   });
 
+  it("is only repeated after a change, but always asks for the data again", async () => {
+    const live = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "old", namespace: "shop" } };
+    replies.set(/get --filename/, live);
+    const applied = { name: "old" };
+    const appliedSource = async () => ({ targetRevision: "1.0.0", helm: { valuesObject: applied } });
+    const reach = async () => ({ kubeconfig: "access", apis: async () => [], appliedSource });
+    const memory = new CheckMemory();
+    let checks = 0;
+    const counts = async (name = "new"): Promise<number[]> => {
+      const release = releaseWith(folder, { "templates/a.yaml": claim }, { application: "shop", values: { name } });
+      const { findings } = await memory.checked(release, { ...context, reach }, (...args) => {
+        checks++;
+        return checkRelease(...args);
+      });
+      return [checks, findings.length];
+    };
+    assert.deepEqual(await counts(), [1, 0]);
+    replies.set(/get persistentvolumeclaims/, [{ ...live, status: { phase: "Bound" } }]);
+    assert.deepEqual(await counts(), [1, 1]);
+    live.metadata.annotations = { "argocd.argoproj.io/sync-options": "Prune=false" };
+    assert.deepEqual(await counts(), [2, 0]);
+    applied.name = "by-hand";
+    assert.deepEqual(await counts(), [3, 0]);
+    assert.deepEqual(await counts("other"), [4, 0]);
+  });
+
   describe("of a deployed release", () => {
     const map = (text: string) => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: a }, data: { a: "${text}" } }`;
     const reach = async () => ({ kubeconfig: "access", apis: async () => [] });
 
     /** Answers like Helm 3.19. An interrupted move has hidden the record of the release. */
-    function upgrade(answer: { stdout: string; stderr: string }, rendered: string, changes = {}, more = {}) {
+    function upgrade(answer: { stdout: string; stderr: string }, rendered: string, changes = {}) {
       const release = btoa(gzipSync(JSON.stringify({ manifest: map("old") })).toString("base64"));
       const metadata = { name: "sh.helm.release.v1.shop.v1", labels: { owner: "orrery", status: "deployed" } };
       replies.set(/get secrets(?!.*owner=helm)/, [{ metadata, data: { release } }]);
@@ -86,7 +114,7 @@ describe("the check of a release with the real Helm", () => {
         const printed = args[0] === "upgrade" ? answer : { stdout: rendered, stderr: "" };
         return processOf({ ...printed, code: printed.stderr ? 1 : 0 });
       }, /(helm|kubectl)$/);
-      return check('{{ lookup "v1" "Secret" "a" "b" }}', changes, {}, { reach, ...more }).finally(restore);
+      return check('{{ lookup "v1" "Secret" "a" "b" }}', changes, {}, { reach }).finally(restore);
     }
 
     before(() => findHelm());
@@ -101,12 +129,17 @@ describe("the check of a release with the real Helm", () => {
         'Error: UPGRADE FAILED: no matches for kind "ServiceMonitor" in version "monitoring.coreos.com/v1"';
       const monitor = "{ apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: { name: a } }";
       const counts = async (isAlone: boolean, neighbors: object[] = []) => {
-        const { findings, changes } = await upgrade({ stdout: "", stderr }, monitor, { neighbors }, { isAlone });
+        const check = await upgrade({ stdout: "", stderr }, monitor, { neighbors });
+        const others = isAlone ? [] : [{ addon: "other", stage: "chart" }];
+        const [{ findings, changes }] = settled([{ ...check, release: releaseWith(folder, {}) }], () => others);
         return [findings.length, changes.unchecked.length];
       };
       assert.deepEqual(await counts(true), [1, 0]);
       assert.deepEqual(await counts(false), [0, 1]);
-      assert.deepEqual(await counts(true, [{ name: "kube-prometheus-stack", objects: [] }]), [0, 0]);
+      assert.deepEqual(
+        await counts(true, [{ name: "kube-prometheus-stack", namespace: {}, objectsBefore: [], objects: [] }]),
+        [0, 0],
+      );
     });
   });
 

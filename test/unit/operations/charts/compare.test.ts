@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { chartLines } from "../../../../facts/chart-text.ts";
 import { compareObjects } from "../../../../operations/charts/compare.ts";
 import { objectsIn } from "../../../../operations/charts/manifest.ts";
 import { maskOf } from "../../../../operations/charts/secrecy.ts";
@@ -20,14 +21,18 @@ describe("the comparison of a chart with its cluster", () => {
     );
 
   /** Answers like kubectl 1.34. @param error of each dry run */
-  function compare(live: object[], chart: object, error = "") {
+  function compare(live: object[], chart: object, error = "", warning = "") {
     const restore = replaceTools((_, args) => {
       const sent = objectsIn(readFileSync(args[args.indexOf("--filename") + 1], "utf8"));
       const isRead = args.includes("get");
       const unknown = 'error: no matches for kind "Widget" in version "example.net/v1"';
       const stderr = sent.some(({ kind }) => kind === "Widget") ? unknown : isRead ? "" : error;
       const stdout = stderr ? "" : JSON.stringify({ kind: "List", items: isRead ? live : sent });
-      return processOf({ code: stderr ? 1 : 0, stdout, stderr });
+      return processOf({
+        code: stderr ? 1 : 0,
+        stdout,
+        stderr: stderr || (args.includes("--validate=warn") ? warning : ""),
+      });
     });
     return compareObjects("access", { namespace: "shop", ...chart }).finally(restore);
   }
@@ -42,6 +47,7 @@ describe("the comparison of a chart with its cluster", () => {
       { path: "spec.template.spec.containers[web].args[0]", before: "a" },
     ]);
     assert.deepEqual([found.images, found.restarts.length], [[{ from: "web:1", to: "web:2" }], 1]);
+    assert.match(found.warnings[0], /^Deployment shop\/web goes from 5 to 1 replicas/);
   });
 
   it("finds deletions although the cluster lacks a kind of the new chart", async () => {
@@ -55,6 +61,60 @@ describe("the comparison of a chart with its cluster", () => {
     assert.deepEqual([generated.objects, generated.regenerated.length], [[], 1]);
     const [old, next] = ["web-1", "web-2"].map((chart) => map({}, { labels: { "helm.sh/chart": chart } }));
     assert.equal((await compare([old], { wanted: [next] })).objects[0].onlyVersionLabels, true);
+  });
+
+  const linesOf = (found: object, withFields: boolean): string[] =>
+    chartLines([{ ...found, addon: "shop", namespace: "shop", from: "1", version: "2" }], withFields).slice(1);
+
+  it("names generated keys although the version label changes too", async () => {
+    const secret = (key: string, chart: string) =>
+      object("Secret", { data: { "ca.key": key, password: key, user: "YQ==" } }, { labels: { chart } });
+    const found = await compare([secret("a", "1")], { wanted: [secret("b", "2")], repeated: [secret("c", "2")] });
+    assert.deepEqual(linesOf(found, false), [
+      "  ! renew   Secret web: ca.key, password get new values",
+      "  ~ update  Secret web: labels",
+    ]);
+  });
+
+  it("shows workloads first, a block once without its secrets, and the changed part of a long line", async () => {
+    const env = [
+      { name: "A", value: "1" },
+      { name: "B", value: "hunter2-hunter2" },
+    ];
+    const text = (word: string) => map({ text: `${"a ".repeat(999)}${word}${" b".repeat(999)}` });
+    const chart = { wanted: [text("new"), deployment({ env })], secrets: [env[1].value] };
+    const lines = linesOf(await compare([text("old"), deployment({})], chart), true);
+    assert.deepEqual(lines.slice(1, 8), [
+      "  ~ update  Deployment web",
+      "      spec.template.spec.containers[web].env:",
+      "  +     - name: A",
+      '  +       value: "1"',
+      "  +     - name: B",
+      '  +       value: "[secret]"',
+      "  ~ update  ConfigMap web",
+    ]);
+    assert.match(lines.at(-1), /^ {2}\+ +\.{3}[a ]{40}new[ b]{117}\.{3}$/);
+  });
+
+  it("names the object of a warning, and omits the level at which Talos only warns", async () => {
+    const unknown = 'unknown field "spec.template.spec.containers[0].resources.limit"';
+    const stderr = `Warning: ${unknown}\nWarning: would violate PodSecurity "restricted:latest": a\n`;
+    const { warnings } = await compare([], { wanted: [map({}), deployment({ resources: { limit: {} } })] }, "", stderr);
+    assert.deepEqual(warnings, [`Kubernetes warns about Deployment shop/web: ${unknown}`]);
+  });
+
+  it("tells a denial from a failed request", async () => {
+    for (const [error, reads] of [
+      ["(Forbidden): only dynamically provisioned pvc can be resized", "rules"],
+      ['(BadRequest): admission webhook "a" denied the request', "anything"],
+      ["(Forbidden): exceeded quota: a", "anything"],
+      ["(Forbidden): unable to create new content in namespace shop because it is being terminated"],
+      ["(InternalError): failed calling webhook"],
+      ["(Timeout): the server was unable to return a response"],
+    ]) {
+      const { denied } = await compare([], { wanted: [map({})] }, `Error from server ${error}`);
+      assert.equal(denied[0]?.reads, reads, error);
+    }
   });
 
   it("hides Secrets, their copies, and what a chart computes from secrets", async () => {

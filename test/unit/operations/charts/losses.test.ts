@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { decided } from "../../../../facts/guards.ts";
 import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { lossesOf } from "../../../../operations/charts/losses.ts";
+import { unusedClaims } from "../../../../operations/charts/unused-claims.ts";
 import { releaseOf } from "../../../../operations/clients/persistent-volumes.ts";
 import { verdictOf } from "../../../../stacks/charts/release-guard.ts";
 import { lossFinding } from "../../../../stacks/charts/release-refusals.ts";
@@ -36,6 +37,33 @@ describe("the data that an upgrade deletes", () => {
       lossFinding({ name: "shop", path: "addons.shop" }, loss, { stack: "x", allowDataLoss }),
     );
     return decided("chart-changes", verdictOf(findings));
+  });
+
+  it("can be kept with an annotation, unless Helm or the check would ignore that", () => {
+    const hint = (object: object, volumes = [{ claim: claim("data").metadata }]): string =>
+      lossFinding(
+        { name: "shop", path: "addons.shop" },
+        { object, isDeleted: true, volumes, instances: [] },
+        { stack: "x", allowDataLoss: [] },
+      ).text;
+    assert.match(hint(claim("data")), /annotate persistentvolumeclaim data --namespace shop \S+=keep.*allowDataLoss/);
+    assert.doesNotMatch(hint(claim("data", { annotations: { "helm.sh/hook": "pre-upgrade" } })), /annotate/);
+    assert.doesNotMatch(hint(claim("data"), []), /annotate/);
+  });
+
+  it("differs from bound claims that stay without a user", async () => {
+    replies.set(/get persistentvolumeclaims/, [
+      claim("data-db-0"),
+      claim("data-db-1", {}, "Pending"),
+      claim("data-db-2"),
+    ]);
+    const volumes = [{ persistentVolumeClaim: { claimName: "data-db-0" } }];
+    const web = object("apps/v1", "Deployment", "web", { template: { spec: { volumes } } });
+    const unused = async (...all: object[]) => (await unusedClaims("", all)).map(({ claim }) => claim);
+    assert.deepEqual(await unused({ live: set(2) }), ["shop/data-db-0"]);
+    assert.deepEqual(await unused({ live: web, result: { ...web, spec: {} } }), ["shop/data-db-0"]);
+    assert.deepEqual(await unused({ live: set(2) }, { result: web }), []);
+    assert.deepEqual(await unused({ live: set(2), result: set(3) }), []);
   });
 
   it("includes the bound claims of a namespace", async () => {

@@ -1,0 +1,51 @@
+/** Warns of changes that Kubernetes accepts, but that stop an application or separate it from its data. */
+
+import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import type { Transition } from "../../operations/charts/compare.ts";
+import type { Loss } from "../../operations/charts/losses.ts";
+import { titleOf } from "../../operations/charts/manifest.ts";
+import { tryPods } from "../../operations/charts/pod-security.ts";
+import type { Mask } from "../../operations/charts/secrecy.ts";
+import { unusedClaims } from "../../operations/charts/unused-claims.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import type { PlannedRelease } from "./changed-releases.ts";
+import { plannedNamespaces } from "./run-changes.ts";
+
+/** Only warns, because a webhook or an exemption can treat the real pod differently. */
+export async function podWarnings(
+  kubeconfig: string,
+  { name, namespace, path, neighbors }: PlannedRelease,
+  objects: readonly KubernetesObject[],
+  mask: Mask,
+): Promise<{ warnings: string[]; unchecked: string[] }> {
+  const owned = plannedNamespaces(neighbors);
+  const others = [...neighbors.flatMap((each) => [...each.objectsBefore, ...each.objects]), ...objects];
+  const planned = [...owned, ...others.filter(({ kind }) => kind === "Namespace")];
+  const answers = await observe(() => tryPods(kubeconfig, objects, planned));
+  if (!answers.isKnown) return { warnings: [], unchecked: [`Pod Security is unknown: ${answers.reason}`] };
+  const hasSetting =
+    owned.some(({ metadata }) => metadata.name === namespace) &&
+    !neighbors.some((each) => each.namespace.name === namespace && entryOf(each.name));
+  const warnings = answers.value.forbidden.map(({ workload, reason }) => {
+    const level = reason.includes('"restricted:') ? "baseline" : "privileged";
+    const isOwn = hasSetting && workload.metadata.namespace === namespace;
+    const hint = `correct the values of ${name}${isOwn ? `, or set \`${path}.podSecurity: ${level}\`` : ""}`;
+    return `${titleOf(workload)} will get no new pods, because they violate ${mask(reason)}; ${hint}`;
+  });
+  return { warnings, unchecked: answers.value.unchecked };
+}
+
+/** @param losses their claims are already reported */
+export async function claimWarnings(
+  kubeconfig: string,
+  transitions: readonly Transition[],
+  losses: readonly Loss[],
+): Promise<string[]> {
+  const lost = losses.flatMap(({ volumes }) => volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`));
+  const unused = (await unusedClaims(kubeconfig, transitions)).filter(({ claim }) => !lost.includes(claim));
+  return unused.map(
+    ({ claim, user }) =>
+      `no pod of the chart will use the PVC ${claim}, which has the data of ${user.kind} ${user.metadata.name}; to keep using this data, keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; the PVC stays until you delete it`,
+  );
+}
