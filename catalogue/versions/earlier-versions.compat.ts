@@ -16,6 +16,9 @@ export const earlierCharts: Readonly<Record<string, { version: string; replacedB
   zitadel: { version: "9.34.0", replacedBy: "9.34.1" },
 };
 
+/** OpenBAO's servers had the image of their chart. These are its tags, by the version of the chart. */
+export const openbaoOfChart: Readonly<Record<string, string>> = { "0.29.2": "2.6.2", "0.29.6": "2.6.3" };
+
 export const earlierImages = {
   openbao: "2.6.2",
   "postgres-client": "17.6-alpine3.22",

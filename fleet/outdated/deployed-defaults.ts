@@ -2,7 +2,7 @@
 import { earlierCharts } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { defaultsOf } from "../../facts/defaults/defaults.ts";
-import { imageParts } from "../../facts/defaults/images.ts";
+import { earlierTag } from "../../facts/defaults/images.ts";
 import type { Part, Place } from "./parts.ts";
 import { byChartKey, inRelease, type Updates, type UsedRelease, usedReleases } from "./releases.ts";
 import { clusterOf, clustersOf, planAll, type Survey } from "./survey.ts";
@@ -10,7 +10,7 @@ import { clusterOf, clustersOf, planAll, type Survey } from "./survey.ts";
 /** The versions that the clusters of a release have for one of its keys. */
 interface Kept {
   place: Place;
-  users: Pick<Part, "stack" | "downstream" | "version">[];
+  users: (Pick<Part, "stack" | "downstream" | "version"> & { isOfChart?: true })[];
 }
 
 export function deployedUpdates(survey: Survey): Updates {
@@ -21,7 +21,10 @@ export function deployedUpdates(survey: Survey): Updates {
       if (place.paths.some((path) => valueAt(survey.files.shared, path))) continue;
       const [to = "", other] = new Set(users.map(({ version }) => version));
       const list = [...new Set(users.map((each) => `${clusterOf(each)} has ${each.version}`))].join(", ");
-      if (other) result.skipped.push(`${place.paths[0]?.join(".")} was not written, because ${list}`);
+      const reason = `${place.paths[0]?.join(".")} was not written, because ${list}`;
+      if (other) result.skipped.push(reason);
+      else if (users.some(({ isOfChart }) => isOfChart))
+        result.skipped.push(`${reason} from the chart, whose values a tag would change; set it to "${to}" or newer`);
       else result.updates.push({ place, from: to, to, clusters: clustersOf(users) });
     }
   }
@@ -33,7 +36,7 @@ function keptIn({ name, parts, images }: UsedRelease): Kept[] {
     same.some((part) => part.version === earlierCharts[part.name]?.version && part.version !== part.newest),
   );
   const tags = [...Map.groupBy(images, (image) => image.name)].filter(([image, same]) =>
-    same.some(({ tag, facts }) => tag !== imageParts(image, { ...facts, earlierVersions: undefined }).tag),
+    same.some(({ facts }) => earlierTag(image, facts)),
   );
   return [
     { place: inRelease(name, "defaults"), users: parts.map((part) => ({ ...part, version: defaultsOf(part.facts) })) },

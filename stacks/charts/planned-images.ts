@@ -1,6 +1,8 @@
 /** Lists the images of Orrery's own choice that a plan contains. Pure functions. */
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { openbaoOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { type ImageName, imageNames } from "../../config/defaults.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { imageParts } from "../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import type { ChartsPlan } from "./planned-charts.ts";
@@ -8,6 +10,8 @@ import type { ChartsPlan } from "./planned-charts.ts";
 export interface PlannedImage {
   name: ImageName;
   tag: string;
+  /** True if the chart selects the tag, so naming it would change the values. @default false */
+  isOfChart?: true;
   /** Name of the downstream cluster. @default the stack's own cluster */
   cluster?: string;
   facts: ClusterFacts;
@@ -23,10 +27,12 @@ export function plannedImages({ facts, addons, downstream }: ChartsPlan): Planne
 
 function imagesIn(facts: ClusterFacts, addons: readonly AddonPlan[], others?: unknown): PlannedImage[] {
   const text = JSON.stringify([addons.map((each) => [each.values, each.objectsBefore, each.objects]), others]);
-  return imageNames.flatMap((name) => {
+  const server = addons.find(({ name, values }) => name === "openbao" && !valueAt(values, ["server", "image", "tag"]));
+  const ofChart = server && openbaoOfChart[server.version];
+  return imageNames.flatMap((name): PlannedImage | [] => {
+    if (name === "openbao" && ofChart) return { name, tag: ofChart, facts, isOfChart: true };
     const { repository, tag } = imageParts(name, facts);
-    const isOfChart = facts.earlierVersions?.images[name] === tag && addons.some((addon) => addon.name === name);
-    const isUsed = isOfChart || text.includes(`${repository}:${tag}"`) || text.includes(`"tag":"${tag}"`);
+    const isUsed = text.includes(`${repository}:${tag}"`) || text.includes(`"tag":"${tag}"`);
     return isUsed ? { name, tag, facts } : [];
   });
 }

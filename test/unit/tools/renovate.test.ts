@@ -27,7 +27,10 @@ const files = globSync(
     "fleet/init/templates.ts",
   ],
   // These files record versions that must not be raised.
-  { cwd: projectFolder, exclude: ["catalogue/versions/{advisories,earlier-versions.compat}.ts"] },
+  {
+    cwd: projectFolder,
+    exclude: ["catalogue/versions/{advisories,earlier-versions.compat}.ts", "catalogue/charts/value-keys.ts"],
+  },
 );
 
 function foundIn(file: string, managers = customManagers) {

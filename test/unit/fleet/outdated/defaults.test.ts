@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../config/load.ts";
+import { types } from "../../../../facts/resource-types.ts";
 import { compare, type UpdateKind } from "../../../../fleet/outdated/outdated.ts";
 import { outdatedText } from "../../../../fleet/outdated/text.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
@@ -40,6 +41,22 @@ describe("outdated and the defaults", () => {
     assert.deepEqual((await run("deployed")).changes, []);
     site.deployed.clear();
     assert.equal(newest(), "1.29.6");
+  });
+
+  it("warns about the image of OpenBAO's chart, and records no tag that would change it", async () => {
+    const openebs = { settings: { defaultClass: true } };
+    site.cluster("a", { addons: { "cert-manager": true, openebs, openbao: { settings: { replicas: 1 } } } });
+    site.up("a", { openbao: "0.29.2" });
+    assert.match(outdatedText(await run()), /image openbao: version 2.6.2 lacks/);
+    site.up("a", { openbao: "0.29.6" });
+    const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:helm.sh/v3:Release::openbao`;
+    const outputs = { name: "openbao", version: "0.29.6", values: { server: {} } };
+    Object.assign(site.deployed.get("a") ?? {}, { resources: () => [{ urn, outputs }] });
+    assert.match(
+      String((await run("deployed")).skipped),
+      /openbao was not written, because a has 2.6.3 from the chart/,
+    );
+    assert.equal(release().imageTags, undefined);
   });
 
   it("records no version in which the clusters differ", async () => {
