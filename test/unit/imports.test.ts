@@ -43,7 +43,7 @@ describe("imports", () => {
 
   it("of the clients for kubectl and talosctl are only in operations, which acts on running clusters", () => {
     const clients =
-      /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|(?<!\bcli)\("kubectl",/;
+      /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|(?<!\bcli|\bimageOf)\("kubectl",/;
     // Pulumi runs the files in `lifecycle` as programs. They cannot move, because states contain their paths.
     const files = globSync("{stacks,components,catalogue,fleet}/**/*.ts", { cwd: root, exclude: ["**/lifecycle/*"] });
     assert.deepEqual(
