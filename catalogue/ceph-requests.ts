@@ -18,8 +18,12 @@ const daemonDefaults = {
   exporter: { memoryMiB: 50, cores: 0.05 },
 } satisfies Record<string, Requests>;
 
-/** The chart has the requests of the drivers as text. Those that the stack file replaces do not count. */
-export function operatorRequests(facts: ClusterFacts, values: Values): PodRequests[] {
+export function operatorRequests(values: Values): PodRequests {
+  return { ...requestsIn(values.resources, { memoryMiB: 128, cores: 0.2 }), pods: 1 };
+}
+
+/** Up to 1.19, the chart has the requests of the drivers as text. Those that the stack file replaces do not count. */
+export function driverRequests(facts: ClusterFacts, values: Values): PodRequests[] {
   const csi: Values = Object(values.csi);
   const nodes = facts.nodes.flatMap((node) => (acceptsPods(facts, node) ? node.name : []));
   const ofDriver = (name: string, cores: number): PodRequests[] => [
@@ -29,7 +33,6 @@ export function operatorRequests(facts: ClusterFacts, values: Values): PodReques
       : [{ memoryMiB: 1024, cores, pods: Number(csi.provisionerReplicas ?? 2) }]),
   ];
   return [
-    { ...requestsIn(values.resources, { memoryMiB: 128, cores: 0.2 }), pods: 1 },
     ...(csi.enableRbdDriver === false ? [] : ofDriver("RBD", 0.4)),
     ...(csi.enableCephfsDriver === false ? [] : ofDriver("CephFS", 0.65)),
   ];

@@ -29,6 +29,7 @@ export const imageNames = [
   "seaweedfs",
   "talos-backup",
   "vault-k8s",
+  "zitadel",
   "zitadel-kubectl",
 ] as const;
 

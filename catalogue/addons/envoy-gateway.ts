@@ -6,7 +6,7 @@ import { acmeProblems } from "../acme.ts";
 import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject, type Values } from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
-import { namedVersion } from "../versions/chart-version.ts";
+import { chartVersionOf, namedVersion } from "../versions/chart-version.ts";
 import { trafficPolicy } from "./cilium/announcements.ts";
 import { hasGatewayApi, newestGatewayApiHint } from "./gateway-api/version.ts";
 
@@ -51,30 +51,37 @@ const byCilium = chartVersionFor("cilium", {
   // Gateway API v1.4.1
   "1.19": "v1.7.5",
   // Gateway API v1.5.1, which rejects the older definitions in other versions of the chart
-  "1.20": "v1.8.3",
+  "1.20": "v1.8.6",
 });
+
+/** Versions for Gateway API v1.6. */
+const byKubernetes = chartVersionFor("kubernetes", { "1.33": "v1.9.3", "1.34": "v1.10.0" });
+
+const chart = {
+  repository: "oci://docker.io/envoyproxy",
+  name: "gateway-helm",
+  version: (facts: ClusterFacts): string => (hasGatewayApi(facts, "1.6") ? byKubernetes : byCilium)(facts),
+};
 
 export default defineAddon({
   description: "Gateway API for HTTP, TLS and gRPC, implemented with Envoy",
   tested: "pods",
   sources: [
-    "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5, v1.8.3 and v1.9.0: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
+    "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5, v1.8.3, v1.9.0 and v1.10.0: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
+    "https://github.com/envoyproxy/gateway, v1.10.0: release-notes/, .github/workflows/build_and_test.yaml (Kubernetes versions)",
     "https://github.com/envoyproxy/gateway, v1.9.0: site/content/en/news/releases/matrix.md: Gateway API and Kubernetes versions",
     "https://github.com/kubernetes-sigs/gateway-api, v1.5.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml",
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/sources/gateway-api.md: of a Gateway's annotations it reads the target alone",
     "https://github.com/envoyproxy/gateway, v1.5.9: internal/infrastructure/kubernetes/proxy/testdata/deployments/default.yaml: labels and security context of proxies; api/v1alpha1/shared_types.go: KubernetesPodSpec, ExternalTrafficPolicy",
   ],
-  chart: {
-    repository: "oci://docker.io/envoyproxy",
-    name: "gateway-helm",
-    version: (facts) => (hasGatewayApi(facts, "1.6") ? "v1.9.0" : byCilium(facts)),
-  },
+  chart,
   kubernetes: {
     "1.5 - 1.6": { from: "1.30", to: "1.33" },
     "1.7 - 1.8": { from: "1.32", to: "1.35" },
     "1.9": { from: "1.33", to: "1.36" },
+    "1.10": { from: "1.34", to: "1.37" },
   },
-  // This is also why the default stays at v1.9.0. Source: envoyproxy/gateway, release-notes/v1.9.1.yaml, issue 9918.
+  // Source: envoyproxy/gateway, release-notes/v1.9.1.yaml, issue 9918.
   stepWarning: (from, to) =>
     compareVersions(from, "1.9.0") === 0 && compareVersions(to, from) > 0
       ? `after the upgrade from ${from}, running proxies fail all TLS handshakes until their pods are replaced; restart their Deployments as soon as \`up\` has finished`
@@ -83,7 +90,7 @@ export default defineAddon({
     hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)
       ? []
       : [
-          `Envoy Gateway ${byCilium(facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,
+          `Envoy Gateway ${chartVersionOf("envoy-gateway", chart, facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,
         ],
   // The chart contains definitions of the experimental channel. Helm keeps existing ones, but engines replace them.
   undeliverable: ({ release: { cilium } }) =>

@@ -48,7 +48,7 @@ export default defineAddon({
     "https://github.com/external-secrets/external-secrets, helm-chart-2.9.0: apis/externalsecrets/v1/secretsstore_infisical_types.go, secretstore_vault_types.go",
     "https://external-secrets.io/latest/introduction/stability-support/: only the newest minor version is maintained",
   ],
-  chart: { repository: "https://charts.external-secrets.io", name: "external-secrets", version: "2.9.0" },
+  chart: { repository: "https://charts.external-secrets.io", name: "external-secrets", version: "2.15.0" },
   namespace: { name: namespace, podSecurity: "restricted" },
   movable: true,
   settings,

@@ -12,6 +12,7 @@ import {
   type KubernetesObject,
   secretPlaceholder,
 } from "../addon.ts";
+import { inRange } from "../charts/version-range.ts";
 import { sshProblems, usesSsh } from "../git-access.ts";
 import { missingPathWarnings } from "../url-paths.ts";
 
@@ -56,17 +57,26 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/fluxcd-community/helm-charts, flux2-2.16.4 and flux2-2.18.3: charts/flux2/values.yaml, templates/",
-    "https://github.com/fluxcd/flux2, .github/workflows/conformance.yaml (Kubernetes versions); manifests/bases (priorities)",
+    "https://github.com/fluxcd/flux2, up to v2.9.5: .github/workflows/conformance.yaml (Kubernetes versions); manifests/bases (priorities)",
     "https://github.com/fluxcd/source-controller, v1.6.2: docs/spec/v1/gitrepositories.md",
     "https://github.com/fluxcd/kustomize-controller, v1.6.1: docs/spec/v1/kustomizations.md",
   ],
   chart: {
     repository: "https://fluxcd-community.github.io/helm-charts",
     name: "flux2",
-    version: chartVersionFor("kubernetes", { "1.31": "2.16.4", "1.33": "2.18.3" }),
+    version: chartVersionFor("kubernetes", { "1.31": "2.16.4", "1.33": "2.18.3", "1.34": "2.19.1" }),
   },
-  // These charts have Flux 2.6 and 2.8.
-  kubernetes: { "2.16": { from: "1.31", to: "1.33" }, "2.18": { from: "1.33", to: "1.35" } },
+  // These charts have Flux 2.6, 2.8 and 2.9.
+  kubernetes: {
+    "2.16": { from: "1.31", to: "1.33" },
+    "2.18": { from: "1.33", to: "1.35" },
+    "2.19": { from: "1.34", to: "1.36" },
+  },
+  // Source: fluxcd.io/blog/2026/06/flux-v2.9.0.
+  stepWarning: (from, to) =>
+    inRange(from, "<2.19") && inRange(to, ">=2.19")
+      ? "Flux 2.9 removes the APIs v1beta2 for images and notifications; if the cluster has ever used them, first run `flux migrate` for it and for your repository"
+      : undefined,
   namespace: { name: namespace, podSecurity: "restricted" },
   namespaceReason: "Orrery creates its objects there",
   settings,

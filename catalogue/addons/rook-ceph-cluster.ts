@@ -15,7 +15,7 @@ import { inRange } from "../charts/version-range.ts";
 import { classProblems, storageClass } from "../common-needs.ts";
 import { controlPlaneToleration, tolerationsOf } from "../placement.ts";
 import { expressionProblems } from "../regular-expressions.ts";
-import { namedVersion } from "../versions/chart-version.ts";
+import { chartVersionOf } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
   /** Disks for Ceph. All data on them is lost. */
@@ -63,13 +63,13 @@ const settings = z.strictObject({
 type Settings = z.output<typeof settings>;
 
 const namespace = "rook-ceph";
-const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.19.10" };
+const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.20.7" };
 
 export default defineAddon({
   description: "Ceph cluster on chosen disks, with pools, storage classes and a file system",
   tested: "pods",
   sources: [
-    "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph-cluster/values.yaml, templates/",
+    "https://github.com/rook/rook, v1.19.10 and v1.20.6: deploy/charts/rook-ceph-cluster/values.yaml, templates/",
     "https://github.com/rook/rook, v1.19.10: Documentation/CRDs/Cluster/ceph-cluster-crd.md: storage selection, network settings",
     "https://github.com/rook/rook, v1.19.10: Documentation/Storage-Configuration/Advanced/cephx-key-rotation.md: warnings about key types",
     "https://github.com/siderolabs/talos, v1.11.5: internal/integration/k8s/testdata/rook-ceph-cluster-values.yaml",
@@ -196,7 +196,7 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
     ...((places === 1 || blockPools.some(({ copies }) => copies === 1)) && { mon_warn_on_pool_no_redundancy: "false" }),
   };
   const muted = keyTypeWarnings.map((code) => [code, { policy: "mute" }]);
-  const version = namedVersion("rook-ceph-cluster", facts)?.version ?? chart.version;
+  const version = chartVersionOf("rook-ceph-cluster", chart, facts);
   const canMute = [">=1.19.10 <1.20", ">=1.20.2"].some((range) => inRange(version, range));
   return {
     ...(canMute && { healthCheck: { muteHealthWarning: Object.fromEntries(muted) } }),

@@ -1,16 +1,22 @@
 import { defineAddon, noSettings } from "../addon.ts";
-import { operatorRequests } from "../ceph-requests.ts";
+import { hasCephDrivers, withoutDrivers } from "../ceph-drivers.ts";
+import { driverRequests, operatorRequests } from "../ceph-requests.ts";
+import { inRange } from "../charts/version-range.ts";
 import { replicasOf, tolerationsOf } from "../placement.ts";
+import { chartVersionOf } from "../versions/chart-version.ts";
+
+const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph", version: "v1.20.7" };
 
 export default defineAddon({
   description: "operator for Ceph storage; rook-ceph-cluster creates the cluster on the nodes' disks",
   tested: "pods",
   sources: [
-    "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph/values.yaml, deploy/examples/crds.yaml",
+    "https://github.com/rook/rook, v1.19.10 and v1.20.6: deploy/charts/rook-ceph/values.yaml, deploy/examples/crds.yaml",
+    "https://github.com/rook/rook/pull/18261: v1.20.7 has Ceph CSI 3.17.1",
     "https://github.com/rook/rook, v1.17.0 to v1.20.6: Documentation/Getting-Started/Prerequisites/prerequisites.md, Documentation/Upgrade/rook-upgrade.md",
     "https://github.com/siderolabs/talos, v1.11.5: internal/integration/k8s/rook.go: tested on Talos with a privileged namespace and no extensions",
   ],
-  chart: { repository: "https://charts.rook.io/release", name: "rook-ceph", version: "v1.19.10" },
+  chart,
   kubernetes: {
     "1.17": { from: "1.28", to: "1.32" },
     "1.18": { from: "1.29", to: "1.33" },
@@ -19,19 +25,18 @@ export default defineAddon({
   },
   breakingVersions: [
     {
-      versions: ">=1.20",
-      effect: "pods cannot mount volumes, because the CSI drivers are in a separate chart",
-      hint: "use 1.19, or add the chart ceph-csi-drivers as your own add-on",
-      when: (addons) =>
-        !addons.some(
-          ({ chart, objects }) =>
-            chart?.name === "ceph-csi-drivers" ||
-            objects.some(({ apiVersion, kind }) => kind === "Driver" && apiVersion.startsWith("csi.ceph.io/")),
-        ),
+      versions: withoutDrivers,
+      effect: "pods cannot mount volumes, because the CSI drivers are missing",
+      hint: "set `defaults: v1.5` or later in the release, with which Orrery creates them",
+      when: (addons) => !addons.some(hasCephDrivers),
     },
   ],
   // The chart also selects the version of Ceph.
   upgradePath: { up: "minor", down: "patch" },
+  stepWarning: (from, to) =>
+    inRange(from, "<1.20") && inRange(to, ">=1.20")
+      ? "Rook 1.20 upgrades Ceph from 19 to 20, and restarts its CSI drivers; start only while Ceph is healthy, see docs/volumes.md"
+      : undefined,
   // Daemons access disks, and the CSI plugin mounts them for all pods.
   namespace: { name: "rook-ceph", podSecurity: "privileged" },
   namespaceReason: "the names of its CSI drivers contain the namespace",
@@ -43,7 +48,8 @@ export default defineAddon({
       priorityClassName: "system-cluster-critical",
       // Only disks from the cluster's settings are used.
       enableDiscoveryDaemon: false,
-      // Volumes are mounted on every node that accepts pods, including nodes with taints.
+      // Volumes are mounted on every node that accepts pods, including nodes with taints. From 1.20 on,
+      // `withCephDrivers` moves these values into the drivers.
       csi: { provisionerReplicas: replicasOf(facts), ...(pluginTolerations.length > 0 ? { pluginTolerations } : {}) },
     };
   },
@@ -56,8 +62,13 @@ export default defineAddon({
         CephObjectRealm CephObjectStore CephObjectStoreUser CephObjectZone CephObjectZoneGroup
         CephRBDMirror`.split(/\s+/),
     },
+    // Without kinds, so that own add-ons with such objects do not depend on this one.
+    "csi.ceph.io/v1": {},
     "objectbucket.io/v1alpha1": { namespaced: ["ObjectBucketClaim"], clusterWide: ["ObjectBucket"] },
   },
-  requests: operatorRequests,
+  requests: (facts, values) => [
+    operatorRequests(values),
+    ...(inRange(chartVersionOf("rook-ceph", chart, facts), withoutDrivers) ? [] : driverRequests(facts, values)),
+  ],
   workloads: () => [{ kind: "Deployment", name: "rook-ceph-operator" }],
 });

@@ -1,13 +1,17 @@
 import { z } from "zod";
 import { problemIf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { dnsName } from "../../config/values.ts";
+import { hasChange } from "../../facts/defaults/changes.ts";
 import { imageParts } from "../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { defineAddon, deployments, type ExpectedSecret, secretPlaceholder, type Values } from "../addon.ts";
+import { inRange } from "../charts/version-range.ts";
 import { missingHost, storageNeed } from "../common-needs.ts";
 import { budgetValues, replicasOf, spreadOverNodes } from "../placement.ts";
 import { postgresCluster } from "../postgres.ts";
 import { gatewayNeeds, gatewayReference, parentOf } from "../routes.ts";
+import { chartVersionOf } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
   /** Host name for users and applications, which use it as issuer. @default auth.<domain of the cluster> */
@@ -33,6 +37,8 @@ type Settings = z.output<typeof settings>;
 const name = "zitadel";
 const database = "zitadel-database";
 const authority = "/database-authority";
+// Chart 10 generates the key of the login, and replaces it each time Argo CD renders the chart.
+const chart = { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" };
 
 export default defineAddon({
   description: "identity provider for users and applications with OpenID Connect and SAML, with its own database",
@@ -44,7 +50,7 @@ export default defineAddon({
     "https://github.com/zitadel/zitadel-charts/issues/614: last tags of the image with kubectl",
     "https://github.com/zitadel/zitadel, v4: apps/login/Dockerfile: HOSTNAME; cmd/setup/03.go: the first user's login name",
   ],
-  chart: { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" },
+  chart,
   kubernetes: { "9.34": { from: "1.30" } },
   // The login's pods have an init container whose privileges the chart does not restrict.
   namespace: { name, podSecurity: "baseline" },
@@ -100,7 +106,20 @@ function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settin
   };
 }
 
-function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Values {
+/**
+ * A tag of the release applies to any chart. The default only applies to charts whose Zitadel is known to be no newer.
+ * The server and the login must have one version, so the stack file's own image for either disables both.
+ */
+function imageValues(facts: ClusterFacts, overrides: Values = {}): Values {
+  const isOwn = [overrides, overrides.login].some((each) =>
+    ["repository", "tag"].some((part) => valueAt(each, ["image", part])),
+  );
+  const isRaised = hasChange(facts, "zitadelImage") && inRange(chartVersionOf(name, chart, facts), "9 - 10.5.0");
+  const applies = !isOwn && (isRaised || facts.release.imageTags?.zitadel !== undefined);
+  return applies ? { image: { tag: imageParts(name, facts).tag } } : {};
+}
+
+function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, overrides?: Values): Values {
   const { name: cluster, domain, addresses } = facts;
   const replicas = replicasOf(facts, chosen.replicas);
   const pdb = budgetValues(facts, replicas, { maxUnavailable: 1 });
@@ -109,6 +128,7 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Va
     ? { enabled: true, parentRefs: [parentOf(gateway)], hostnames: [host ?? `auth.${domain}`] }
     : { enabled: false };
   return {
+    ...imageValues(facts, overrides),
     replicaCount: replicas,
     pdb,
     resources: { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "1Gi" } },
@@ -154,6 +174,7 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Va
     // By default, the tag is the cluster's Kubernetes version, and the image is no longer published.
     tools: { kubectl: { image: { tag: imageParts("zitadel-kubectl", facts).tag } } },
     login: {
+      ...imageValues(facts, overrides),
       replicaCount: replicas,
       pdb,
       resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "512Mi" } },

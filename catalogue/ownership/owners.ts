@@ -14,6 +14,7 @@ import {
   type LiveRelease,
   managersOf,
 } from "../../operations/picture/owner-inventory.ts";
+import { isCephDriver } from "../ceph-drivers.ts";
 import { partOf } from "../delivery/delivered.ts";
 import { releaseId } from "./footprints.ts";
 
@@ -63,6 +64,9 @@ export class Owners {
     const isOrphan = !this.inventory.releases.some((each) => releaseId(each) === release);
     const isPlanned = this.known.planned.some((each) => releaseId(each) === release);
     if (isOrphan && isPlanned && !managersOf(object).includes("helm")) return true;
+    // Rook 1.19 creates its drivers itself, and marks them for a Helm release that does not exist.
+    const isFromRook = isCephDriver(object) && managersOf(object).includes("rook") && isOrphan;
+    if (isFromRook && this.ownsRelease("rook-ceph/rook-ceph") && this.delivererOf(object) === undefined) return true;
 
     // Argo CD, Flux or Sveltos can apply the rendered files before `up` runs.
     const application = applicationOf(object);

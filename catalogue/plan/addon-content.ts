@@ -1,6 +1,6 @@
 import type { AddonPlan } from "../addon.ts";
 
-type Content = Pick<AddonPlan, "values" | "objects">;
+type Content = Pick<AddonPlan, "values" | "objectsBefore" | "objects">;
 
 /** Changes a planned add-on, together with its template for Sveltos. */
 export function withContent(

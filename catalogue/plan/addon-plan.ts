@@ -2,6 +2,7 @@ import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../facts/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
+import { listedVersions } from "../charts/value-keys.ts";
 import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
@@ -17,6 +18,7 @@ import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
+import { withCephDrivers } from "./ceph-drivers.ts";
 import { gitDependencyProblems, isByGit, missingEngines, undeliverable } from "./delivery-problems.ts";
 import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
@@ -48,7 +50,8 @@ export function planAddons(
   // The values of another version are compared with the chart itself, after its download.
   const hasKnownKeys = (addon: Addon): boolean =>
     !isOtherVersion(addon, facts) &&
-    (!addon.chart || effectiveChart(addon, facts)?.version === newestVersion(addon, facts));
+    (!addon.chart ||
+      effectiveChart(addon, facts)?.version === (listedVersions[addon.name] ?? newestVersion(addon, facts)));
   const versioned = known.map((addon) => (hasKnownKeys(addon) ? addon : { ...addon, valueKeys: undefined }));
   const placed = withNamespaces(config, versioned, isDownstream);
   const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);
@@ -128,7 +131,7 @@ export function planAddons(
     const existing = [...builtInNamespaces, ...chosen.map(({ namespace }) => namespace.name)];
     problems.push(...nameCollisions(addons, known), ...secretNamespaceProblems(addons, existing));
   }
-  return { addons, problems };
+  return { addons: withCephDrivers(addons, config, facts), problems };
 }
 
 function secretConflicts(addons: readonly AddonPlan[]): Problem[] {

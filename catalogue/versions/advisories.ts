@@ -6,8 +6,11 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
   versions: string;
   /** Completes "zitadel 9.34.1 ...", without a full stop: `no longer gets security fixes`. */
   text: string;
+  /** True for a chart that is only affected while its values lack `image.tag`, which the newest defaults set. @default false */
+  isInImage?: true;
 };
 
+const secondFactor = "can skip the second factor of a login (CVE-2026-85056)";
 const unsupported = "no longer gets security fixes";
 
 /** `chart` is the key in `charts` of a release; for a group such as Istio, that of its first add-on. */
@@ -23,12 +26,18 @@ export const advisories: readonly Advisory[] = [
   { chart: "flux", versions: "<2.17", text: unsupported },
   // Source: istio.io/latest/news: the support for 1.29 ended on 12 October 2026; the bulletin ISTIO-SECURITY-2026-009.
   { chart: "istio-base", versions: "<1.30", text: unsupported },
-  { chart: "istio-base", versions: ">=1.30.0 <1.30.8 || >=1.31.0 <1.31.4", text: "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)" },
+  {
+    chart: "istio-base",
+    versions: ">=1.30.0 <1.30.8 || >=1.31.0 <1.31.4",
+    text: "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)",
+  },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6.
   { image: "openbao", versions: "<2.6.6", text: "lacks security fixes" },
   // Source: github.com/rook/rook, Documentation/Getting-Started/maintenance-and-support.md: two minor versions are maintained.
   { chart: "rook-ceph", versions: "<1.20", text: unsupported },
   // Source: CVE-2026-54917 and CVE-2026-55874.
   { image: "seaweedfs", versions: "<4.34", text: "allows the user of one bucket to read the other buckets" },
-  { image: "zitadel", versions: ">=4.0.0 <4.16.1", text: "can skip the second factor of a login (CVE-2026-85056)" },
+  { image: "zitadel", versions: ">=4.0.0 <4.16.1", text: secondFactor },
+  // These charts have Zitadel 4 up to 4.15.3.
+  { chart: "zitadel", versions: "9 - 10.0.4", text: secondFactor, isInImage: true },
 ];

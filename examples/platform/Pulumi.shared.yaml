@@ -23,6 +23,7 @@ config:
         talos: v1.13.9
         kubernetes: 1.35.12
         cilium: 1.20.5
+        defaults: v1.5
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:
@@ -35,6 +36,7 @@ config:
         talos: v1.13.9
         kubernetes: 1.35.12
         cilium: 1.20.5
+        defaults: v1.5
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:

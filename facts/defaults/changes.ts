@@ -12,7 +12,16 @@ export interface DefaultChange {
 
 export const defaultChanges = {
   cephDrivers: { since: "v1.5", addons: ["rook-ceph"], text: "Orrery creates the CSI drivers for Rook 1.20 and later" },
-  zitadelImage: { since: "v1.5", addons: ["zitadel"], text: "Zitadel gets a newer image than its chart has, and migrates its database" },
+  zitadelImage: {
+    since: "v1.5",
+    addons: ["zitadel"],
+    text: "Zitadel gets a newer image than its chart has, and migrates its database",
+  },
+  pingArchiving: {
+    since: "v1.5",
+    addons: ["talos-backup"],
+    text: "backup.ping stops while a database cannot archive its WAL",
+  },
 } satisfies Record<string, DefaultChange>;
 
 export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {

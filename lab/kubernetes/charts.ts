@@ -138,6 +138,7 @@ function labChart(source: ChartSource, name: string, version: string): LabChart 
   const hasTlsRoute = name === "gateway-api" && minorNumber(version) >= 5;
   const definitions = {
     ...definitionsOf(source),
+    ...(name === "rook-ceph" && { "csi.ceph.io/v1/Driver": true }),
     ...(hasTlsRoute && { "gateway.networking.k8s.io/v1/TLSRoute": true }),
   };
   return {

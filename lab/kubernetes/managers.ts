@@ -11,6 +11,7 @@ export const providerManager = "pulumi-kubernetes";
 const controllers: readonly [key: RegExp, manager: string][] = [
   [/^(Node|Replica|Volume)\.longhorn\.io\//, "longhorn-manager"],
   [/^Deployment\.apps\/[^/]+\/rook-ceph-[a-z]+-\d+$/, "rook"],
+  [/^Driver\.csi\.ceph\.io\//, "rook"],
   [/^Service\.\/[^/]+\/cilium-gateway-/, "cilium-operator-generic"],
   [/^(ClusterSummary\.|SveltosCluster\.[^/]+\/mgmt\/mgmt$|Service\.\/[^/]+\/capsule-proxy$)/, "manager"],
 ];

@@ -5,6 +5,7 @@ import { type Advisory, advisories } from "../../catalogue/versions/advisories.t
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { orrery } from "../../config/command-name.ts";
 import { newestDefaults } from "../../config/defaults.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { imageParts } from "../../facts/defaults/images.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
 import { plannedImages } from "./planned-images.ts";
@@ -18,6 +19,8 @@ interface Affected {
   newest: string;
   /** The setting of the cluster that overrides its release. @default none */
   setting?: string;
+  /** Whether the values of a chart select its image. @default false */
+  hasOtherImage?: boolean;
 }
 
 /** Returns one warning for each version, however many faults it has, and however many downstream clusters have it. */
@@ -25,7 +28,7 @@ export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = 
   // A version that is held already has a warning, and its successor is on its way.
   const charts = oneOfEachGroup(plannedCharts(plan))
     .filter(({ addon, source }) => source !== "held" && !hasAddonFile(addon))
-    .map(({ addon, cluster, chart, newest, source, clusterPath }): Affected => {
+    .map(({ addon, cluster, chart, newest, source, clusterPath, values }): Affected => {
       const setting = source === "cluster" ? `${clusterPath}.version` : undefined;
       return {
         kind: "add-on",
@@ -34,6 +37,7 @@ export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = 
         version: chart.version,
         newest,
         setting,
+        hasOtherImage: Boolean(valueAt(values, ["image", "tag"])),
       };
     });
   const images = plannedImages(plan).map(({ name, cluster, tag }): Affected => {
@@ -42,12 +46,12 @@ export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = 
   });
   const groups = Map.groupBy([...charts, ...images], (each) => JSON.stringify({ ...each, cluster: undefined }));
   return [...groups.values()].flatMap((group) => {
-    const [{ kind, name, version, newest, setting }] = group as [Affected];
+    const [{ kind, name, version, newest, setting, hasOtherImage }] = group as [Affected];
     const found = known
       .filter((each) => ("chart" in each ? `add-on ${each.chart}` : `image ${each.image}`) === `${kind} ${name}`)
-      .filter(({ versions }) => inRange(version, versions));
+      .filter(({ versions, isInImage }) => inRange(version, versions) && !(isInImage && hasOtherImage));
     if (found.length === 0) return [];
-    const isFixed = found.some(({ versions }) => !inRange(newest, versions));
+    const isFixed = found.some(({ versions, isInImage }) => isInImage || !inRange(newest, versions));
     const command = `run \`${orrery(`outdated --update ${isFixed ? "defaults" : "newest"}`)}\``;
     const names = group.map(({ cluster }) => chartKey({ addon: name, cluster })).join(", ");
     const texts = found.map(({ text }) => text).join(", and ");

@@ -1,46 +1,104 @@
 /**
- * `npm run test:services` installs SeaweedFS.
+ * `npm run test:services` installs SeaweedFS 4.18. The `weed` on the PATH must be that of the newest defaults.
  * Not covered: its pod and its gateway.
- * @needs micromamba
+ * @needs micromamba weed
  */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { AwsClient } from "aws4fetch";
 import { serverCommand } from "../../catalogue/addons/seaweedfs/server.ts";
 import { bucketKeys, bucketObjects } from "../../components/downstream-clusters/services/bucket.ts";
+import { newestDefaults } from "../../config/defaults.ts";
+import { imageParts } from "../../facts/defaults/images.ts";
 import { startWeed } from "../support/s3.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";
 
 describe("buckets of downstream clusters, with a real SeaweedFS", () => {
-  const servers = new Servers();
-  let stopWeed = async () => {};
-  after(() => stopWeed().then(() => servers.stop()));
+  const facts = { release: { defaults: newestDefaults } };
+  const newest = imageParts("seaweedfs", facts).tag;
+  const keysOf = (cluster: string): Record<string, string> => bucketKeys(cluster, "s3.example.net");
+  const [media, games] = ["media", "games"].map((cluster) => `/${keysOf(cluster).BUCKET_NAME}`) as [string, string];
+  // Large enough for several chunks.
+  const film = randomBytes(10_000_000).toString("hex");
+  let servers: Servers;
+  let weed: Awaited<ReturnType<typeof startWeed>>;
+  beforeEach(() => {
+    servers = new Servers();
+  });
+  afterEach(async () => {
+    await weed?.stop();
+    await servers.stop();
+  });
 
-  it("can be used by their own cluster and by no other", async () => {
+  function call(user: string, path: string, init?: RequestInit): Promise<Response> {
+    const accessKeyId = user === "admin" ? user : String(keysOf(user).AWS_ACCESS_KEY_ID);
+    const client = new AwsClient({ accessKeyId, secretAccessKey: `key-of-${user}`, service: "s3", retries: 0 });
+    return client.fetch(weed.endpoint + path, init);
+  }
+
+  async function status(...request: Parameters<typeof call>): Promise<number> {
+    const response = await call(...request);
+    await response.arrayBuffer();
+    return response.status;
+  }
+
+  const copy = (user: string, target: string): Promise<number> =>
+    status(user, target, { method: "PUT", headers: { "x-amz-copy-source": `${media}/film` } });
+
+  async function start(tag: string): Promise<void> {
     const admin = { AWS_ACCESS_KEY_ID: "admin", AWS_SECRET_ACCESS_KEY: "key-of-admin" };
-    const { endpoint, env, stop } = await startWeed(servers.folder, serverCommand({ storageGiB: 1 }).slice(2), admin);
-    stopWeed = stop;
-    const status = (user: string, key: string, method: string, path: string) =>
-      servers.run([
-        ...["curl", "--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "-X", method],
-        ...(user ? ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", `${user}:${key}`] : []),
-        ...["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", `${endpoint}/${path}`],
-      ]);
-    await eventually(() => assert.equal(status("admin", "key-of-admin", "GET", ""), "200"));
+    const flags = serverCommand({ storageGiB: 1 }, tag).slice(2);
+    weed = await startWeed(servers.folder, flags, admin, tag === newest ? process.env.PATH : undefined);
+    await eventually(async () => assert.equal(await status("admin", "/"), 200));
+  }
+
+  function runJobs(): void {
     for (const cluster of ["media", "games", "media"]) {
-      const { command } = containerOf(bucketObjects(cluster, "source").at(-1) ?? assert.fail());
-      assert.doesNotMatch(servers.run(command, { ...env, SECRET_KEY: `key-of-${cluster}` }), /key-of/);
+      const { command } = containerOf(bucketObjects(cluster, "source", facts).at(-1) ?? assert.fail());
+      assert.doesNotMatch(servers.run(command, { ...weed.env, SECRET_KEY: `key-of-${cluster}` }), /key-of/);
     }
-    const { AWS_ACCESS_KEY_ID: user = "", BUCKET_NAME: own } = bucketKeys("media", "s3.example.net");
-    await eventually(() => assert.equal(status(user, "key-of-media", "PUT", `${own}/film`), "200"));
+  }
+
+  async function fill(tag: string): Promise<void> {
+    await start(tag);
+    runJobs();
+    await eventually(async () =>
+      assert.equal(await status("media", `${media}/film`, { method: "PUT", body: film }), 200),
+    );
+  }
+
+  async function assertAccess(): Promise<void> {
+    await eventually(async () => assert.ok((await (await call("media", `${media}/film`)).text()) === film));
     assert.deepEqual(
       [
-        status(user, "key-of-media", "GET", `${own}/film`),
-        status("admin", "key-of-admin", "GET", `${own}/film`),
-        status("downstream-games", "key-of-games", "GET", "downstream-games"),
-        status("downstream-games", "key-of-games", "GET", `${own}/film`),
-        status(user, "key-of-media", "PUT", "downstream-games/film"),
-        status("", "", "GET", `${own}/film`),
+        await status("admin", `${media}/film`),
+        await status("games", games),
+        await copy("media", `${media}/copy`),
+        await status("media", `${media}/copy`, { method: "DELETE" }),
+        await status("games", `${media}/film`),
+        await status("media", `${games}/film`, { method: "PUT" }),
+        (await fetch(`${weed.endpoint}${media}/film`)).status,
+        await status("admin", media, { method: "DELETE" }),
       ],
-      ["200", "200", "200", "403", "403", "403"],
+      [200, 200, 200, 204, 403, 403, 403, 409],
     );
+  }
+
+  it("can be used by their own cluster and by no other", async () => {
+    await fill(newest);
+    await assertAccess();
+    assert.equal(await copy("games", `${games}/film`), 403);
+  });
+
+  it("keep the objects and keys of 4.18, which allows a copy from another bucket", async () => {
+    await fill("4.18");
+    await assertAccess();
+    assert.equal(await copy("games", `${games}/film`), 200);
+    await weed.stop("SIGTERM");
+    await start(newest);
+    await assertAccess();
+    runJobs();
+    await assertAccess();
+    assert.equal(await copy("games", `${games}/film`), 403);
   });
 });

@@ -11,8 +11,14 @@ import { freePort } from "./ports.ts";
  * Starts `weed server` on free ports, and waits until its S3 API answers.
  * @param flags of the server; its folder and addresses are overridden
  * @param variables of the server
+ * @param path in which `weed` is searched for; by default, it is 4.18 from conda-forge
  */
-export async function startWeed(folder: string, flags: string[], variables: Record<string, string> = {}) {
+export async function startWeed(
+  folder: string,
+  flags: string[],
+  variables: Record<string, string> = {},
+  path = `${dirname(testTool("weed"))}:${process.env.PATH}`,
+) {
   const names = ["master", "volume", "filer", "s3"].flatMap((name) => [`${name}.port`, `${name}.port.grpc`]);
   const ports = await Promise.all(names.map(freePort));
   mkdirSync(folder, { recursive: true });
@@ -23,7 +29,7 @@ export async function startWeed(folder: string, flags: string[], variables: Reco
   ];
   /** For the scripts of the add-on, which run `weed shell`. */
   const env = {
-    PATH: `${dirname(testTool("weed"))}:${process.env.PATH}`,
+    PATH: path,
     BUCKETS_MASTER: `127.0.0.1:${ports[0]}.${ports[1]}`,
   };
   const weed = spawn("weed", args, { cwd: folder, env: { ...env, ...variables }, stdio: ["ignore", "ignore", "pipe"] });

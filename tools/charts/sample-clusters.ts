@@ -1,8 +1,9 @@
 /** Clusters for the catalogue check: those of the stack files, and variations with other nodes. */
 import { join } from "node:path";
+import { newestDefaults } from "../../config/defaults.ts";
 import type { DownstreamConfig } from "../../config/downstream.ts";
 import { type ClusterConfig, clusterSchema } from "../../config/index.ts";
-import { readStackFiles } from "../../config/load.ts";
+import { readStackFiles, type StackFiles } from "../../config/load.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 
 /** A cluster with a title for messages. */
@@ -18,9 +19,16 @@ export function named(plans: readonly ClusterPlan[]): NamedCluster[] {
 
 const examples = join(import.meta.dirname, "../../examples");
 
+/** Reads the stack files of a folder as those of a new site, which gets the newest defaults. */
+export function newestSite(folder: string): StackFiles {
+  const site = structuredClone(readStackFiles(folder));
+  for (const release of Object.values(site.shared.releases)) release.defaults = newestDefaults;
+  return site;
+}
+
 /** Plans the clusters of a folder, and those of the examples. */
 export function plannedClusters(folder: string): ClusterPlan[] {
-  const site = readStackFiles(folder);
+  const site = newestSite(folder);
   const examples = Object.entries(exampleClusters()).filter(([stack]) => !(stack in site.clusters));
   return [...Object.keys(site.clusters).map((stack) => planCluster(stack, site)), ...examples.map(([, plan]) => plan)];
 }
@@ -55,12 +63,12 @@ export function newerRelease(): NamedCluster {
 }
 
 export function platformExample(): ClusterPlan {
-  return planCluster("sol", readStackFiles(join(examples, "platform")));
+  return planCluster("sol", newestSite(join(examples, "platform")));
 }
 
 /** Returns a cluster with Spegel beside a registry mirror, and with a zone of PowerDNS above its domain. */
 export function clusterWithServices(): NamedCluster {
-  const { shared } = readStackFiles(join(examples, "fleet"));
+  const { shared } = newestSite(join(examples, "fleet"));
   const addons = {
     spegel: true,
     openebs: { settings: { defaultClass: true } },
@@ -77,7 +85,7 @@ export function clusterWithServices(): NamedCluster {
 
 /** The cluster of `examples/home` with the catalogue's chart versions and direct delivery, which every add-on accepts. */
 function homeCluster(): ClusterPlan {
-  const { shared, clusters } = structuredClone(readStackFiles(join(examples, "home")));
+  const { shared, clusters } = newestSite(join(examples, "home"));
   for (const release of Object.values(shared.releases)) delete release.charts;
   return planCluster("home", {
     shared,
@@ -87,7 +95,7 @@ function homeCluster(): ClusterPlan {
 
 /** The cluster of `examples/frr` by the name of the folder, because the project's own have its name. */
 function frrCluster(): ClusterPlan {
-  const { shared, clusters } = readStackFiles(join(examples, "frr"));
+  const { shared, clusters } = newestSite(join(examples, "frr"));
   return planCluster("frr", { shared, clusters: { frr: { ...(clusters.luna as ClusterConfig), name: "frr" } } });
 }
 
@@ -96,7 +104,7 @@ function frrCluster(): ClusterPlan {
  * and a tenant interface, and one with a larger platform that Argo CD delivers.
  */
 export function variedDownstream(folder: string): NamedCluster[] {
-  const { shared, clusters } = readStackFiles(folder);
+  const { shared, clusters } = newestSite(folder);
   return Object.entries(clusters).flatMap(([stack, config]) => {
     const { downstream, release } = config;
     if (!downstream || Object.keys(downstream.clusters).length === 0) return [];
@@ -115,7 +123,7 @@ export function variedDownstream(folder: string): NamedCluster[] {
 
 /** Returns variations of the clusters with other nodes and addresses, one per Kubernetes version. */
 export function otherClusters(folder: string): NamedCluster[] {
-  const { shared, clusters } = readStackFiles(folder);
+  const { shared, clusters } = newestSite(folder);
   const plans = new Map(Object.keys(clusters).map((stack) => [planCluster(stack, { shared, clusters }), stack]));
   return firstsOf([...plans.keys()]).flatMap((plan) =>
     Object.entries(otherNodes).map(([what, nodes]) => {

@@ -3,7 +3,7 @@
  * this order: definitions, control plane, CNI plugin and ztunnel, the proxy of each node.
  */
 
-const istioVersion = "1.29.10";
+const istioVersion = "1.31.4";
 
 /**
  * Values of the webhook that validates Istio's resources, in the two charts that contain it. By default it accepts
@@ -19,7 +19,7 @@ export const istioImages = { hub: "docker.io/istio" } as const;
 export function istioEntry({ name, folder }: { name: string; folder: string }, ...sources: string[]) {
   return {
     sources: [
-      `https://github.com/istio/istio, release-1.29: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
+      `https://github.com/istio/istio, release-1.29 and release-1.31: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
       "https://istio.io/latest/news/releases/: the announcement of each minor version has its Kubernetes versions",
       "https://istio.io/latest/docs/ambient/install/helm/: order of the charts",
       "https://github.com/istio/istio/issues/61467: where charts and images are published",
@@ -33,6 +33,8 @@ export function istioEntry({ name, folder }: { name: string; folder: string }, .
     },
     // Source: istio/istio.io, docs/setup/upgrade/in-place.
     upgradePath: { up: "minor", down: "minor" },
+    stepWarning:
+      name === "ztunnel" ? (): string => "its pods restart, which ends open connections in the mesh" : undefined,
     sameVersionAs: name === "base" ? undefined : "istio-base",
     // The CNI plugin and ztunnel enter the network namespaces of pods, which requires a privileged namespace.
     namespace: { name: "istio-system", podSecurity: "privileged" },

@@ -38,21 +38,23 @@ const name = "seaweedfs";
 export default defineAddon({
   description: "object storage with the S3 API, on one volume",
   tested: "process",
-  sources: ["https://github.com/seaweedfs/seaweedfs, 4.18: `weed server -h`, `weed shell`, and a running server"],
+  sources: [
+    "https://github.com/seaweedfs/seaweedfs, 4.18 and 4.56: `weed server -h`, `weed shell`, and a running server",
+  ],
   namespace: { name, podSecurity: "restricted" },
   movable: true,
   settings,
   check: ({ domain }, { gateway, host }) => problemIf(gateway && !host && !domain, missingHost("host")),
-  objects: ({ domain }, { gateway, host, ...store }) => {
+  objects: (facts, { gateway, host, ...store }) => {
     // Downloads can take any time.
     const route = {
       name,
       namespace: name,
-      hostname: host ?? `s3.${domain}`,
+      hostname: host ?? `s3.${facts.domain}`,
       port: s3Port,
       timeouts: { request: "0s" },
     };
-    return [...serverObjects(store), ...(gateway ? [httpRoute(route, gateway)] : [])];
+    return [...serverObjects(store, facts), ...(gateway ? [httpRoute(route, gateway)] : [])];
   },
   needs: (_, { gateway, storageClass }) => [storageNeed(name, storageClass), ...gatewayNeeds(name, gateway)],
   workloads: () => [],

@@ -1,8 +1,10 @@
 /** Kubernetes objects of a SeaweedFS server: master, volume server, filer and S3 API in one process. */
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf, imageParts } from "../../../facts/defaults/images.ts";
 import { type KubernetesObject, keptAnnotations } from "../../addon.ts";
+import { inRange } from "../../charts/version-range.ts";
 import { shellScript } from "../../shell-script.ts";
 
-export const seaweedImage = "docker.io/chrislusf/seaweedfs:4.18";
 export const s3Port = 8333;
 export const adminSecret = "seaweedfs-admin";
 
@@ -18,8 +20,11 @@ export interface Store {
   buckets: readonly { name: string }[];
 }
 
-/** Returns the command line of the server. */
-export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">): string[] {
+/** Returns the command line of a version of the server, which stops at a flag that it does not know. */
+export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">, tag: string): string[] {
+  // A tag without a version, such as `latest`, is a recent one. The zero in 4.09 is not valid in a semantic version.
+  const since = (version: string, flag: string): string[] =>
+    inRange(tag.replace(/\.0(?=\d)/, "."), `<${version}`) ? [] : [flag];
   return [
     "weed",
     "server",
@@ -36,13 +41,16 @@ export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">): string
     "-master.volumeSizeLimitMB=1024",
     `-volume.max=${1000 + storageGiB}`,
     "-volume.preStopSeconds=0",
+    // These versions began to send statistics, and to open another port.
+    ...since("4.41", "-master.telemetry=false"),
+    ...since("4.43", "-s3.port.lance=0"),
   ];
 }
 
 /** Script that creates the buckets in its arguments. */
 export const bucketScript = shellScript(new URL("buckets.sh", import.meta.url));
 
-export function serverObjects(store: Store): KubernetesObject[] {
+export function serverObjects(store: Store, facts: DefaultsFacts): KubernetesObject[] {
   const { storageGiB, storageClass } = store;
   return [
     {
@@ -87,19 +95,19 @@ export function serverObjects(store: Store): KubernetesObject[] {
         // Only one process can open the data.
         strategy: { type: "Recreate" },
         selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: podOf(store) },
+        template: { metadata: { labels }, spec: podOf(store, facts) },
       },
     },
   ];
 }
 
-function podOf(store: Store): Record<string, unknown> {
+function podOf(store: Store, facts: DefaultsFacts): Record<string, unknown> {
   const buckets = store.buckets.map((bucket) => bucket.name);
   const postStart = { exec: { command: ["timeout", "300", "sh", "-c", bucketScript, "buckets", ...buckets] } };
   const server = {
     name,
-    image: seaweedImage,
-    command: serverCommand(store),
+    image: imageOf(name, facts),
+    command: serverCommand(store, imageParts(name, facts).tag),
     // Without credentials, the S3 API would accept every request.
     envFrom: [{ secretRef: { name: adminSecret } }],
     env: [{ name: "BUCKETS_MASTER", value: `${internalHost}:9333` }],

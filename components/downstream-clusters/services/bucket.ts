@@ -3,8 +3,10 @@
  * only its pods can reach the master.
  * Source: github.com/seaweedfs/seaweedfs, 4.18: `weed shell`, and a running server.
  */
-import { bucketScript, internalHost, seaweedImage } from "../../../catalogue/addons/seaweedfs/server.ts";
+import { bucketScript, internalHost } from "../../../catalogue/addons/seaweedfs/server.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
+import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
+import { imageOf } from "../../../facts/defaults/images.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
 import { cronJob, environment, podSpec } from "./objects.ts";
 import { pushedLocally } from "./secrets.ts";
@@ -19,11 +21,11 @@ function bucketOf(cluster: string): string {
 }
 
 /** @param key name of the source of the user's secret key */
-export function bucketObjects(cluster: string, key: string): KubernetesObject[] {
+export function bucketObjects(cluster: string, key: string, management: DefaultsFacts): KubernetesObject[] {
   const name = `${cluster}-bucket`;
   const container = {
     name: "bucket",
-    image: seaweedImage,
+    image: imageOf("seaweedfs", management),
     // The script waits for the server without a limit.
     command: ["timeout", "100", "sh", "-euc", `${bucketScript}${userScript}`, "bucket", bucketOf(cluster)],
     env: [

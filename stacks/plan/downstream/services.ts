@@ -196,7 +196,7 @@ function bucket({ name, config }: DownstreamCluster, site: Site, use: Use): Kube
       ? pushedInto(name, { name: "s3-authority", namespace, keys: { "ca.crt": secretPlaceholder } }, authority)
       : []),
   ]);
-  return [...bucketObjects(name, key), ...secrets];
+  return [...bucketObjects(name, key, site.facts), ...secrets];
 }
 
 function machineTask({ config, release }: DownstreamCluster, addons: readonly AddonPlan[]): MachineTask | undefined {

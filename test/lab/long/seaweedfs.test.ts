@@ -16,7 +16,7 @@ describe("the server of the add-on seaweedfs", () => {
   let weed: Awaited<ReturnType<typeof startWeed>>;
 
   async function start(...buckets: string[]): Promise<void> {
-    weed = await startWeed(folder, serverCommand({ storageGiB: 1 }).slice(2), keys);
+    weed = await startWeed(folder, serverCommand({ storageGiB: 1 }, "4.18").slice(2), keys);
     await promisify(execFile)("sh", ["-c", bucketScript, "buckets", ...buckets], { env: weed.env, timeout: 60_000 });
   }
 

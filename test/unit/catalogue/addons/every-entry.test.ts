@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { type Addon, secretPlaceholder } from "../../../../catalogue/addon.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
+import { defaultsVersions } from "../../../../config/defaults.ts";
+import { withDefaults } from "../../../../facts/defaults/defaults.ts";
 import { groupOf } from "../../../../facts/facts.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { clusters } from "./planned.ts";
@@ -32,13 +34,14 @@ describe("catalogue: every entry", () => {
       assert.match(typeof version === "string" ? version : version(factsOf("sol")), /^v?\d+\.\d+\.\d+$/);
     });
 
-    for (const cluster of clusters) {
+    for (const facts of clusters.flatMap((name) => defaultsVersions.map((each) => withDefaults(factsOf(name), each)))) {
+      const cluster = `${facts.name} with ${facts.release.defaults}`;
       it(`${addon.name}: only sets values that the chart supports, in ${cluster}`, () => {
         if (!addon.chart) {
           assert.deepEqual([addon.values, addon.valueKeys], [undefined, undefined]);
           return;
         }
-        const values = addon.values?.(factsOf(cluster), settings) ?? {};
+        const values = addon.values?.(facts, settings) ?? {};
         const known = addon.valueKeys;
         assert.ok(known, "top-level keys of the chart are listed");
         assert.deepEqual(
@@ -49,7 +52,6 @@ describe("catalogue: every entry", () => {
       });
 
       it(`${addon.name}: has no secrets in values or objects, in ${cluster}`, () => {
-        const facts = factsOf(cluster);
         const visible = [addon.values, addon.objectsBefore, addon.objects].flatMap((part) =>
           texts(part?.(facts, settings)),
         );

@@ -4,8 +4,9 @@ import { basename, join } from "node:path";
 import { stringify } from "yaml";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { type AddonPlan, planAddons } from "../../../../catalogue/plan/addon-plan.ts";
+import { type Defaults, defaultsVersions, oldestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { home } from "../../machines/fixtures.ts";
 
@@ -15,7 +16,14 @@ const site = {
   shared,
   clusters: { ...clusters, home: { ...home, backup: undefined, addons: { ...home.addons, volsync: true } } },
 };
-const plans = ["sol", "luna", "terra", "home"].map((stack) => planCluster(stack, site));
+const plans = plansWith(oldestDefaults);
+const laterPlans = defaultsVersions.slice(1).map(plansWith);
+
+function plansWith(defaults: Defaults): ClusterPlan[] {
+  const releases = Object.entries(shared.releases).map(([name, release]) => [name, { ...release, defaults }]);
+  const files = { ...site, shared: { ...shared, releases: Object.fromEntries(releases) } };
+  return ["sol", "luna", "terra", "home"].map((stack) => planCluster(stack, files));
+}
 
 /** Returns the plan of an add-on for a cluster, with its stack file's settings or the add-on's example. */
 function planned(name: string, { config, facts, addons: enabled }: (typeof plans)[number]): AddonPlan | undefined {
@@ -62,12 +70,19 @@ function isBag(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
-/** Returns the whole plan for sol, and the differences for all other clusters. */
+/** Returns the whole plan for sol, and the differences for all other clusters and for later defaults. */
 function textOf(name: string): string {
   const [first, ...others] = plans.map((plan) => readable(planned(name, plan)));
   const parts: Record<string, unknown> = { sol: first };
   for (const [index, other] of others.entries()) {
     parts[plans[index + 1]?.facts.name ?? ""] = other ? differences(first, other) : "refused";
+  }
+  for (const later of laterPlans) {
+    const changes = later.map((plan, index) => differences([first, ...others][index], readable(planned(name, plan))));
+    for (const [index, { facts }] of later.entries()) {
+      const own = differences(index === 0 ? {} : changes[0], changes[index]);
+      if (Object.keys(own).length > 0) parts[`${facts.name} with ${facts.release.defaults}`] = own;
+    }
   }
   return stringify(parts, { aliasDuplicateObjects: false, lineWidth: 0 });
 }

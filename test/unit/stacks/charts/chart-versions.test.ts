@@ -304,15 +304,7 @@ describe("limits of charts", () => {
     const behind = catalogue().filter(
       (addon) => minorsOutside(firstRelease.kubernetes, kubernetesOf(addon, defaultVersion(addon, facts))) > 0,
     );
-    assert.deepEqual(behind.map(({ name }) => name).sort(), [
-      "flux",
-      "ingress-nginx",
-      "istio-base",
-      "istio-cni",
-      "istio-ztunnel",
-      "istiod",
-      "rook-ceph",
-    ]);
+    assert.deepEqual(behind.map(({ name }) => name).sort(), ["ingress-nginx"]);
   });
 
   it("include the default version of each add-on, with the release of the examples", () => {

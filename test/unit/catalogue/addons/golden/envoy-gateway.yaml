@@ -168,3 +168,5 @@ home:
   objects/3/spec/listeners/2/tls/certificateRefs:
     - kind: Secret
       name: public-wildcard-example-net
+sol with v1.5:
+  chart/version: v1.10.0

@@ -121,3 +121,5 @@ home:
       keys:
         client-id: 7c5f2d1e-3b0a-4f6d-9a58-2f3b6e1c4d70
         client-secret: "{value}"
+sol with v1.5:
+  chart/version: 2.15.0

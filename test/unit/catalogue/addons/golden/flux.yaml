@@ -70,3 +70,5 @@ terra:
   objects/1/spec/path: ./clusters/terra/flux/platform
 home:
   objects/1/spec/path: ./clusters/home/flux/platform
+sol with v1.5:
+  chart/version: 2.19.1

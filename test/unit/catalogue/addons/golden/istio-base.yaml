@@ -14,3 +14,5 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v1.5:
+  chart/version: 1.31.4

@@ -20,3 +20,5 @@ luna: {}
 terra: {}
 home:
   values/ambient/ipv6: false
+sol with v1.5:
+  chart/version: 1.31.4

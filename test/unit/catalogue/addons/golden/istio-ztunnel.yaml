@@ -23,3 +23,5 @@ terra:
   values/multiCluster/clusterName: terra
 home:
   values/multiCluster/clusterName: home
+sol with v1.5:
+  chart/version: 1.31.4

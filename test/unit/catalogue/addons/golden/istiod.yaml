@@ -51,3 +51,5 @@ home:
   values/env/ISTIO_DUAL_STACK: null
   values/meshConfig/defaultConfig: null
   values/global/multiCluster/clusterName: home
+sol with v1.5:
+  chart/version: 1.31.4

@@ -126,3 +126,5 @@ home:
   values/cephBlockPoolsVolumeSnapshotClass/enabled: true
   values/cephBlockPoolsVolumeSnapshotClass/isDefault: true
   values/cephFileSystemVolumeSnapshotClass/enabled: true
+sol with v1.5:
+  chart/version: v1.20.7

@@ -169,3 +169,7 @@ home:
             done
           - buckets
           - photos
+sol with v1.5:
+  objects/4/spec/template/spec/containers/0/image: docker.io/chrislusf/seaweedfs:4.55
+  objects/4/spec/template/spec/containers/0/command/12: -master.telemetry=false
+  objects/4/spec/template/spec/containers/0/command/13: -s3.port.lance=0

@@ -211,3 +211,8 @@ home:
   values/zitadel/configmapConfig/FirstInstance/Org/Name: home
   values/login/env: null
   secrets/1/description: initial password of Zitadel's user admin@home.auth.example.net, with upper-case and lower-case letters, digits and symbols
+sol with v1.5:
+  values/login/image:
+    tag: v4.20.5
+  values/image:
+    tag: v4.20.5
