@@ -7,6 +7,7 @@ import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./c
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { cli } from "./command-name.ts";
 import { isObject } from "./is-object.ts";
+import { leavesOf } from "./leaves.ts";
 import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
@@ -14,7 +15,6 @@ import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
 import { joinSplitSecrets } from "./split-secrets.ts";
-import { suggestion } from "./suggest.ts";
 import { readYaml, type YamlText } from "./yaml-text.ts";
 
 interface CheckedFile {
@@ -203,7 +203,20 @@ function foreignSecret(key: string, value: unknown, file: string): Problem[] {
   return [{ file, path: key, message: "is a secret in plain text", hint }];
 }
 
-/** Reports flat keys that are not secrets, because all objects except the two known ones are invalid. */
+export function exposedSecret(key: string, file: string): Problem {
+  const hint = `revoke it, and set a new one with ${cli("pulumi", stackOf(file))} config set --secret ${key}`;
+  return { file, path: key, message: "is a secret in plain text", hint };
+}
+
+/** The plan of a cluster also finds the secrets of its add-ons, which can have any name. */
+function hasPlainSecret(name: string, value: unknown): boolean {
+  if (["routerKey", "backupSecretKey"].includes(name)) return true;
+  return leavesOf(value, [name]).some(({ leaf, path }) =>
+    isPlainSecret(String(path.findLast((part) => typeof part === "string")), String(leaf)),
+  );
+}
+
+/** Reports misplaced settings and plain secrets. Other keys are the user's own, whose project can be named `orrery`. */
 function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
   return Object.entries(config).flatMap(([written, value]): Problem[] => {
     const key = withoutNamedSecret(written);
@@ -211,13 +224,10 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     if (!key.startsWith(`${namespace}:`)) return foreignSecret(key, value, file);
     const place = settingPlace(key.slice(namespace.length + 1));
     if (place) return [{ file, path: key, message: "is not a separate key", hint: `set ${place}` }];
-    if (!isObject(value)) {
-      const hint = `revoke it, and set a new one with ${cli("pulumi", stackOf(file))} config set --secret ${key}`;
-      return [{ file, path: key, message: "is a secret in plain text", hint }];
-    }
-    const hint = suggestion(key, [sharedKey, clusterKey]);
-    const allowed = `${sharedKey} or ${clusterKey}`;
-    return [{ file, path: key, message: "unknown key", keyFault: "unknown", ...(hint ? { hint } : { allowed }) }];
+    const meant = isObject(value) && [sharedKey, clusterKey].find((each) => distance(key.toLowerCase(), each) <= 2);
+    if (meant)
+      return [{ file, path: key, message: "unknown key", keyFault: "unknown", hint: `did you mean "${meant}"?` }];
+    return key !== written || hasPlainSecret(key.slice(namespace.length + 1), value) ? [exposedSecret(key, file)] : [];
   });
 }
 

@@ -8,7 +8,7 @@ import { credentialKeys, endpointKey, isTokenKey, type Variables } from "../../m
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { expectedSecrets, inheritedKeys, missingSecrets } from "../../stacks/plan/secrets.ts";
+import { expectedSecrets, exposedSecrets, inheritedKeys, missingSecrets } from "../../stacks/plan/secrets.ts";
 import { configKeys } from "./work-copy.ts";
 
 /** Returns whether a stack file imports environments of Pulumi ESC, which can provide any key. */
@@ -32,9 +32,13 @@ export function keysFromShared(folder: string, plan: ClusterPlan): string[] {
 
 /** @param folder with the stack files */
 export function secretProblems(stack: string, text: string, plan: ClusterPlan, folder: string): Problem[] {
-  if (usesEsc(text)) return [];
+  const exposed = exposedSecrets(expectedSecrets(plan), stack, parseStackYaml(text)?.config ?? {});
+  if (usesEsc(text)) return exposed;
   const keys = configKeys(text).map((key) => key.replace(/^orrery:/, ""));
-  return missingSecrets(expectedSecrets(plan), stack, [...keys, ...keysFromShared(folder, plan)], inheritedKeys(plan));
+  return [
+    ...exposed,
+    ...missingSecrets(expectedSecrets(plan), stack, [...keys, ...keysFromShared(folder, plan)], inheritedKeys(plan)),
+  ];
 }
 
 /** @param texts of the stack files of a run. The program checks the credentials of stacks that have their own */

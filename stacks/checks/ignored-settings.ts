@@ -35,7 +35,11 @@ export function ignoredSettings(
       return `${key} is ignored; of this provider's keys, only ${usedKeys.join(", ")} are used, and ${sharedKey} has proxmox.insecure`;
     }
     if (namespace === "kubernetes") return `${key} is ignored, because each cluster has its own provider`;
-    if (namespace !== "orrery") return [];
+    if (namespace !== "orrery") {
+      return isMisplaced(key, name, config[key])
+        ? `${key} is ignored; Orrery only reads orrery:${name}, so move its settings there`
+        : [];
+    }
     const place =
       name === "cluster" || Object.hasOwn(clusterSchema.shape, name)
         ? clusterKey
@@ -44,6 +48,14 @@ export function ignoredSettings(
     return place ? `${key} is ignored; set it inside ${place} in the stack file` : [];
   });
   return [...objects, ...keys];
+}
+
+/** Without a namespace, `pulumi config set --path cluster.id 5` uses the name of the project. */
+function isMisplaced(key: string, name: string, text = ""): boolean {
+  const schema = name === "shared" ? sharedSchema : name === "cluster" && !hasArguments() && clusterSchema;
+  const value = parsed(text);
+  const settings = isObject(value) ? Object.keys(value) : key.replace(/^.*?:/, "").split(".").slice(1, 2);
+  return schema && settings.some((setting) => Object.hasOwn(schema.shape, setting));
 }
 
 function parsed(text: string): unknown {

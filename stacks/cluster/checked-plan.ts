@@ -33,6 +33,7 @@ import { withLocatedMachines } from "../read/located-machines.ts";
 import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
 import { readSharedSecrets } from "../read/shared-facts.ts";
+import { writtenConfig } from "../read/stack-config.ts";
 import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
 import { withParkedClusters } from "./parked-clusters.ts";
@@ -112,7 +113,7 @@ export async function checkedPlan(
     isReleasePaused: pause?.isIdle,
     releases,
     retiredKeys,
-    secrets: readSecrets(expectedSecrets(plan), stack, inherited),
+    secrets: readSecrets(expectedSecrets(plan), stack, inherited, writtenConfig(args.folder, stack)),
   };
 }
 

@@ -1,10 +1,12 @@
 import { z } from "zod";
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { secretKeysOf } from "../../catalogue/plan/own-secrets.ts";
+import { exposedSecret } from "../../config/check-file.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { referenceTo } from "../../config/secret-text.ts";
 import type { ExpectedSecret } from "../../facts/facts.ts";
 import { sharedStack } from "../names.ts";
@@ -77,6 +79,13 @@ export function encodingProblems(
       allowed: description,
       hint: `move ${referenceTo(configKey)} from data to stringData`,
     }));
+}
+
+/** @param written `config` of the stack file */
+export function exposedSecrets(expected: Expected[], stack: string, written: Record<string, unknown>): Problem[] {
+  return [...new Set(expected.map(({ configKey }) => `orrery:${configKey}`))]
+    .filter((key) => key in written && valueAt(written, [key, "secure"]) === undefined)
+    .map((key) => exposedSecret(key, stackFileName(stack)));
 }
 
 /** Returns the keys whose values a cluster takes from the stack `shared`, unless it has its own. */

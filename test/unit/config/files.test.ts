@@ -57,6 +57,20 @@ describe("stack files", () => {
     assert.deepEqual(Object.keys(readStackFiles(folder).clusters), ["luna"]);
   });
 
+  it("accepts the user's own keys, unless they have a secret", () => {
+    const config = {
+      "orrery:cluster": { id: 102, release: "stable" },
+      "orrery:replicas": 3,
+      "orrery:shop": { size: "s" },
+    };
+    write("Pulumi.luna.yaml", { config });
+    assert.deepEqual(refused(), []);
+    for (const own of [{ "orrery:shopPassword": 1234 }, { "orrery:shop": { token: "abc" } }]) {
+      write("Pulumi.luna.yaml", { config: { ...config, ...own } });
+      assert.match(refused().join(), /orrery:shop\w*: is a secret in plain text/);
+    }
+  });
+
   it("reports the problems of all files together", () => {
     write("Pulumi.luna.yaml", { config: { "orrery:cluster": { id: 102, release: "stable", purpse: "x" } } });
     write("Pulumi.sol.yaml", { config: { "orrery:cluster": { id: 300, release: "stable" } } });

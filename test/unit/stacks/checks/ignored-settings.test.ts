@@ -24,6 +24,14 @@ describe("settings that only Pulumi has", () => {
     ]);
   });
 
+  it("include a cluster under another namespace, but no own key of that name", () => {
+    assert.deepEqual(warningsFor({ "site:cluster": '{"workers":{}}', "site:shared.releases": "a" }), [
+      "site:cluster is ignored; Orrery only reads orrery:cluster, so move its settings there",
+      "site:shared.releases is ignored; Orrery only reads orrery:shared, so move its settings there",
+    ]);
+    assert.deepEqual(warningsFor({ "a:cluster": "blue", "b:cluster": "{}", "c:cluster": '{"shards":3}' }), []);
+  });
+
   it("include flat keys and those of providers", () => {
     const warnings = warningsFor({ "orrery:release": "next", "proxmoxve:insecure": "true", "kubernetes:context": "a" });
     assert.deepEqual(
