@@ -12,6 +12,7 @@ import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { requiredVersions } from "../../tools/setup/talosctl.js";
+import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -66,7 +67,7 @@ that folder.`,
     const cwd = isPulumi && lab ? folders.work : resolve(options.folder ?? ".");
     if (isPulumi && !lab) await preparePulumi(project, cwd, args, stack);
     const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
-    const start = (variables: NodeJS.ProcessEnv = {}) => {
+    const start = (variables: NodeJS.ProcessEnv = {}, words: string[] = args) => {
       const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
       const env = {
         ...process.env,
@@ -78,7 +79,7 @@ that folder.`,
         PATH,
       };
       const run = (more: NodeJS.ProcessEnv = {}): Promise<number> =>
-        runProgram(program, args, cwd, { ...env, ...more });
+        runProgram(program, words, cwd, { ...env, ...more });
       return isPulumi ? withTemporaryFolder(run) : run();
     };
     const cluster = isPulumi ? undefined : (downstream?.stack ?? stack);
@@ -93,10 +94,17 @@ that folder.`,
     const { usableFiles } = await import("../project/usable-files.ts");
     const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
     return withEngine(options, sources, async (engine) => {
-      const call = isPulumi ? pulumiCall(args, stack) : undefined;
-      if (call?.stack && known.includes(call.stack) && createStack.includes(call.command)) {
-        await engine.openOrCreate(call.stack);
-        if (sources.files) await prepareLabSecrets(call.stack, folders, sources.files);
+      if (isPulumi) {
+        const call = pulumiCall(args, stack);
+        const words = labArguments(args, call, known, engine.settings.lab?.secretsProvider ?? "default");
+        const isSelect = call.command === "stack" && call.words[0] === "select";
+        const name = (isSelect && call.words[1]) || call.stack;
+        if (name && known.includes(name) && (isSelect || createStack.includes(call.command))) {
+          await engine.openOrCreate(name);
+          if (sources.files) await prepareLabSecrets(name, folders, sources.files);
+        }
+        const setsConfig = call.command === "config" || args.some((word) => /^(-c|--config(=|$))/.test(word));
+        return setsConfig ? keepingSettings(folders, () => start({}, words)) : start({}, words);
       }
       return cluster && !saved
         ? withToolAccess(engine, cluster, downstream ? "kubectl" : program, enter)
@@ -116,14 +124,24 @@ async function runProgram(program: string, args: string[], cwd: string, env: Nod
   return code ?? 128 + constants.signals[signal as NodeJS.Signals];
 }
 
-function pulumiCall(args: string[], selected?: string): { command: string; stack?: string; folder?: string } {
+function pulumiCall(args: string[], selected?: string): PulumiCall {
   const { values, positionals } = parseArgs({
     args,
     strict: false,
-    options: { stack: { type: "string", short: "s" }, cwd: { type: "string", short: "C" } },
+    options: {
+      stack: { type: "string", short: "s" },
+      cwd: { type: "string", short: "C" },
+      "secrets-provider": { type: "string" },
+      color: { type: "string" },
+    },
   });
   const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
-  return { command: positionals[0] ?? "", stack: text(values.stack ?? selected), folder: text(values.cwd) };
+  return {
+    command: positionals[0] ?? "",
+    words: positionals.slice(1),
+    stack: text(values.stack ?? selected),
+    folder: text(values.cwd),
+  };
 }
 
 /** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */

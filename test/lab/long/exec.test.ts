@@ -41,6 +41,21 @@ describe("exec in a site that has deployed nothing", function () {
     assert.equal(fleet("exec --lab pulumi stack ls --json"), "0 []\n");
   });
 
+  it("creates a stack in the lab, and keeps what `config set` changes", () => {
+    const read = () => readFileSync(join(site, "Pulumi.luna.yaml"), "utf8");
+    const before = read();
+    assert.match(fleet("exec --lab pulumi stack init luna"), /^0 /);
+    assert.match(
+      fleet("exec --lab pulumi config set --path orrery:cluster.owner shop"),
+      /^0 note: changed Pulumi.luna/,
+    );
+    assert.equal(fleet("exec --lab pulumi config get --path orrery:cluster.owner"), "0 shop\n");
+    assert.match(fleet("exec --lab pulumi config rm --path orrery:cluster.owner"), /^0 /);
+    assert.match(fleet("exec --lab pulumi stack rename mars"), /^2 error: .* does not work in the lab, because/);
+    assert.match(fleet("exec --lab pulumi stack rm luna --yes"), /^0 /);
+    assert.equal(read(), before);
+  });
+
   it("keeps the lab away from the user's credentials", () => {
     const lab = join(site, ".orrery/lab");
     assert.equal(
