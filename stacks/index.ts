@@ -4,9 +4,11 @@ import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { omitOutputsOfSkipped } from "../operations/sdk-patches/registrations.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/rehearsal.ts";
+import { fleetRun } from "./fleet-run.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import { mockedStack } from "./mocked-stack.ts";
 import { sharedStack } from "./names.ts";
@@ -18,6 +20,7 @@ import { expectedSecrets, inheritedKeys } from "./plan/secrets.ts";
 import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
+import { withClosingSummary } from "./summary/closing-summary.ts";
 
 /**
  * Runs the program of the current stack: `shared`, or a cluster.
@@ -28,7 +31,14 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
   const name = pulumi.getStack();
-  return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () => runStack(name, options));
+  const run = (): Promise<Outputs> => runStack(name, options);
+  // `orrery` prints the summary itself, and its `--refresh` skips no component.
+  const isPlain = !isMocked() && !fleetRun.getStore();
+  if (isPlain) omitOutputsOfSkipped();
+  const hasSummary = isPlain && pulumi.runtime.isDryRun();
+  return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () =>
+    hasSummary ? withClosingSummary(name, run) : run(),
+  );
 }
 
 async function runStack(stack: string, options: ProgramOptions): Promise<Outputs> {

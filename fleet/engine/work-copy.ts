@@ -58,6 +58,9 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   const modules = lab ? relative(folders.work, dirname(projectFile)) : ".";
   const settings = readFileSync(projectFile, "utf8").replaceAll("--import=./", () => `--import=${modules}/`);
   writeAtomically(join(folders.work, "Pulumi.yaml"), settings, 0o600);
+  // Without this file, Pulumi does not call the default export of the program, and plans to delete every resource.
+  if (lab && !existsSync(join(folders.project, "package.json")))
+    writeAtomically(join(folders.work, "package.json"), '{ "type": "module" }\n', 0o600);
   // The project file refers to the program, and commands refer to files and output folders of the project.
   link(
     join(folders.work, "index.ts"),

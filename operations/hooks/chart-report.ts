@@ -5,19 +5,20 @@ import { meaningOf } from "../../facts/effects.ts";
 import { unknown } from "../../facts/verdict.ts";
 import { isVerbose } from "../clients/progress.ts";
 import { hookLog, sendReport } from "./hooks.ts";
+import { previewRecord } from "./preview-record.ts";
 
 /**
- * Shows the changes of charts in plain Pulumi, sends them to the fleet program, and warns about what was not checked.
+ * Reports the changes of charts, shows them if the run has no summary, and warns about what was not checked.
  * The program itself must call it, because the engine ignores messages from hooks.
  */
 export function reportChartChanges(releases: readonly ReleaseChanges[]): void {
   const lines = chartLines(releases, isVerbose(), pulumi.runtime.isDryRun() ? "ORRERY_VERBOSE=1" : undefined);
-  if (lines.length > 0) void pulumi.log.info(withoutColorTags(lines.join("\n")));
+  if (lines.length > 0 && !previewRecord()) void pulumi.log.info(withoutColorTags(lines.join("\n")));
   for (const release of releases) sendReport({ kind: "chart", release });
   for (const text of uncheckedTexts(releases).map(withoutColorTags)) hookLog("warn")(text, meaningOf(unknown(text)));
 }
 
 /** The engine would interpret `<{%fg 1%}>` in the text of a chart. */
-function withoutColorTags(text: string): string {
+export function withoutColorTags(text: string): string {
   return text.replaceAll("<{%", "\\u003c{%");
 }

@@ -14,6 +14,7 @@ import {
 import { encodeProgress, encodeReport, type Report } from "../../facts/reports.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
 import { withPlainInputs } from "./plain-inputs.ts";
+import { previewRecord, recorded } from "./preview-record.ts";
 import { failIfStrict } from "./strict-preview.ts";
 
 /**
@@ -28,16 +29,24 @@ export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): War
   });
 }
 
-/** Sends data to the fleet program. Hooks must use one of the log functions instead. */
+/** Sends data to the fleet program, or to the summary of a preview. Hooks must use one of the log functions instead. */
 export function sendReport(report: Report, about?: pulumi.Resource): void {
   void pulumi.log.debug(encodeReport(report), about);
   failIfStrict(report);
+  const record = previewRecord();
+  if (record && about) {
+    whenSettled(about.urn).then(
+      (urn) => record.reports.push({ report, urn }),
+      // The engine reports a failed registration.
+      () => {},
+    );
+  } else record?.reports.push({ report });
 }
 
-/** Like {@link hookLog}, for a text that plain Pulumi shows, and its data for the fleet program. */
+/** Like {@link hookLog}, for data, and a text that plain Pulumi shows if the run has no summary. */
 function reportLog(): (text: string, report: Report, about?: pulumi.Resource) => void {
   return AsyncResource.bind((text: string, report: Report, about?: pulumi.Resource) => {
-    void pulumi.log.info(text, about);
+    if (!previewRecord()) void pulumi.log.info(text, about);
     sendReport(report, about);
   });
 }
@@ -119,7 +128,7 @@ export function resourceHook(
   callback: pulumi.ResourceHookFunction,
   options?: pulumi.ResourceHookOptions,
 ): pulumi.ResourceHook {
-  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(withPlainInputs(callback))), options);
+  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(withPlainInputs(recorded(callback)))), options);
 }
 
 /**

@@ -66,6 +66,11 @@ const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
     code: { "automation/server.js": /\bhasErrors\b/, "cmd/run/index.js": /\bbeforeExit\b/ },
   },
   {
+    // end-of-plan.ts
+    risk: "a preview of plain Pulumi can lack its summary, with the reboots and the lost data",
+    code: { "runtime/settings.js": /getMonitor\(\).*\.signalAndWaitForShutdown\(/s },
+  },
+  {
     // mock-monitor.ts
     risk: "tests with setMocks can fail",
     code: { "runtime/mocks.js": /new MockMonitor\(/, "runtime/callbacks.js": /monitor\.registerResourceHook\(/ },

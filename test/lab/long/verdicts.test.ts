@@ -73,7 +73,8 @@ describe("verdicts of guards in the lab", () => {
     const plain = await pulumiCli(site, ["preview", "--stack", "x"]);
     assert.notEqual(plain.code, 0);
     assert.match(plain.output, /xwk02 +create.*x-namespace-seaweedfs +delete/s);
-    for (const each of [text, previewMarkdown(outcome).text, plain.diagnostics]) {
+    const [messages, summary = ""] = plain.diagnostics.split("x: the change is refused (");
+    for (const each of [text, previewMarkdown(outcome).text, messages, summary]) {
       for (const reason of ["cannot shrink the disk", "cannot delete add-on seaweedfs"])
         assert.equal(each.split(reason).length, 2, each);
     }

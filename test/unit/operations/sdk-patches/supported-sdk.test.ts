@@ -46,6 +46,7 @@ describe("the check of Pulumi's SDK", () => {
       "transform failed": /callbacks\.js, so guards can misjudge/,
       EngineClient: /settings\.js, so hooks can continue/,
       hasErrors: /server\.js, so a refused preview/,
+      signalAndWaitForShutdown: /settings\.js, so a preview of plain Pulumi can lack its summary/,
       MockMonitor: /mocks\.js, so tests with setMocks/,
     };
     for (const [code, risk] of Object.entries(risks)) {
@@ -53,7 +54,7 @@ describe("the check of Pulumi's SDK", () => {
       assert.equal(warnings.length, 1);
       assert.match(warnings.join(), risk);
     }
-    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 4);
+    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 5);
   });
 
   it("covers the only folder that uses private parts of the SDK", () => {

@@ -1,0 +1,24 @@
+/**
+ * The engine plans deletions after the program has returned, and no hook follows the last one. The SDK meanwhile waits in
+ * one call, after whose answer the engine still accepts messages until the program ends.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`, `Cancel`).
+ */
+import { AsyncResource } from "node:async_hooks";
+import * as pulumi from "@pulumi/pulumi";
+
+interface Monitor {
+  signalAndWaitForShutdown(request: unknown, answer: (...result: unknown[]) => void): void;
+}
+
+/**
+ * Calls `before` when the whole program has succeeded, and `after` when the engine has planned the deletions too.
+ * Neither must throw.
+ */
+export function aroundDeletions(before: () => Promise<void>, after: () => Promise<void>): void {
+  const monitor = pulumi.runtime.getMonitor() as Partial<Monitor> | undefined;
+  const signal = monitor?.signalAndWaitForShutdown?.bind(monitor);
+  if (!monitor || !signal) return;
+  const end = AsyncResource.bind(after);
+  monitor.signalAndWaitForShutdown = (request, answer) =>
+    void before().then(() => signal(request, (...result) => void end().then(() => answer(...result))));
+}

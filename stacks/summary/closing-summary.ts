@@ -1,0 +1,78 @@
+/** Ends a preview of plain Pulumi with the summary that `orrery preview` shows. */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { printable } from "../../config/printable.ts";
+import { sortedReleases } from "../../facts/chart-text.ts";
+import { messageOf } from "../../facts/message.ts";
+import { types } from "../../facts/resource-types.ts";
+import { chainOf } from "../../facts/urn.ts";
+import { withoutColorTags } from "../../operations/hooks/chart-report.ts";
+import { type PreviewRecord, startRecord } from "../../operations/hooks/preview-record.ts";
+import { readOwnState } from "../../operations/hooks/read-state.ts";
+import { aroundDeletions } from "../../operations/sdk-patches/end-of-plan.ts";
+import type { Outputs } from "../options.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+import { type Comparison, viewOf } from "./comparison.ts";
+import { findingLines, isRefused } from "./findings-text.ts";
+import { downstreamMovesOf, movesOf } from "./moves.ts";
+import type { Change, Plan } from "./plan.ts";
+import { countChanges, planLines, refusedHeadline } from "./plan-text.ts";
+import { PlannedSteps } from "./planned-steps.ts";
+import { Reports, setReports } from "./reports.ts";
+
+/** Runs the program of a preview. The summary follows the engine's last step, or the failure of the program. */
+export async function withClosingSummary(stack: string, program: () => Promise<Outputs>): Promise<Outputs> {
+  const record = startRecord();
+  const steps = new PlannedSteps();
+  let comparison: Comparison | undefined;
+  const show = async (): Promise<void> => {
+    const isDestroy = [...record.deletions].some((urn) => chainOf(urn).includes(types.deletionGuard));
+    if (isDestroy) return;
+    const plan = planOf(stack, record, steps.changes(record.deletions), comparison);
+    const text = summaryOf(plan, comparison !== undefined && record.errors.length === 0);
+    if (text) await pulumi.log.info(withoutColorTags(printable(text)));
+  };
+  const warn = (error: unknown): Promise<void> => pulumi.log.warn(`the summary is incomplete: ${messageOf(error)}`);
+  const running = program();
+  const compare = async (): Promise<void> => {
+    const state = await readOwnState();
+    await steps.findRemoved(state);
+    comparison = { before: viewOf(clusterOutputsIn(state)), after: viewOf(await running) };
+  };
+  aroundDeletions(
+    () => compare().catch(warn),
+    // The last reports still wait for their URNs.
+    () => nextTurn().then(show).catch(warn),
+  );
+  return running.catch((error: unknown) => {
+    void show().catch(warn);
+    throw error;
+  });
+}
+
+function planOf(stack: string, record: PreviewRecord, steps: Change[], comparison?: Comparison): Plan {
+  const reports = new Reports();
+  for (const { report, urn } of record.reports) reports.receive(report, urn);
+  const changes = steps.map((step) => reports.explained(step));
+  const plan: Plan = {
+    stack,
+    changes,
+    comparison,
+    charts: sortedReleases(reports.charts),
+    overrides: record.overrides,
+    moves: [...movesOf(stack, changes, comparison?.after.addons ?? []), ...downstreamMovesOf(stack, changes)],
+    // Pulumi shows all warnings. The summary repeats those with effects, such as the replacement of machines.
+    warnings: [...reports.reported.warnings.values()].flatMap(({ text, effects }) => (effects?.length ? text : [])),
+  };
+  setReports(plan, reports.reported, record.errors);
+  return plan;
+}
+
+/** Returns undefined if there is nothing to report. The program cannot tell that from the preview of a refresh. */
+function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
+  const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(plan)];
+  if (lines.length === 0) return undefined;
+  const counts = isComplete && plan.changes.length > 0 ? countChanges(plan.changes, true) : undefined;
+  const result = counts ?? (isComplete ? "no resources to change" : "planning failed");
+  return [isRefused(plan) ? refusedHeadline(plan, counts) : `${plan.stack}: ${result}`, ...lines].join("\n");
+}

@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import { foldersOf } from "../../../fleet/project/folders.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { World } from "../../../lab/world/world.ts";
+import { Cluster, program } from "../../../stacks/public.ts";
+import { projectFolder } from "../../../tools/setup/places.js";
+import { withPulumi } from "../support/automation.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("plain Pulumi with a deployed cluster", function () {
+  this.timeout(600_000);
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/local-volume");
+  const folder = foldersOf(site.folder, true).work;
+  const file = site.read("Pulumi.x.yaml");
+  const edit = (settings) => site.edit("x", (config) => Object.assign(config, settings));
+  const fewerNodes = { controlPlanes: { count: 1, cores: 6 }, workers: { wk: { suffixes: [22] } } };
+
+  before(async () => {
+    await site.deploy("x");
+    await site.pass(600);
+    // The folder only has stack files.
+    rmSync(join(site.folder, "Pulumi.yaml"));
+  });
+  afterEach(() => writeFileSync(join(site.folder, "Pulumi.x.yaml"), file));
+  after(() => site.remove());
+
+  async function exec(...words: string[]): Promise<string> {
+    const { code, stdout, stderr } = await runInLab(site.folder, ["exec", ...words]);
+    assert.equal(code, 0, stdout + stderr);
+    return stdout + stderr;
+  }
+
+  /** Previews an inline program of the Automation API. */
+  async function summaryOf(main: () => Promise<unknown>, options = {}, verb = "preview"): Promise<string> {
+    const texts = [];
+    const onEvent = ({ diagnosticEvent }) => texts.push(diagnosticEvent?.message.replace(/<\{%.*?%\}>/g, "") ?? "");
+    await withPulumi(site, "x", (stack) => {
+      stack.workspace.program = main;
+      return stack[verb]({ ...options, onEvent }).catch(({ message }) => texts.push(`x: failed with ${message}`));
+    });
+    return texts
+      .filter((text) => text.startsWith("x: "))
+      .join("")
+      .trim();
+  }
+
+  it("ends a preview with the summary of `orrery preview`, also with --diff", async () => {
+    edit({
+      ...fewerNodes,
+      addons: { openebs: { settings: { defaultClass: true }, timeoutSeconds: 777 }, "kubelet-csr-approver": true },
+    });
+    const outcome = await site.run("preview x --only");
+    outcome.stacks[0].warnings = [];
+    const [summary] = renderOutcome(outcome, site.folder).split("\n\n");
+    assert.match(summary, /VM xcp01: .*restart.*data loss: xwk01.*refused: .*seaweedfs/s);
+    const output = await exec("pulumi", "preview", "--diff", "-s", "x");
+    assert.ok(output.includes(summary), `${summary}\n\n${output}`);
+    for (const text of [summary, output]) assert.equal(text.split("with a drain and a restart").length, 2, text);
+  });
+
+  it("has the summary for `Cluster`, and does not mistake moved resources for changes", async () => {
+    edit({ controlPlanes: fewerNodes.controlPlanes });
+    const main = async () => {
+      new Cluster("x", undefined, { folder });
+      new Command("own", { create: pulumi.secret("true"), addPreviousOutputInEnv: false });
+    };
+    assert.match(await summaryOf(main), /^x: 1 to create, 1 to update\n.*step own\n.*VM xcp01: .*restart\n.*-> 6$/);
+  });
+
+  it("reports no loss of a node that --target keeps", async () => {
+    edit(fewerNodes);
+    const summary = await summaryOf(() => program({ folder }), { target: ["**VmLegacy::xcp01"] });
+    assert.match(summary, /^x: 1 to update\n/);
+    assert.doesNotMatch(summary, /xwk01/);
+  });
+
+  it("reports a guard that ends the preview, without counts", async () => {
+    const summary = await summaryOf(() => program({ folder }), { replace: ["**::x-secrets"] });
+    assert.match(summary, /^x: the change is refused\n.*refused: .*cannot be replaced.*x: failed with/s);
+  });
+
+  it("has no summary for a destroy", async () => {
+    edit(fewerNodes);
+    assert.equal(await summaryOf(() => program({ folder }), { runProgram: true }, "previewDestroy"), "");
+  });
+
+  it("deploys with the script of the manual", async () => {
+    const [, script] = /```ts\n(.+?)```/s.exec(readFileSync(join(projectFolder, "docs/pulumi.md"), "utf8"));
+    writeFileSync(join(folder, "deploy.ts"), script);
+    symlinkSync(join(projectFolder, "node_modules"), join(folder, "node_modules"));
+    edit({ nodes: { labels: { team: "shop" } } });
+    const output = await exec("sh", "-c", `cd "${folder}" && node deploy.ts x --yes`);
+    assert.match(output, /x: 2 to update\n.*without a reboot.*2 updated.*Kubernetes API: https:/s);
+  });
+
+  it("refreshes with the program after a namespace has vanished", async () => {
+    site.changeWorld((state) => {
+      const api = new ClusterApi(new World(state, () => undefined), Object.values(state.parts.kubernetes.clusters)[0]);
+      api.delete("v1", "Namespace", "seaweedfs");
+    });
+    assert.match(
+      await exec("pulumi", "refresh", "--run-program", "--yes", "-s", "x"),
+      /Refreshing.*x-namespace-seaweedfs.*deleted/s,
+    );
+    const { x } = await site.succeed("up x --only");
+    assert.ok(x.changes.some(({ urn, operation }) => urn.endsWith("x-namespace-seaweedfs") && operation === "create"));
+  });
+
+  it("refuses a secret of an add-on in plain text, whatever its name", async () => {
+    writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:seaweedfsAdminKey: abc\n`);
+    assert.match(await summaryOf(() => program({ folder })), /seaweedfsAdminKey: is a secret in plain text/);
+  });
+});
