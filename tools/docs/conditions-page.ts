@@ -78,12 +78,7 @@ These commands are allowed in every condition: ${rowsWith("always")}.
 
 ## Plain Pulumi
 
-\`pulumi preview\`, \`pulumi up\` and \`pulumi destroy\` obey the same table, with these limits:
-
-- With \`--skip-preview\` or \`--target\`, allowed changes can happen before the refusal.
-- Pulumi refreshes before it runs the program. For a cluster that is shut down, \`--refresh\` therefore fails with "unreachable cluster".
-  Run \`power-on\`, and do not follow the provider's advice to delete resources from the state.
-- Pulumi does not tell the program that it runs for a destroy. To destroy a cluster during a rotation, use \`orrery destroy\`.
+\`pulumi preview\`, \`pulumi up\` and \`pulumi destroy\` obey the same table, with [some limits](pulumi.md#what-differs-from-orrery).
 
 ## If a condition cannot be ended
 
