@@ -56,7 +56,10 @@ export interface RouterAccess {
 export class Network extends pulumi.ComponentResource {
   /** Resources that must exist before VMs are created. */
   readonly ready: pulumi.Resource[];
-  /** Resources that must exist before machines of downstream clusters are created. */
+  /**
+   * Resources that must exist before machines of downstream clusters are created.
+   * @deprecated Internal to Orrery.
+   */
   readonly downstreamReady: pulumi.Resource[];
   /** Name of the security group; undefined if the firewall is disabled. */
   readonly securityGroup?: string;
@@ -170,6 +173,7 @@ export class Network extends pulumi.ComponentResource {
   /**
    * Waits until the firewall allows access to the nodes.
    * @throws pulumi.RunError if the security group lacks rules: the provider adopts an existing group without creating them
+   * @deprecated Internal to Orrery.
    */
   async requireRules(): Promise<void> {
     if (!this.group || pulumi.runtime.isDryRun()) return;

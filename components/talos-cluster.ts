@@ -103,14 +103,27 @@ export class TalosCluster extends pulumi.ComponentResource {
   /** Exists once etcd and Kubernetes are available. */
   readonly ready: pulumi.Resource;
 
-  /** Waits until the nodes have changed. An update then restores absent ones, and a preview returns their names. */
+  /**
+   * Waits until the nodes have changed. An update then restores absent ones, and a preview returns their names.
+   * @deprecated Internal to Orrery.
+   */
   readonly settle: () => Promise<string[]>;
-  /** Resolves when {@link settle} has returned. */
+  /**
+   * Resolves when {@link settle} has returned.
+   * @deprecated Internal to Orrery.
+   */
   readonly whenSettled: Promise<void>;
-  /** After {@link settle} in a preview: healthy nodes whose settings in Proxmox VE an update corrects. */
+  /**
+   * After {@link settle} in a preview: healthy nodes whose settings in Proxmox VE an update corrects.
+   * @deprecated Internal to Orrery.
+   */
   pendingNodes: readonly string[] = [];
-  /** Returns whether the nodes run the release. */
+  /**
+   * Returns whether the nodes run the release.
+   * @deprecated Internal to Orrery.
+   */
   readonly isUpgraded: () => Promise<boolean>;
+  /** @deprecated Internal to Orrery. */
   readonly upgradeTimes: () => UpgradeTimes | undefined;
 
   private readonly name: string;
@@ -212,7 +225,10 @@ export class TalosCluster extends pulumi.ComponentResource {
     });
   }
 
-  /** Configurations of the nodes, except those that wait for Tinkerbell. */
+  /**
+   * Configurations of the nodes, except those that wait for Tinkerbell.
+   * @deprecated Internal to Orrery.
+   */
   get configurations(): pulumi.Resource[] {
     return [...this.configured].flatMap(([node, resource]) => (this.isNetbooted(node) ? [] : resource));
   }

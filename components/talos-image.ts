@@ -65,9 +65,15 @@ export class TalosImage extends pulumi.ComponentResource {
   readonly image: PublishedImage;
   /** The same values, resolved once the image exists, for outputs of the stack. */
   readonly ready: pulumi.Output<PublishedImage>;
-  /** Installers of bare-metal machines by node name. */
+  /**
+   * Installers of bare-metal machines by node name.
+   * @deprecated Internal to Orrery.
+   */
   readonly metalInstallers: Record<string, pulumi.Input<string>>;
-  /** Installers of VMs whose images differ from the release, by node name. */
+  /**
+   * Installers of VMs whose images differ from the release, by node name.
+   * @deprecated Internal to Orrery.
+   */
   readonly vmInstallers: Record<string, pulumi.Input<string>>;
 
   /** Provider for a private Image Factory. */
