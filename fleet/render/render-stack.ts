@@ -23,6 +23,7 @@ import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../picture/program-clusters.ts";
+import { foldersOf } from "../project/folders.ts";
 import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
 import { engineWarnings } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
@@ -137,7 +138,7 @@ function validFiles(project: string, stack: string): StackFiles {
 }
 
 function planRender(
-  { stack, to, files, installers = [] }: RenderRequest,
+  { stack, to, files, lab, installers = [] }: RenderRequest,
   project: string,
   { heldCharts, releases: heldReleases, kept }: Partial<Held> & { kept?: KeptDefaults } = {},
   storedForms: string[] = [],
@@ -146,9 +147,10 @@ function planRender(
   const shared = { ...written, releases: { ...written.releases, ...heldReleases } };
   const images = join(project, imagesFolder);
   const folder = resolve(to);
+  const pinned = [...installers, ...pinnedImages(images)];
   const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
     const existing = {
-      installers: [...installers, ...pinnedImages(images)],
+      installers: pinned,
       downstreamAccess,
       heldCharts,
       kept,
@@ -164,6 +166,9 @@ function planRender(
   const texts = Object.values(renderedAgain(folder, first));
   const delivered = () => Object.values(manifestsFor(first)).flatMap(objectsIn);
   const earlier = texts.join();
+  // `up --push --lab` has rendered digests that only the lab's own `vendor/` has.
+  const ofLab = lab ? pinnedImages(join(foldersOf(project, true).work, imagesFolder)) : [];
+  pinned.unshift(...ofLab.filter((image) => earlier.includes(image)));
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
   const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts), delivered);

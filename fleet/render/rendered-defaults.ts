@@ -75,7 +75,8 @@ export async function renderedDefaults(
 function changedLines(before: Files, after: Files): number {
   const counts = Object.entries(before).map(([path, text]) => {
     const linesOf = (file: string): Set<string> => new Set(file.split(/\r?\n/));
-    return linesOf(text).symmetricDifference(linesOf(after[path] ?? text)).size;
+    const [old, next] = [linesOf(text), linesOf(after[path] ?? text)];
+    return [...old, ...next].filter((line) => old.has(line) !== next.has(line)).length;
   });
   return counts.reduce((sum, count) => sum + count, 0);
 }

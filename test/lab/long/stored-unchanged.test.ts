@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { renderStaged } from "../../../fleet/render/render-stack.ts";
 import { runCommand } from "../support/command-line.ts";
@@ -37,8 +36,6 @@ for (const { name, isDeployedAgain, hasGit } of archives) {
         const git = (...args: string[]) => execFileSync("git", args, { cwd: site.folder, encoding: "utf8" });
         git("clone", "--quiet", ".orrery/lab/repositories/git.example.net/platform/clusters.git", clone);
         assert.match(git("-C", clone, "ls-files"), /reloader/);
-        // `render` reads the digests of installers from the site's `vendor/`, where only a real `up` saves them.
-        cpSync(join(site.folder, ".orrery/lab/work/vendor"), join(site.folder, "vendor"), { recursive: true });
         await runCommand(site, 0, "render", "sol", "--to", clone);
         assert.equal(git("-C", clone, "status", "--short") + git("-C", clone, "diff"), "");
         // A job that only renders has no state.
