@@ -1,4 +1,4 @@
-/** Fails a run in which a file that was asked for by name has skipped all its tests. */
+/** Fails a run in which a file that the command names has skipped all its tests. */
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import type Mocha from "mocha";
