@@ -1,9 +1,11 @@
 /** Plans the job of `backup.ping`, which watches the backups of a cluster and of its downstream clusters. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { type WatchedDatabase, withArchivingCheck } from "../../../catalogue/addons/talos-backup/archiving-check.ts";
 import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { type ExpectedBackup, pingJob } from "../../../catalogue/addons/talos-backup/ping-job.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
+import { hasChange } from "../../../facts/defaults/changes.ts";
 import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
 import { rootOf } from "../../../operations/backup/data/folders.ts";
 import { type DataBackups, dataOwner } from "../../../operations/backup/data/record.ts";
@@ -39,7 +41,18 @@ export function withPing(
       backups ? [ofEtcd(downstreamPrefix(prefix, name)), ...ofData(dataOwner(own.name, name), backups)] : [],
     ),
   ];
-  return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, pingJob(expected, bucket, own)] }));
+  const databases = [
+    ...databasesOf(own.backups),
+    ...downstream.flatMap(({ name, backups }) => databasesOf(backups, name)),
+  ];
+  const job = withArchivingCheck(pingJob(expected, bucket, own), hasChange(own, "pingArchiving") ? databases : [], own);
+  return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, ...job] }));
+}
+
+function databasesOf(backups: DataBackups | undefined, cluster?: string): WatchedDatabase[] {
+  return (backups?.items ?? []).flatMap(({ kind, namespace, name }) =>
+    kind === "database" ? { namespace, name, cluster } : [],
+  );
 }
 
 /** Returns the data backups whose age is checked. Backups of Secrets are omitted, because they have no schedule. */

@@ -29,7 +29,7 @@ describe("the job of backup.ping in examples/platform, with rclone, curl and Sea
     s3 = await startS3(join(cwd, "s3"), "backups");
     await once(monitor.listen(0, "127.0.0.1"), "listening");
     const objects = planCluster("sol", readStackFiles("examples/platform")).addons.flatMap(({ objects }) => objects);
-    const job: Yaml = objects.find(({ metadata }) => metadata.name === "backup-ping");
+    const job: Yaml = objects.find(({ kind, metadata }) => kind === "CronJob" && metadata.name === "backup-ping");
     pod = job.spec.jobTemplate.spec.template.spec;
   });
   after(async () => {
