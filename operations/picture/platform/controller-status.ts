@@ -77,8 +77,7 @@ function ofProvider(provider: SeenObject): Unready | undefined {
 
 /** `Ready` only reports "Cluster Is Not Ready". Source: github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go. */
 function ofDatabase(database: SeenObject): Unready | undefined {
-  if (!database.status) return unread;
-  const { phase } = database.status;
+  const phase = database.status?.phase;
   if (!phase || !conditionOf(database, "Ready", "False")) return undefined;
   const isActive = /^(Setting up|Creating|Upgrading|Applying|Promoting)|in progress$|being restarted/.test(phase);
   return (isActive ? pending : failed)(wordsOf({ reason: phase, message: textAt(database, "phaseReason") }));

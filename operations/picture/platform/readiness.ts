@@ -10,6 +10,8 @@ import { controllerProblem } from "./controller-status.ts";
 import { type ClusterSummary, progressOf } from "./sveltos-status.ts";
 import type { ObjectName, SeenObject } from "./types.ts";
 
+export { conditionOf, wordsOf };
+
 export function labelOf({ kind, metadata: { name, namespace } }: Omit<ObjectName, "apiVersion">): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }
