@@ -3,6 +3,7 @@ import type { PlatformAddons } from "../components/platform-addons.ts";
 import type { StackPlan } from "../components/stack-plan.ts";
 import type { TalosCluster } from "../components/talos-cluster.ts";
 import type { StackFiles } from "../config/load.ts";
+import type { CheckMemory } from "./charts/check-memory.ts";
 
 /** Returns inputs of a resource to add or replace and changes to ignore, or undefined to leave it unchanged. */
 export type Transform = (resource: {
@@ -58,6 +59,8 @@ export interface Purpose {
   importing?: { controlPlane?: string };
   /** @default the run is not part of a recovery */
   recovery?: RecoveryRun;
+  /** Checks of charts from a preview of the same command. @default each chart is fully checked */
+  chartChecks?: CheckMemory;
 }
 
 /** Connects a run with a `Cluster` in the user's own program. */

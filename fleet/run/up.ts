@@ -12,6 +12,7 @@ import { describeWait } from "../../operations/downstream/control-plane-waits.ts
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
+import { CheckMemory } from "../../stacks/charts/check-memory.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
@@ -70,6 +71,7 @@ export async function up(run: StackRun): Promise<void> {
   if (request.refresh) await excludeUnreadableImages(run, stack);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   stack.purpose.recovery = options.recovery;
+  stack.purpose.chartChecks = new CheckMemory();
   if (options.recovery?.awaitsEtcd) return installLostNodes(run, stack);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ReleaseChanges } from "../../facts/chart-changes.ts";
-import { chartLines, uncheckedTexts } from "../../facts/chart-text.ts";
+import { chartLines, uncheckedTexts, warningTexts } from "../../facts/chart-text.ts";
 import { meaningOf } from "../../facts/effects.ts";
 import { unknown } from "../../facts/verdict.ts";
 import { isVerbose } from "../clients/progress.ts";
@@ -15,6 +15,7 @@ export function reportChartChanges(releases: readonly ReleaseChanges[]): void {
   const lines = chartLines(releases, isVerbose(), pulumi.runtime.isDryRun() ? "ORRERY_VERBOSE=1" : undefined);
   if (lines.length > 0 && !previewRecord()) void pulumi.log.info(withoutColorTags(lines.join("\n")));
   for (const release of releases) sendReport({ kind: "chart", release });
+  for (const text of warningTexts(releases).map(withoutColorTags)) hookLog("warn")(text);
   for (const text of uncheckedTexts(releases).map(withoutColorTags)) hookLog("warn")(text, meaningOf(unknown(text)));
 }
 

@@ -94,7 +94,11 @@ const planGuards = {
   disks: async (context) => refusedIf(await diskProblem(context)),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
-  "chart-changes": ({ releases }, guard) => guard.check(releases),
+  "chart-changes": ({ releases, run }, guard) =>
+    guard.check(releases, {
+      memory: run.chartChecks,
+      hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.compose || run.own),
+    }),
 } satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
 
 type Name = keyof typeof planGuards;

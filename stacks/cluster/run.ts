@@ -18,6 +18,7 @@ export interface ClusterRun
       | "emptiedNode"
       | "importing"
       | "recovery"
+      | "chartChecks"
       | "own"
       | "signal"
       | "compose"

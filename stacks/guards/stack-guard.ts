@@ -123,6 +123,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       emptiedNode,
       importing,
       recovery: options.recovery,
+      chartChecks: options.chartChecks,
       own,
       signal: options.signal,
       compose: options.compose,

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { printable } from "../../config/printable.ts";
-import { sortedReleases } from "../../facts/chart-text.ts";
+import { sortedReleases, warningTexts } from "../../facts/chart-text.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { chainOf } from "../../facts/urn.ts";
@@ -61,8 +61,11 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
     charts: sortedReleases(reports.charts),
     overrides: record.overrides,
     moves: [...movesOf(stack, changes, comparison?.after.addons ?? []), ...downstreamMovesOf(stack, changes)],
-    // Pulumi shows all warnings. The summary repeats those with effects, such as the replacement of machines.
-    warnings: [...reports.reported.warnings.values()].flatMap(({ text, effects }) => (effects?.length ? text : [])),
+    // Pulumi shows all warnings. The summary repeats those of charts, and those with effects, such as the replacement of machines.
+    warnings: [
+      ...warningTexts(reports.charts),
+      ...[...reports.reported.warnings.values()].flatMap(({ text, effects }) => (effects?.length ? text : [])),
+    ],
   };
   setReports(plan, reports.reported, record.errors);
   return plan;
