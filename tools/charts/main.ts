@@ -5,6 +5,7 @@ import { parseArgs } from "node:util";
 import type { Chart } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import type { Bag, ChartFiles } from "../../catalogue/charts/chart-files.ts";
+import { images } from "../../facts/defaults/images.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
@@ -101,6 +102,7 @@ async function main(): Promise<number> {
       ? [
           { entry: "downstream", objects: example.downstream },
           { entry: "talos-backup", objects: example.addons.find(({ name }) => name === "talos-backup")?.objects },
+          { entry: "imageTags", objects: Object.values(images) },
         ]
       : [];
     await printPublished(charts, [...own, ...services], counts);
