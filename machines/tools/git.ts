@@ -40,7 +40,7 @@ export function gitInClone(folder: string, args: string[], options: RunOptions =
   return run("git", [...place, ...ownRepositoryOptions, ...args], { ...options, cwd: folder, env });
 }
 
-/** With these, a clone keeps the line endings of its commits, whatever `core.eol` and the files `.gitattributes` set. */
+/** Keeps the line endings of the commits in a clone, whatever `core.eol` and the files `.gitattributes` set. */
 export function keepLineEndings(clone: string): void {
   mkdirSync(join(clone, ".git/info"), { recursive: true });
   writeFileSync(join(clone, ".git/info/attributes"), "* -text\n");
