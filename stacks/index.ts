@@ -4,7 +4,6 @@ import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
-import { omitOutputsOfSkipped } from "../operations/sdk-patches/registrations.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/rehearsal.ts";
@@ -32,10 +31,8 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   if (!isMocked()) requireRehearsalBackend(options.folder);
   const name = pulumi.getStack();
   const run = (): Promise<Outputs> => runStack(name, options);
-  // `orrery` prints the summary itself, and its `--refresh` skips no component.
-  const isPlain = !isMocked() && !fleetRun.getStore();
-  if (isPlain) omitOutputsOfSkipped();
-  const hasSummary = isPlain && pulumi.runtime.isDryRun();
+  // `orrery` prints the summary itself.
+  const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
   return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () =>
     hasSummary ? withClosingSummary(name, run) : run(),
   );

@@ -3,11 +3,18 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../config/command-name.ts";
-import { types } from "../../facts/resource-types.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
+import { knownValue } from "../hooks/after-up.ts";
 import { refusalHook } from "../hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenRegistered } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
+
+interface Collected {
+  resources: pulumi.Resource[];
+  /** Whether the engine has skipped one of them, for example because a refresh has found that it no longer exists. */
+  hasSkipped: boolean;
+}
 
 interface DeletionGuardArgs {
   /** Returns why the stack must not be destroyed; undefined if it may be. */
@@ -15,7 +22,7 @@ interface DeletionGuardArgs {
   /** Whether Pulumi protects the guard as well. @default false */
   protect?: boolean;
   /** Resources that are deleted after the guard. */
-  before: Promise<pulumi.Resource[]>;
+  before: Promise<Collected>;
   /** Is notified that the whole stack is destroyed. */
   deployed: DeployedStack;
   /** Whether a destroy of only some resources is refused. */
@@ -56,14 +63,23 @@ export class DeletionGuard extends pulumi.ComponentResource {
       "deletion-guard",
       {},
       {
-        dependsOn: before,
+        dependsOn: before.then(({ resources }) => resources),
         protect,
         hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("destroy", "may-be-destroyed", beginDestroy)] },
       },
     );
     if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
-    this.registerOutputs(record);
+    // The engine skips the guard with its dependencies. `refresh --run-program` would then fail when it gets the outputs.
+    // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`hasSkippedDependencies`).
+    before.then(
+      ({ hasSkipped }) => hasSkipped || super.registerOutputs(record),
+      // The registration reports the error.
+      () => {},
+    );
   }
+
+  /** The SDK would register empty outputs before the constructor has decided. */
+  protected override registerOutputs(): void {}
 
   /**
    * Creates the resource that is deleted before the guard, and whose deletion fails unless the whole stack is destroyed.
@@ -108,27 +124,38 @@ export class DeletionGuard extends pulumi.ComponentResource {
  * @returns a function that returns those that exist: they are in the state, or this run has created them. A destroy
  * and an `up --target` skip new resources, and also everything that depends on them
  */
-export function collectResources(state: readonly string[]): () => Promise<pulumi.Resource[]> {
+export function collectResources(state: readonly string[]): () => Promise<Collected> {
   const keyOf = (urn: string) => `${fullTypeOf(urn)} ${nameOf(urn)}`;
   const keys = new Set(state.map(keyOf));
   const resources: { resource: pulumi.Resource; key: string }[] = [];
   // In a preview, a new resource has no ID. Only a hook tells it from a skipped one.
+  const planned = new Set<string>();
   let note: pulumi.ResourceHook | undefined;
   pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
     const key = `${type} ${name}`;
     resources.push({ resource, key });
-    if (keys.has(key) || !pulumi.runtime.isDryRun()) return undefined;
-    note ??= resourceHook("is-planned", ({ urn }) => void keys.add(keyOf(urn)), { onDryRun: true });
+    if (!pulumi.runtime.isDryRun()) return undefined;
+    note ??= resourceHook("is-planned", ({ urn }) => void planned.add(keyOf(urn)), { onDryRun: true });
     const beforeCreate = [...(opts.hooks?.beforeCreate ?? []), note];
     return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
   });
   return async () => {
     const all = [...resources];
     const added = await created(all.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource));
-    const existing = all.filter(({ key }) => keys.has(key)).map(({ resource }) => resource);
-    // A component stands for all its children, including skipped ones.
-    return [...existing, ...added].filter(pulumi.CustomResource.isInstance);
+    const stored = all.filter(({ key }) => keys.has(key) && !isOfFamily(key, "pulumi"));
+    const lacking = await Promise.all(stored.map(({ resource }) => lacksId(resource)));
+    const existing = all.filter(({ key }) => keys.has(key) || planned.has(key)).map(({ resource }) => resource);
+    return {
+      // A component stands for all its children, including skipped ones.
+      resources: [...existing, ...added].filter(pulumi.CustomResource.isInstance),
+      hasSkipped: stored.some(({ key }, index) => lacking[index] && !planned.has(key)),
+    };
   };
+}
+
+/** Returns false for a component, and for a resource that has failed. */
+async function lacksId(resource: pulumi.Resource): Promise<boolean> {
+  return pulumi.CustomResource.isInstance(resource) && !(await knownValue(pulumi.recover(resource.id, () => "failed")));
 }
 
 /** Returns the resources that have got an ID. */

@@ -66,9 +66,12 @@ const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
     code: { "automation/server.js": /\bhasErrors\b/, "cmd/run/index.js": /\bbeforeExit\b/ },
   },
   {
-    // end-of-plan.ts
-    risk: "a preview of plain Pulumi can lack its summary, with the reboots and the lost data",
-    code: { "runtime/settings.js": /getMonitor\(\).*\.signalAndWaitForShutdown\(/s },
+    // end-of-plan.ts, all-resources.ts
+    risk: "a preview of plain Pulumi can lack its summary, or have a wrong one",
+    code: {
+      "runtime/settings.js": /getMonitor\(\).*\.signalAndWaitForShutdown\(/s,
+      "resource.js": /\b__childResources\b/,
+    },
   },
   {
     // mock-monitor.ts

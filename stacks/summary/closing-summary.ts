@@ -36,7 +36,7 @@ export async function withClosingSummary(stack: string, program: () => Promise<O
   const running = program();
   const compare = async (): Promise<void> => {
     const state = await readOwnState();
-    await steps.findRemoved(state);
+    steps.findRemoved(state);
     comparison = { before: viewOf(clusterOutputsIn(state)), after: viewOf(await running) };
   };
   aroundDeletions(

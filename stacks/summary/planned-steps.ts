@@ -4,12 +4,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../catalogue/delivery/object-names.ts";
 import { probePrefix } from "../../facts/guards.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf } from "../../facts/urn.ts";
+import { chainOf, fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { keyOf } from "../../operations/guards/expected-steps.ts";
 import { resourceHook } from "../../operations/hooks/hooks.ts";
 import { knownInputs } from "../../operations/hooks/plain-inputs.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
-import { isRegistered } from "../../operations/sdk-patches/registrations.ts";
+import { allResources } from "../../operations/sdk-patches/all-resources.ts";
 import type { Change } from "./plan.ts";
 
 const keyOfUrn = (urn: string): string => keyOf({ type: fullTypeOf(urn), name: nameOf(urn) });
@@ -48,12 +48,19 @@ export class PlannedSteps {
   }
 
   /** Must be called when all resources are registered. A deletion only calls the hooks that an earlier `up` has stored. */
-  async findRemoved(state: State): Promise<void> {
+  findRemoved(state: State): void {
+    const all = allResources();
+    for (const resource of all) this.registered.add(keyOf(resource));
+    const remote = new Set(all.flatMap(({ type, isRemote }) => (isRemote ? type : [])));
     const urns = Object.keys(state).filter((urn) => !isOfFamily(fullTypeOf(urn), "pulumi", "orrery"));
     const unseen = urns.filter((urn) => !this.registered.has(keyOfUrn(urn)) && !isKeptNamespaceResource(nameOf(urn)));
-    const stays = await Promise.all(unseen.map(isRegistered));
     this.stored = new Set(urns.map(keyOfUrn));
-    this.removed = unseen.filter((_, index) => !stays[index]);
+    this.removed = unseen.filter(
+      (urn) =>
+        !chainOf(urn)
+          .slice(0, -1)
+          .some((type) => remote.has(type)),
+    );
   }
 
   /** @param deletions URNs for which the engine has called a hook */

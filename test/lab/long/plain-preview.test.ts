@@ -80,6 +80,21 @@ describe("plain Pulumi with a deployed cluster", function () {
     assert.doesNotMatch(summary, /xwk01/);
   });
 
+  it("reports the loss of a node with --refresh too", async () => {
+    edit(fewerNodes);
+    assert.match(await summaryOf(() => program({ folder }), { refresh: true }), /data loss: xwk01/);
+  });
+
+  it("does not take a resource before the program for a deleted one", async () => {
+    const main = () => {
+      new Command("own", { create: "true", addPreviousOutputInEnv: false });
+      return program({ folder });
+    };
+    assert.equal(await summaryOf(main, {}, "up"), "");
+    assert.equal(await summaryOf(main), "");
+    assert.equal(await summaryOf(() => program({ folder })), "x: 1 to delete\n  - delete  step own");
+  });
+
   it("reports a guard that ends the preview, without counts", async () => {
     const summary = await summaryOf(() => program({ folder }), { replace: ["**::x-secrets"] });
     assert.match(summary, /^x: the change is refused\n.*refused: .*cannot be replaced.*x: failed with/s);
@@ -96,7 +111,7 @@ describe("plain Pulumi with a deployed cluster", function () {
     symlinkSync(join(projectFolder, "node_modules"), join(folder, "node_modules"));
     edit({ nodes: { labels: { team: "shop" } } });
     const output = await exec("sh", "-c", `cd "${folder}" && node deploy.ts x --yes`);
-    assert.match(output, /x: 2 to update\n.*without a reboot.*2 updated.*Kubernetes API: https:/s);
+    assert.match(output, /x: 2 to update.*without a reboot.*2 updated.*Kubernetes API: https:/s);
   });
 
   it("refreshes with the program after a namespace has vanished", async () => {

@@ -60,7 +60,7 @@ describe("the guards of single steps", () => {
       const deployed = stackWith();
       const args = {
         problem: async () => (isHarmful ? "x is protected" : undefined),
-        before: Promise.resolve([]),
+        before: Promise.resolve({ resources: [], hasSkipped: false }),
         deployed,
         isIndivisible: true,
       };
