@@ -10,6 +10,7 @@ import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../ca
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
 import { inputsOfObject } from "../catalogue/delivery/new-definitions.ts";
 import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
+import { updatedProvider } from "../catalogue/delivery/provider-updates.ts";
 import { type ReleaseOptions, withResetProfiles } from "../catalogue/delivery/release-options.ts";
 import { isKeptNamespace, namespacesOf } from "../catalogue/plan/namespaces.ts";
 import { entryOf } from "../catalogue/versions/upgrade-rules.ts";
@@ -54,6 +55,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
   startedCharts?: Readonly<Record<string, string>>;
+  /** Returns the version of a chart in the last successful `up`. @default unknown */
+  finishedCharts?: (chart: { addon: string }) => string | undefined;
   /** Options of the deployed Helm releases, by add-on. @default none */
   releases?: ReadonlyMap<string, ReleaseOptions>;
   /** Inputs of the deployed Kubernetes resources, by name. @default none */
@@ -335,13 +338,14 @@ export class PlatformAddons extends pulumi.ComponentResource {
       stored.has(secret) &&
       !stored.has(resource) &&
       !addons.some(({ secrets }) => secrets.some((each) => secretResourceName(this.name, each) === secret));
+    const updated = updatedProvider(object, stored.get(resource), this.args.finishedCharts);
     const made = new KubernetesResource(
       resource,
-      inputsOfObject(object, addon, { cluster: this.name, addons, stored }),
+      inputsOfObject(updated ?? object, addon, { cluster: this.name, addons, stored }),
       {
         ...this.opts,
         ...(wasFirstSecret && { aliases: [{ name: secret }] }),
-        hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource),
+        hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource, updated !== undefined),
         dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
       },
     );

@@ -31,6 +31,7 @@ import {
   restoreRecords,
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
+import { waitForProvider } from "../../operations/addons/provider-wait.ts";
 import { waitForStart } from "../../operations/addons/start-check.ts";
 import { endTokenRenewal } from "../../operations/addons/sveltos-token.compat.ts";
 import { waitForProfile } from "../../operations/addons/sveltos-wait.ts";
@@ -70,7 +71,8 @@ export type DeliveryHooks = Record<
   Delivery | "namespaces" | "keptNamespaces" | "secrets" | "values",
   pulumi.ResourceHookBinding
 > & {
-  objects: (resource: string) => pulumi.ResourceHookBinding;
+  /** @param isUpdatedProvider whether a hook waits for the object instead of Pulumi */
+  objects: (resource: string, isUpdatedProvider?: boolean) => pulumi.ResourceHookBinding;
   failures: CauseHooks["failures"];
 };
 
@@ -255,6 +257,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     await waitForStart(start, addon.namespace.name, config);
   });
 
+  const awaitProvider = hook("await-provider", ({ newInputs }, config) =>
+    waitForProvider(newInputs as KubernetesObject, config),
+  );
+
   const defined = hook("defined", ({ newInputs }, config) =>
     waitForDefinition(newInputs as KubernetesObject, addons, config),
   );
@@ -306,13 +312,14 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     }),
     namespaces: { beforeCreate: [whole, live.namespace], beforeDelete: [keep, git.remove] },
     keptNamespaces: { beforeCreate: [live.inside] },
-    objects: (resource) => {
+    objects: (resource, isUpdatedProvider) => {
       const first = network.has(resource) ? [keepNetwork] : [];
       const isApps = resource === `${name}-argocd-application-${appsApplication}`;
       return causes.object(resource, {
         // A creation also adopts an existing object.
         beforeCreate: [...first, live.inside, defined, ...(isApps ? [splitApps] : [])],
         ...(isApps && { beforeUpdate: [splitApps] }),
+        ...(isUpdatedProvider && { afterCreate: [awaitProvider], afterUpdate: [awaitProvider] }),
         beforeDelete: [...first, keep, git.remove],
       });
     },

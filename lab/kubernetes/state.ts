@@ -110,6 +110,18 @@ export interface ClusterApiState {
   bootstrapped?: string[];
 }
 
+/** Progress of the Cluster API operator with a provider that it has installed. */
+export interface ProviderState {
+  version: string;
+  /** Generations of the object that is installed, and of its condition `Ready`. */
+  generation: number;
+  readyGeneration: number;
+  /** Start of the current upgrade. @default none is in progress */
+  sinceMs?: number;
+  /** Whether a download has failed since the last installation. @default false */
+  hasFailed?: true;
+}
+
 export interface Leadership {
   identity: string;
   node: string;
@@ -134,6 +146,10 @@ export interface ClusterState {
   /** Progress of engines that read Git, by the key of their object. */
   git?: Record<string, GitState>;
   clusterApi?: ClusterApiState;
+  /** By the UID of the provider. */
+  providers?: Record<string, ProviderState>;
+  /** Time until which the Cluster API operator cannot download an upgrade. Tests set it. @default it can */
+  downloadsFailUntilMs?: number;
   /** What Talos has deployed at the first start of a downstream cluster. */
   bootstrap?: { cluster?: string | undefined; hasDns: boolean; hasCloudProvider: boolean };
   /** Last applied manifests of provider-kubernetes, by the key of their `Object`. */

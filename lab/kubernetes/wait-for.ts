@@ -89,6 +89,7 @@ export function conditionOf(expression: string): Condition {
       const found = statusConditions(object).find(
         (condition) => String(condition.type).toLowerCase() === type.toLowerCase(),
       );
+      if (Number(valueAt(found, ["observedGeneration"])) < Number(object.metadata.generation)) return false;
       return String(found?.status).toLowerCase() === wanted.toLowerCase();
     };
   }

@@ -8,6 +8,7 @@ import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { timestamp } from "../../world/clock.ts";
 import type { ClusterApi } from "../api.ts";
 import { condition } from "../fields.ts";
+import { deleteOrphans, runProvider } from "./installed-providers.ts";
 
 const controller = "Deployment.apps/cluster-api-system/cluster-api-operator";
 
@@ -38,6 +39,7 @@ const definitions: Record<string, string[]> = {
 };
 
 export function installProviders(api: ClusterApi): void {
+  deleteOrphans(api);
   if (!api.runs(controller)) return;
   const types = new Set(Object.keys(definitions).map((key) => `${key.split(" ")[0]}s`.toLowerCase()));
   const objects = [...types].flatMap((type) => api.all(`${type}.operator.cluster.x-k8s.io`));
@@ -51,7 +53,8 @@ export function installProviders(api: ClusterApi): void {
     if (ready) api.define(Object.fromEntries(kinds.map((key) => [key, true])));
     // The installation of the others starts when the core provider runs.
     if (isCore) coreRuns = ready && api.isOlderThan(object, 2 * installMs);
-    show(api, object, ready, failure);
+    if (ready) runProvider(api, object);
+    else showUnready(api, object, failure);
   }
 }
 
@@ -79,13 +82,11 @@ function fetchFailure(object: KubernetesObject): string | undefined {
   );
 }
 
-function show(api: ClusterApi, object: KubernetesObject, ready: boolean, failure?: string): void {
-  const { version } = object.spec;
-  if (object.status && object.status.installedVersion === (ready ? version : undefined)) return;
+function showUnready(api: ClusterApi, object: KubernetesObject, failure?: string): void {
+  if (object.status && object.status.installedVersion === undefined) return;
   const details = {
     ...(failure ? { reason: "ComponentsFetchError", message: failure } : {}),
     lastTransitionTime: timestamp(api.world.clock.nowMs),
   };
-  const conditions = [condition("Ready", ready, details)];
-  api.setStatus(object, { ...(ready ? { installedVersion: version } : {}), conditions });
+  api.setStatus(object, { conditions: [condition("Ready", false, details)] });
 }

@@ -1,0 +1,32 @@
+/**
+ * Replaces Pulumi's wait for a provider of Cluster API with a hook, from the provider's first change on. After one failed
+ * download in an upgrade, the operator never writes the condition `Ready` again, and Pulumi ignores the outdated one.
+ * Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/phase_lifecycle.go, healthcheck/.
+ */
+import { valueAt } from "../../config/schema-tree.ts";
+import { annotated } from "../../facts/annotated.ts";
+import type { KubernetesObject, Values } from "../addon.ts";
+import { providerChart } from "../versions/providers.ts";
+import { hasSameValues } from "./stored-inputs.ts";
+
+/** Pulumi stores an update whose hook has failed. A new number makes the next `up` wait again. */
+const attempt = "orrery/update-attempt";
+
+/**
+ * Returns the inputs of a provider that the hook waits for; undefined for all other objects. It only adds annotations,
+ * because Argo CD or Flux would revert a change of those that Git has too.
+ * @param stored inputs of the deployed object
+ * @param finished returns the version of the last successful `up`
+ */
+export function updatedProvider(
+  object: KubernetesObject,
+  stored: Values | undefined,
+  finished?: (chart: { addon: string }) => string | undefined,
+): KubernetesObject | undefined {
+  const chart = providerChart(object);
+  if (!chart || !stored) return undefined;
+  const isFinished = (finished?.({ addon: chart.name }) ?? chart.version) === chart.version;
+  const earlier = Number(valueAt(stored, ["metadata", "annotations", attempt])) || 0;
+  const count = isFinished && hasSameValues(stored.spec, object.spec) ? earlier : earlier + 1;
+  return count > 0 ? annotated(object, { "pulumi.com/skipAwait": "true", [attempt]: String(count) }) : undefined;
+}
