@@ -16,6 +16,7 @@ import { noteProvider, providerManager } from "./managers.ts";
 import { mountedSecrets } from "./mounted-secrets.ts";
 import { levelFor, podSecurityProblem } from "./pod-security.ts";
 import { renderChart } from "./rendered-chart.ts";
+import { applyRookChart } from "./rook.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { immutableProblem } from "./validation.ts";
 import { setUpZitadel } from "./zitadel.ts";
@@ -242,6 +243,7 @@ export function applyChart(
     const before = previous.find((each) => live && api.live(each) === live);
     noteProvider(api, api.apply(serverSideApplied(live, before, owner.mark(object))));
   }
+  applyRookChart(api, chart, namespace);
   const storage = storageObjects(chart.name, values, namespace, owner.mark);
   const workloads = chart.workloads(values).map((workload) => {
     const bare = objectOf(workload, release, owner, api);

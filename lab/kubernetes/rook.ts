@@ -5,15 +5,33 @@
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (osd/spec.go, osd/create.go, mon/mon.go, mon/health.go),
  * pkg/operator/k8sutil/node.go (`ValidNode`).
  */
+import { inRange } from "../../catalogue/charts/version-range.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
+import type { LabChart } from "./charts.ts";
 import { type Daemon, reportHealth } from "./rook-health.ts";
 import { toleratedNodes } from "./volumes.ts";
 
 const hostname = "kubernetes.io/hostname";
 /** Time after which Rook replaces a monitor, and Ceph marks an OSD as out. */
 const failoverMs = 600_000;
+
+/**
+ * Creates the CSI drivers, as Rook 1.18 and 1.19 do once they have a Ceph cluster.
+ * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/csi (operator_driver.go, operator_config.go).
+ */
+export function applyRookChart(api: ClusterApi, { name, version }: LabChart, namespace: string): void {
+  if (name !== "rook-ceph-cluster" || !inRange(version, "1.18 - 1.19")) return;
+  // A lab of an earlier release lacks the kind.
+  api.define({ "csi.ceph.io/v1/Driver": true });
+  const annotations = { "meta.helm.sh/release-name": "ceph-csi-drivers", "meta.helm.sh/release-namespace": namespace };
+  for (const type of ["rbd", "cephfs"]) {
+    const metadata = { name: `${namespace}.${type}.csi.ceph.com`, namespace, annotations };
+    const driver = { apiVersion: "csi.ceph.io/v1", kind: "Driver", metadata, spec: { clusterName: namespace } };
+    if (!api.live(driver)) api.create(driver);
+  }
+}
 
 export function runRook(api: ClusterApi, running: RunningNode[]): void {
   for (const cluster of api.all("cephclusters.ceph.rook.io")) {
