@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { afterEach, describe, it } from "mocha";
+import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("the preview of a change that Kubernetes accepts", () => {
+  let site: TestSite;
+  afterEach(() => site.remove());
+
+  async function warningsAfter(name: string, values: object): Promise<string> {
+    site = new TestSite([]);
+    cpSync(caseFolder(name), site.folder, { recursive: true });
+    assert.doesNotMatch((await site.succeed("up x")).x.warnings.join(), /chart shop/);
+    await site.pass(90);
+    site.edit("x", ({ addons }) => Object.assign(addons.shop, { values }));
+    return (await site.succeed("preview x --only")).x.warnings.join("\n");
+  }
+
+  it("names pods that Pod Security forbids", async () => {
+    assert.match(
+      await warningsAfter("pod-security-passes-preview", { hostNetwork: true }),
+      /shop\/web will get no new pods.*"baseline:latest".*`addons.shop.podSecurity: privileged`/,
+    );
+  });
+
+  it("names the claim that a renamed StatefulSet leaves behind", async () => {
+    assert.match(
+      await warningsAfter("renamed-statefulset-starts-empty", { name: "db-primary" }),
+      /PVC shop\/data-db-0/,
+    );
+  });
+});
