@@ -139,7 +139,8 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (tokens.length > 0) lines.push(`created  ${tokensFile}`);
     // After all files: npm needs `.npmrc`, and an interruption must not lose a new token.
     if (replacesSdk) lines.push(...(await installTestedSdk(folder)));
-    if (site && !process.env[inTests]) {
+    const getsPatches = site !== undefined && !process.env[inTests];
+    if (getsPatches) {
       const { writeNewestPatches } = await import("../outdated/new-site.ts");
       lines.push("", ...(await writeNewestPatches(folder)));
     }
@@ -155,7 +156,10 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
         "The kept workflows differ from those of this version: node_modules/orrery/docs/update-orrery.md#update-the-workflows",
       );
     }
-    process.stdout.write(`${lines.join("\n")}\n`);
+    process.stdout.write(`${lines.join("\n")}\n`, () => {
+      // An aborted request keeps its connection to a silent proxy, and with it the process.
+      if (getsPatches) setTimeout(() => process.exit(), 500).unref();
+    });
     return exitCodes.ok;
   },
 });

@@ -49,10 +49,10 @@ describe("the patches of a new site", () => {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   }
 
-  async function init(): Promise<string> {
-    const env = { HOME: folder, ORRERY_CHART_MIRROR: server.url, ORRERY_IMAGE_MIRROR: server.url };
+  async function init(more: NodeJS.ProcessEnv = {}): Promise<string> {
+    const env = { HOME: folder, ORRERY_CHART_MIRROR: server.url, ORRERY_IMAGE_MIRROR: server.url, ...more };
     const args = [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder];
-    return (await promisify(execFile)(process.execPath, args, { env })).stdout;
+    return (await promisify(execFile)(process.execPath, args, { env, timeout: 90_000 })).stdout;
   }
 
   before(async () => {
@@ -103,6 +103,12 @@ describe("the patches of a new site", () => {
       assert.match(lines.join("\n"), /^Could not look up .*\nTo get them later, run: .*outdated --update patches$/);
     assert.equal(shared(), files["Pulumi.shared.yaml"]);
   }).timeout(30_000);
+
+  it("do not keep init running behind a proxy that never answers", async () => {
+    const proxy = await listenOnLoopback(createServer().on("connect", (_, socket) => socket.on("error", () => {})));
+    const env = { HTTPS_PROXY: proxy.url, ORRERY_IMAGE_MIRROR: server.url.replace("http:", "https:") };
+    assert.match(await init(env).finally(() => proxy.close()), /To get them later/);
+  });
 
   it("come from the other sources if one never answers", async () => {
     writeSite();
