@@ -2,7 +2,8 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { type Kubectl, listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
-import { conditionOf, labelOf, unreadyOf, wordsOf } from "../picture/platform/readiness.ts";
+import { conditionOf, wordsOf } from "../picture/platform/conditions.ts";
+import { labelOf, unreadyOf } from "../picture/platform/readiness.ts";
 import type { SeenObject } from "../picture/platform/types.ts";
 
 /**

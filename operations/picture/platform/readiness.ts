@@ -10,8 +10,6 @@ import { controllerProblem } from "./controller-status.ts";
 import { type ClusterSummary, progressOf } from "./sveltos-status.ts";
 import type { ObjectName, SeenObject } from "./types.ts";
 
-export { conditionOf, wordsOf };
-
 export function labelOf({ kind, metadata: { name, namespace } }: Omit<ObjectName, "apiVersion">): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }
