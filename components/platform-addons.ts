@@ -220,7 +220,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return addons.flatMap((addon) => this.applied.get(addon) ?? []);
   }
 
-  /** Returns whether Cilium has the version of the release. An `up --target` can skip its upgrade. */
+  /**
+   * Returns whether Cilium has the version of the release. An `up --target` can skip its upgrade.
+   * @deprecated Internal to Orrery.
+   */
   async hasCilium(): Promise<boolean> {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);
     return !chart || (await whenKnown(chart.version)) === this.args.facts.release.cilium;
