@@ -23,7 +23,7 @@ export const driverValues: readonly string[] = [
   "provisionerTolerations",
 ];
 
-export function isCephDriver({ apiVersion, kind }: KubernetesObject): boolean {
+function isCephDriver({ apiVersion, kind }: KubernetesObject): boolean {
   return kind === "Driver" && apiVersion.startsWith("csi.ceph.io/");
 }
 

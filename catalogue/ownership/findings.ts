@@ -1,4 +1,5 @@
 /** Compares new add-ons with the running cluster, and words the refusals. */
+
 import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
@@ -6,6 +7,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { engineNames } from "../../operations/picture/git-readers.ts";
 import type { Inventory, InventoryReader, InventoryRequest } from "../../operations/picture/owner-inventory.ts";
+import { hasCephDrivers } from "../ceph-drivers.ts";
 import { engineNamespace } from "../delivery/argocd.ts";
 import { fluxNamespaceName } from "../delivery/flux.ts";
 import { versionGroup } from "../versions/upgrade-rules.ts";
@@ -30,9 +32,11 @@ export async function findForeign(read: InventoryReader, question: Question): Pr
   const { footprints, adopt, existingSecrets = [], isImport = false } = question;
   const planned = footprints.flatMap(({ release }) => release ?? []);
   const needsWorkloads = planned.length > 0 || footprints.some(({ name }) => existingSecrets.includes(name));
+  // Only the records show whether the Helm release exists that Rook's drivers name.
+  const needsRecords = needsWorkloads || footprints.some(hasCephDrivers);
   const request: InventoryRequest = {
     objects: [...footprints.flatMap(({ objects }) => objects), ...planned.flatMap(({ others }) => others)],
-    records: isImport ? "all" : needsWorkloads ? "current" : "none",
+    records: isImport ? "all" : needsRecords ? "current" : "none",
   };
   const first = ownersIn(await read(request), question);
   const hasSimilar = footprints.some((each) => conflictsOf(withoutOwn(each, first), first).some(isHarmless));

@@ -14,7 +14,6 @@ import {
   type LiveRelease,
   managersOf,
 } from "../../operations/picture/owner-inventory.ts";
-import { isCephDriver } from "../ceph-drivers.ts";
 import { partOf } from "../delivery/delivered.ts";
 import { releaseId } from "./footprints.ts";
 
@@ -64,9 +63,8 @@ export class Owners {
     const isOrphan = !this.inventory.releases.some((each) => releaseId(each) === release);
     const isPlanned = this.known.planned.some((each) => releaseId(each) === release);
     if (isOrphan && isPlanned && !managersOf(object).includes("helm")) return true;
-    // Rook 1.19 creates its drivers itself, and marks them for a Helm release that does not exist.
-    const isFromRook = isCephDriver(object) && managersOf(object).includes("rook") && isOrphan;
-    if (isFromRook && this.ownsRelease("rook-ceph/rook-ceph") && this.delivererOf(object) === undefined) return true;
+    const isOfOwnRook = isFromRook(object) && this.ownsRelease("rook-ceph/rook-ceph");
+    if (isOfOwnRook && isOrphan && this.delivererOf(object) === undefined) return true;
 
     // Argo CD, Flux or Sveltos can apply the rendered files before `up` runs.
     const application = applicationOf(object);
@@ -103,6 +101,11 @@ export class Owners {
 export function releaseIdOf({ metadata: { annotations = {} } }: LiveObject): string | undefined {
   const { "meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace } = annotations;
   return name === undefined ? undefined : releaseId({ name, namespace });
+}
+
+/** Rook 1.19 creates its CSI drivers and their settings itself, and marks them for a Helm release that does not exist. */
+export function isFromRook(object: LiveObject): boolean {
+  return object.apiVersion.startsWith("csi.ceph.io/") && managersOf(object).includes("rook");
 }
 
 /** Returns the name of the Application that has applied an object; undefined if there is none. */

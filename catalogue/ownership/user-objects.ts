@@ -9,7 +9,7 @@ import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../op
 import { catalogue } from "../addons/index.ts";
 import { shortened } from "../plan/lost-volumes.ts";
 import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
-import { applicationOf, isProvider, isRendered, releaseIdOf } from "./owners.ts";
+import { applicationOf, isFromRook, isProvider, isRendered, releaseIdOf } from "./owners.ts";
 
 /** Field managers of the clients and tools that people create objects with. An edit, as by `kubectl-patch`, does not count. */
 const userTools =
@@ -88,6 +88,7 @@ function isDerived(object: LiveObject): boolean {
     // Source: github.com/fluxcd/helm-controller, internal/reconcile/helmchart_template.go: only labels name its owner.
     (object.kind === "HelmChart" && "helm.toolkit.fluxcd.io/name" in labels) ||
     object.kind === "PersistentVolumeClaim" ||
+    isFromRook(object) ||
     standardObjects.includes(titleOf(object))
   );
 }

@@ -17,6 +17,8 @@ import { type DeliveryHooks, deliveryHooks } from "../../catalogue/delivery/deli
 import { engineObjectsOf } from "../../catalogue/delivery/engine-objects.ts";
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { namespacesOf } from "../../catalogue/plan/namespaces.ts";
+import { newestDefaults } from "../../config/defaults.ts";
+import { withDefaults } from "../../facts/defaults/defaults.ts";
 import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
 import { kubectlFor } from "../../operations/clients/kubectl.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
@@ -35,7 +37,7 @@ describe("the delivery of an add-on", function () {
   this.bail(true);
   const servers = new Servers();
   const checkout = join(servers.folder, "clusters");
-  const facts = factsOf("sol");
+  const facts = withDefaults(factsOf("sol"), newestDefaults);
   const url = "https://git.example.net/clusters.git";
   /** Addresses on loopback, by the public ones. */
   const addresses: Record<string, string> = {};

@@ -12,6 +12,8 @@ import { findForeign } from "../../catalogue/ownership/findings.ts";
 import { newFootprints, objectOf } from "../../catalogue/ownership/footprints.ts";
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { namespacesOf } from "../../catalogue/plan/namespaces.ts";
+import { newestDefaults } from "../../config/defaults.ts";
+import { withDefaults } from "../../facts/defaults/defaults.ts";
 import { kubectlFor } from "../../operations/clients/kubectl.ts";
 import { readInventory } from "../../operations/picture/owner-inventory.ts";
 import { repositoryPart } from "../../stacks/plan/git-repository.ts";
@@ -28,7 +30,7 @@ describe("a cluster with software of other tools", function () {
   this.bail(true);
   const servers = new Servers();
   const checkout = join(servers.folder, "clusters");
-  const facts = factsOf("sol");
+  const facts = withDefaults(factsOf("sol"), newestDefaults);
   const url = "https://git.example.net/home.git";
   const addresses: Record<string, string> = {};
   const withFlux = { addons: { flux: { settings: { repository: { url } } } } };

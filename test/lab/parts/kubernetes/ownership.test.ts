@@ -13,6 +13,7 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { levelLabel } from "../../../../catalogue/plan/namespaces.ts";
 import { siteBackup } from "../../../../config/backup.ts";
 import { clusterSchema, readStackFiles } from "../../../../config/index.ts";
+import { withDefaults } from "../../../../facts/defaults/defaults.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
 import { helmOwner } from "../../../../lab/kubernetes/helm.ts";
@@ -87,6 +88,22 @@ describe("the owners of what an add-on would write", () => {
         assert.ok(JSON.stringify(canRunTwice ? warnings : refusals).includes(expected), expected);
       }
     }
+  });
+
+  it("takes the CSI drivers of its own Rook 1.19, unless a Helm release has taken them", async () => {
+    const [rook, newer] = [planned("rook-ceph"), withDefaults(facts, "v1.5")];
+    for (const addon of [rook, planned("rook-ceph-cluster")]) installByHand(rig.api, addon, { release: addon.name });
+    const next = planAddons(configOf({ addons: { "rook-ceph": true } }), newer).addons.filter(
+      ({ name }) => name === rook.name,
+    );
+    const deployed = { outputs: [{ name: rook.name, namespace: rook.name }], addons: [rook.name] };
+    const question = {
+      stored: deployed,
+      footprints: newFootprints(next, newer, deployed).map((each) => ({ ...each, namespace: undefined })),
+    };
+    assert.equal(await refusal(rook, question), "");
+    installByHand(rig.api, planned("reloader"), { release: "ceph-csi-drivers", namespace: rook.name });
+    assert.match(await refusal(rook, question), /Driver rook-ceph\/rook-ceph.rbd.csi.ceph.com/);
   });
 
   describe("for backups of databases", () => {
