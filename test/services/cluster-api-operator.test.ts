@@ -1,7 +1,7 @@
 /**
  * The Cluster API operator, with the roles and webhooks of its chart, installs all providers. Kubernetes creates their
  * pods under Pod Security, but no kubelet runs them. The operator has no network, and finds the releases in its cache.
- * Not covered: downloads, upgrades of providers, and the controllers for Harvester and Tinkerbell.
+ * Not covered: successful downloads, and the controllers for Harvester and Tinkerbell.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm cluster-api-operator namespaces
  */
 import assert from "node:assert/strict";
@@ -10,6 +10,7 @@ import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { download } from "../../machines/tools/download.ts";
+import { unmetByProvider } from "../../operations/addons/provider-wait.ts";
 import { releasePath } from "../../tools/charts/api/api-sources.ts";
 import { providerManifests } from "../../tools/charts/api/definition-sources.ts";
 import type { Open } from "../proxmox/support/client.ts";
@@ -24,7 +25,12 @@ const settings = { infrastructure: ["proxmox", "harvester", "tinkerbell"] };
 const addon = planned("sol", "cluster-api-operator", { settings }, { "cert-manager": true });
 const namespace = addon.namespace.name;
 const harvester = objectOf(addon.objects, "InfrastructureProvider", "harvester");
-const others = addon.objects.filter((provider) => provider !== harvester);
+const usualCore = objectOf(addon.objects, "CoreProvider", "cluster-api");
+const [oldCore, core] = ["v1.12.10", "v1.14.2"].map(
+  (version): KubernetesObject =>
+    JSON.parse(JSON.stringify(usualCore).replaceAll((usualCore.spec as Open).version, version)),
+);
+const others = [oldCore, ...addon.objects.filter((provider) => provider !== harvester && provider !== usualCore)];
 
 describe("the Cluster API operator", function () {
   this.bail(true);
@@ -48,7 +54,7 @@ describe("the Cluster API operator", function () {
     );
     install(servers, chart, namespace);
     servers.kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=${addon.namespace.podSecurity}`);
-    servers.apply(...chart, ...(await Promise.all(addon.objects.map(cachedRelease))));
+    servers.apply(...chart, ...(await Promise.all(others.map(cachedRelease))));
     servers.start([
       ...[
         "kube-controller-manager",
@@ -63,6 +69,9 @@ describe("the Cluster API operator", function () {
       [addon.name, ...pod.containers[0].args, "--leader-elect=false", `--webhook-cert-dir=${servers.folder}`],
       {
         KUBECONFIG: accountKubeconfig(servers, namespace, pod.serviceAccountName),
+        // Every download fails immediately.
+        HTTPS_PROXY: "http://127.0.0.1:1",
+        GOPROXY: "off",
       },
     );
   });
@@ -71,21 +80,28 @@ describe("the Cluster API operator", function () {
     network?.kill();
   });
 
-  /** Waits for the condition that Pulumi waits for. Like a kubelet, it only starts pods whose volumes can exist. */
-  async function ready({ kind, metadata }: KubernetesObject): Promise<void> {
-    const wait = (condition: unknown) =>
-      servers.kubectl(`wait ${kind}/${metadata.name} -n ${namespace} --for ${condition} --timeout 10s`);
-    await eventually(() => wait("condition=ProviderInstalled"));
+  function wait({ kind, metadata }: KubernetesObject, condition = metadata.annotations?.["pulumi.com/waitFor"]): void {
+    servers.kubectl(`wait ${kind}/${metadata.name} -n ${namespace} --for ${condition} --timeout 10s`);
+  }
+
+  /** Like a kubelet, it only starts pods whose volumes can exist. */
+  function startPods({ kind, metadata }: KubernetesObject): void {
+    const issued = list("certificates").map(({ spec }) => spec.secretName);
+    const patch = JSON.stringify({ status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } });
+    const selector = `cluster.x-k8s.io/provider=${labelOf(kind, metadata.name)}`;
+    for (const pod of list(`pods --selector ${selector}`)) {
+      for (const { secret } of pod.spec.volumes)
+        assert.ok(!secret || secret.optional || issued.includes(secret.secretName));
+      servers.kubectl(`patch pod ${pod.metadata.name} -n ${namespace} --subresource status --patch ${patch}`);
+    }
+  }
+
+  /** Waits for the condition that Pulumi waits for. */
+  async function ready(provider: KubernetesObject): Promise<void> {
+    await eventually(() => wait(provider, "condition=ProviderInstalled"));
     await eventually(() => {
-      const issued = list("certificates").map(({ spec }) => spec.secretName);
-      const patch = JSON.stringify({ status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } });
-      const selector = `cluster.x-k8s.io/provider=${labelOf(kind, metadata.name)}`;
-      for (const pod of list(`pods --selector ${selector}`)) {
-        for (const { secret } of pod.spec.volumes)
-          assert.ok(!secret || secret.optional || issued.includes(secret.secretName));
-        servers.kubectl(`patch pod ${pod.metadata.name} -n ${namespace} --subresource status --patch ${patch}`);
-      }
-      wait(metadata.annotations?.["pulumi.com/waitFor"]);
+      startPods(provider);
+      wait(provider);
     });
   }
 
@@ -94,7 +110,24 @@ describe("the Cluster API operator", function () {
     for (const provider of others) await ready(provider);
   });
 
+  it("upgrades the core after a failed download, and never reports it as ready again", async () => {
+    const kubectl = async (...args: string[]): Promise<string> => servers.run(["kubectl", ...args]);
+    const unmet = async (): Promise<string> => (await unmetByProvider(kubectl, core)).join();
+    const release = await cachedRelease(core);
+    servers.apply(core);
+    await eventually(async () => assert.match(await unmet(), /ComponentsFetchError/));
+    servers.apply(release);
+    await eventually(() => wait(core, "condition=ProviderUpgraded"));
+    await eventually(async () => assert.match(await unmet(), /capi-controller-manager: 0 of 1 pods are ready/));
+    await eventually(async () => {
+      startPods(core);
+      assert.equal(await unmet(), "");
+    });
+    assert.throws(() => wait(core), /timed out/);
+  });
+
   it("cannot start Harvester's provider without patches", async () => {
+    servers.apply(await cachedRelease(harvester));
     servers.apply({ ...harvester, spec: { ...(harvester.spec as object), patches: undefined } });
     await eventually(() =>
       assert.match(JSON.stringify(list("replicasets")), /caphv-\S+ is forbidden: violates PodSecurity/),

@@ -163,7 +163,7 @@ export class Servers {
 export async function eventually<T>(work: () => T): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return work();
+      return await work();
     } catch (error) {
       if (attempt === 90) throw error;
       await setTimeout(1000);
