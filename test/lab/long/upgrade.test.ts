@@ -47,7 +47,10 @@ describe("an upgrade with one changed line in the lab", () => {
       }
     });
     const { luna } = await site.succeed("preview luna --only");
-    assert.deepEqual(luna?.warnings, []);
+    assert.deepEqual(luna?.warnings, [
+      `Talos in luna: the upgrade from ${older.talos} to ${newer.talos} cannot be undone`,
+      `Kubernetes in luna: the upgrade from ${older.kubernetes} to ${newer.kubernetes} cannot be undone`,
+    ]);
     assert.equal(
       luna?.upgrade,
       "upgrade to release stable\n" +
