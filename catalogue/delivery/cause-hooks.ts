@@ -69,7 +69,10 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
     const changed = changedAddons(name, addons, changes);
     // Any chart can have routes, which are only read together with the Gateway API.
     const names = new Set(["gateway-api", ...changed.flatMap((each) => withNeeded(each.name, addons))]);
-    return (await lastingFailures(changed, () => readAddons(names, args, true), show)).map(describeCause);
+    const hasOfflineNodes = args.facts.nodes.some(({ isOffline }) => isOffline);
+    return (await lastingFailures(changed, () => readAddons(names, args, true), show, hasOfflineNodes)).map(
+      describeCause,
+    );
   };
   const logError = AsyncResource.bind((text: string, urn: string) =>
     pulumi.log.error(text, { urn: pulumi.output(urn) } as pulumi.Resource),
@@ -124,7 +127,8 @@ function changedAddons(
     ].flatMap((resource) => changes.get(resource) ?? []);
     if (own.length === 0 || delivery !== "direct" || !awaited) return [];
     const unawaited = objects.filter(({ metadata }) => metadata.annotations?.["pulumi.com/skipAwait"] === "true");
-    return { name, timeoutSeconds, isNew: own.includes("created"), unawaited: unawaited.map(labelOf) };
+    const applied = objects.filter((object) => changes.has(objectResourceName(cluster, addon, object))).map(labelOf);
+    return { name, timeoutSeconds, isNew: own.includes("created"), unawaited: unawaited.map(labelOf), applied };
   });
 }
 

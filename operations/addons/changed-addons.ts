@@ -12,6 +12,16 @@ import { progressText } from "./wait-causes.ts";
 const settleSeconds = 90;
 const pollSeconds = 3;
 
+/**
+ * These depend on other services, such as an OpenBAO that a reboot has sealed. Unless the object itself changes, its
+ * error outlasts a repair: External Secrets retries after up to 7 minutes, and cert-manager after up to 32 hours.
+ * Source: github.com/external-secrets/external-secrets (`BuildRateLimiter`); github.com/cert-manager/cert-manager
+ * (`shouldBackoffReissuingOnFailure`).
+ */
+const retriedLate = /^(Certificate|(Cluster)?(Issuer|SecretStore|ExternalSecret|PushSecret)) /;
+
+const workload = /^(DaemonSet|Deployment|StatefulSet) /;
+
 export interface ChangedAddon {
   name: string;
   /** Whether the run has created a part of it. */
@@ -19,6 +29,8 @@ export interface ChangedAddon {
   timeoutSeconds: number;
   /** Labels of the objects that have the annotation `pulumi.com/skipAwait`. */
   unawaited: readonly string[];
+  /** Labels of the objects outside its chart that the run has changed. */
+  applied: readonly string[];
 }
 
 /** Waits for the add-ons, and returns their lasting failures. An add-on that is only slow or unreadable has none. */
@@ -26,12 +38,13 @@ export async function lastingFailures(
   changed: readonly ChangedAddon[],
   read: () => Promise<PlatformHealth>,
   show: (text: string) => void,
+  hasOfflineNodes: boolean,
 ): Promise<Cause[]> {
   if (changed.length === 0) return [];
   const elapsed = pollClock();
   let shown: string | undefined;
   for (;;) {
-    const { causes } = await read();
+    const causes = withoutConsequences((await read()).causes, hasOfflineNodes);
     const seconds = elapsed();
     const awaited = causes.find((cause) =>
       changed.some((addon) => counts(cause, addon) && seconds < limitOf(cause, addon)),
@@ -45,11 +58,26 @@ export async function lastingFailures(
   }
 }
 
-function counts({ addons, object, others = [], state }: Cause, { name, isNew, unawaited }: ChangedAddon): boolean {
+/** Omits the pods that may only wait for an unavailable node, and the objects that may only wait for their pods. */
+function withoutConsequences(causes: readonly Cause[], hasOfflineNodes: boolean): Cause[] {
+  const lacksNode = hasOfflineNodes || causes.some(({ object }) => object.startsWith("Node "));
+  const withoutPods = causes.flatMap(({ object, addons }) => (workload.test(object) ? addons : []));
+  return causes.filter(({ object, reason, addons }) => {
+    if (!workload.test(object)) return !addons.every((name) => withoutPods.includes(name));
+    if (/^its node |^Unschedulable.*were unschedulable/.test(reason)) return false;
+    return !(lacksNode && reason.startsWith("Unschedulable"));
+  });
+}
+
+function counts(
+  { addons, object, others = [], state }: Cause,
+  { name, isNew, unawaited, applied }: ChangedAddon,
+): boolean {
   if (!addons.includes(name)) return false;
   return [object, ...others].some((label) => {
     if (unawaited.includes(label)) return false;
-    if (/^(DaemonSet|Deployment|StatefulSet) /.test(label)) return true;
+    if (workload.test(label)) return true;
+    if (retriedLate.test(label) && !applied.includes(label)) return false;
     // A failed Job stays after its repair, storage recovers slowly, and a push can follow the run.
     if (/^(Job|KopiaMaintenance|CephCluster|Volume|GitRepository|Kustomization|Application(Set)?) /.test(label))
       return false;

@@ -385,13 +385,13 @@ describe("an add-on that a run has changed", () => {
 
   const broken = [workload("a"), pod("a", crashing)];
   const failures = async (at: (seconds: number) => Open[], rest: Open = {}): Promise<string[]> => {
-    const changed = { name: "a", isNew: false, timeoutSeconds: 600, unawaited: [], ...rest };
+    const changed = { name: "a", isNew: false, timeoutSeconds: 600, unawaited: [], applied: [], ...rest };
     const startMs = Date.now();
     const read = () => {
       const objects = at((Date.now() - startMs) / 1000);
       return observe([addon("a", { optional: objects }), addon("b")], objects, { isInstalling: true, ...rest });
     };
-    return (await lastingFailures([changed], read, () => {})).map((each) => each.object);
+    return (await lastingFailures([changed], read, () => {}, "absentNodes" in rest)).map((each) => each.object);
   };
 
   it("fails if its fault only shows after Helm has finished", async () => {
@@ -414,7 +414,39 @@ describe("an add-on that a run has changed", () => {
   it("fails for a custom resource, unless that can still wait for the user", async () => {
     const status = { conditions: [{ type: "Ready", status: "False" }] };
     const at = (): Open[] => [object("external-secrets.io/v1", "SecretStore", "s", { status })];
-    assert.deepEqual([await failures(at), await failures(at, { isNew: true })], [["SecretStore n/s"], []]);
+    const applied = ["SecretStore n/s"];
+    assert.deepEqual([await failures(at, { applied }), await failures(at, { applied, isNew: true })], [applied, []]);
+  });
+
+  it("does not fail for an unchanged store or certificate, whose controller retries much later", async () => {
+    const status = { conditions: [{ type: "Ready", status: "False" }] };
+    const objects = [
+      object("external-secrets.io/v1", "ClusterSecretStore", "s", { status }),
+      object("cert-manager.io/v1", "Certificate", "c", { status }),
+    ];
+    assert.deepEqual(await failures(() => objects), []);
+  });
+
+  it("does not fail for an object whose pods are still starting", async () => {
+    const status = { conditions: [{ type: "Healthy", status: "False", reason: "UnhealthyPackageRevision" }] };
+    const provider = object("pkg.crossplane.io/v1", "Provider", "p", { status });
+    assert.deepEqual(await failures(() => [provider, workload("a")]), []);
+    assert.deepEqual(await failures(() => [provider, workload("a", running)]), ["Provider n/p"]);
+  });
+
+  it("does not fail for a pod that waits for a node that is offline, down or cordoned", async () => {
+    const unplaced = (why: string): Open[] => {
+      const message = `0/3 nodes are available: 1 node(s) ${why}, 2 node(s) didn't match pod anti-affinity rules.`;
+      const conditions = [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message }];
+      return [workload("a"), pod("a", { conditions }, { nodeName: undefined })];
+    };
+    const tainted = unplaced("had untolerated taint(s)");
+    const withNode = (): Open[] => [...tainted, node("c", silent)];
+    assert.deepEqual(await failures(withNode, { absentNodes: ["c"] }), []);
+    assert.deepEqual(await failures(withNode), []);
+    assert.deepEqual(await failures(() => unplaced("were unschedulable")), []);
+    assert.deepEqual(await failures(() => tainted), ["Deployment n/a"]);
+    assert.deepEqual(await failures(() => broken, { absentNodes: ["c"] }), ["Deployment n/a"]);
   });
 });
 
