@@ -15,6 +15,8 @@ export interface RunChange {
   stage: "before" | "hook" | "chart" | "after";
   /** @default it can change any object */
   object?: ChartObject;
+  /** @default false */
+  onlyAddsKinds?: boolean;
 }
 
 /** Returns the checks with a refusal for each final objection. @param others all changes outside of charts */
@@ -67,6 +69,7 @@ function canPrecede({ cluster, addon, stage }: RunChange, release: PlannedReleas
 const rules = /Class$|^(LimitRange|ResourceQuota|ServiceCIDR|Mutating\w+)$/;
 
 function canResolve(change: RunChange, release: PlannedRelease, { reads, object: rejected }: Objection): boolean {
+  if (change.onlyAddsKinds) return reads === "kinds";
   const { addon = "", stage, object } = change;
   const isOfChart = stage === "chart" || stage === "hook";
   // A controller can create any object while the release waits for it.
@@ -76,7 +79,7 @@ function canResolve(change: RunChange, release: PlannedRelease, { reads, object:
     const namespace = object?.namespace ?? release.neighbors.find(({ name }) => name === addon)?.namespace.name;
     return !isOfChart || namespace === release.namespace || object?.kind === "CustomResourceDefinition";
   }
-  if (reads === "kinds") return isOfChart && (!object || object.kind === "CustomResourceDefinition");
+  if (reads === "kinds") return !object || (isOfChart && object.kind === "CustomResourceDefinition");
   if (!object || !rejected || (stage === "hook" && /^(Job|Pod)$/.test(object.kind))) return true;
   if (object.kind === "Namespace") return object.name === rejected.namespace;
   // An operator can update its CRDs when it starts, which helps a delivery that retries.

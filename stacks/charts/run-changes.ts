@@ -11,6 +11,9 @@ import type { ChartsPlan } from "./planned-charts.ts";
 
 type Secrets = Readonly<Record<string, string>>;
 
+/** Settings of Talos that install CRDs or enable APIs. */
+const kindSettings = /TalosAPIAccess|(extra|inline)Manifests|ManifestConfig|runtime-config/;
+
 /** @param hasUnknownSteps whether the run can restore objects, or has resources of the user's own code */
 export function runChanges(
   plan: ChartsPlan,
@@ -18,7 +21,7 @@ export function runChanges(
   secrets: Secrets,
   hasUnknownSteps: boolean,
 ): RunChange[] {
-  const { facts, addons, downstream } = plan;
+  const { facts, config, addons, downstream } = plan;
   const stored = storedInputs(deployed);
   const ifChanged = (resource: string, object: KubernetesObject, change: RunChange): RunChange[] => {
     const before = stored.get(resource) as KubernetesObject | undefined;
@@ -36,11 +39,13 @@ export function runChanges(
       });
     });
   const first: RunChange = { stage: "before" };
+  const ofNodes = [config.machine, config.nodes, config.controlPlanes, config.overrides, config.metal];
   const isOtherCluster =
     deployed.release?.kubernetes !== facts.release.kubernetes ||
     facts.nodes.some(({ name }) => !deployed.nodes.has(name));
   return [
     ...(hasUnknownSteps || isOtherCluster ? [first] : []),
+    ...(kindSettings.test(JSON.stringify(ofNodes)) ? [{ ...first, onlyAddsKinds: true }] : []),
     ...plannedNamespaces(addons).flatMap((each) =>
       ifChanged(`${facts.name}-namespace-${each.metadata.name}`, each, first),
     ),

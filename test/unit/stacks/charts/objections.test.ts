@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { clusterSchema } from "../../../../config/cluster.ts";
 import { refused } from "../../../../facts/verdict.ts";
 import { settled } from "../../../../stacks/charts/objections.ts";
 import { runChanges } from "../../../../stacks/charts/run-changes.ts";
@@ -34,7 +35,7 @@ describe("an error with which the cluster has answered", () => {
     ],
     ["if another cluster changes", "rules", [{ cluster: "dev", stage: "before" }]],
     ["if a chart in another namespace fails too", "lookup", [{ addon: "other", stage: "chart" }]],
-    ["if no chart installs the kind", "kinds", [change("other", "Deployment"), { stage: "before" }]],
+    ["if no chart installs the kind", "kinds", [change("other", "Deployment"), change("shop", "Secret", "before")]],
   ]) {
     it(`is a refusal ${title}`, () => assert.ok(isRefused(reads, changes, source)));
   }
@@ -47,12 +48,27 @@ describe("an error with which the cluster has answered", () => {
     ["if a webhook can read another change", "anything", [change("other", "ConfigMap")]],
     ["if the run sets a Secret", "lookup", [change(undefined, "Secret", "before")]],
     ["if another chart has a new CRD", "kinds", [change("other", "CustomResourceDefinition")]],
+    ["if a newer Kubernetes or the user's code can add the kind", "kinds", [{ stage: "before" }]],
     ["if Flux retries until the class changes", "rules", [change("later", "StorageClass", "after")], "object"],
     ["if Flux retries a lookup", "lookup", [], "object"],
     ["in a commit", "rules", [], "git"],
   ]) {
     it(`stays unchecked ${title}`, () => assert.ok(!isRefused(reads, changes, source)));
   }
+
+  it("is no refusal for a kind that the configuration of the nodes can add", () => {
+    const release = { kubernetes: "1.35.0" };
+    const changesWith = (patch: object): object[] => {
+      const config = clusterSchema.parse({ id: 1, release: "stable", machine: { patches: [patch] } });
+      const plan = { addons: [], config, facts: { name: "x", nodes: [], release } };
+      return runChanges(plan, { release }, {}, false);
+    };
+    const access = changesWith({ machine: { features: { kubernetesTalosAPIAccess: { enabled: true } } } });
+    assert.ok(!isRefused("kinds", access));
+    assert.ok(!isRefused("kinds", changesWith({ cluster: { extraManifests: ["https://example.net/crds.yaml"] } })));
+    assert.ok(isRefused("kinds", changesWith({ machine: { sysctls: {} } })));
+    assert.ok(isRefused("anything", access));
+  });
 
   it("can be resolved by another secret value, another Kubernetes, or a refresh", () => {
     const metadata = { name: "a", namespace: "shop" };
@@ -61,7 +77,7 @@ describe("an error with which the cluster has answered", () => {
     const __inputs = { apiVersion: "v1", kind: "Secret", metadata, stringData: { password: "old" } };
     const resources = () => [{ type: "kubernetes:core/v1:Secret", name: "x-secret-shop-a", outputs: { __inputs } }];
     const count = (key: string, kubernetes = "1.35.0", isRefreshed = false): number => {
-      const plan = { addons, facts: { name: "x", nodes: [], release: { kubernetes } } };
+      const plan = { addons, config: {}, facts: { name: "x", nodes: [], release: { kubernetes } } };
       return runChanges(plan, { resources, release: { kubernetes: "1.35.0" } }, { key }, isRefreshed).length;
     };
     assert.deepEqual([count("old"), count("new"), count("old", "1.36.0"), count("old", "1.35.0", true)], [0, 1, 1, 1]);
