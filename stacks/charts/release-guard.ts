@@ -1,6 +1,7 @@
 /** Checks all new and changed releases of a stack before its first change. */
 import * as pulumi from "@pulumi/pulumi";
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
+import { leavesOf } from "../../config/leaves.ts";
 import { keysIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -17,6 +18,7 @@ import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { checkLater } from "../checks/late-check.ts";
+import { writtenConfig } from "../read/stack-config.ts";
 import { type ChangedRelease, changedReleases, type ForcedReleases, keyOf } from "./changed-releases.ts";
 import type { CheckMemory } from "./check-memory.ts";
 import { checkRelease } from "./check-release.ts";
@@ -54,7 +56,8 @@ export class ReleaseGuard {
     this.plan = plan;
     this.deployed = deployed;
     const { allowDataLoss } = plan.config;
-    this.context = { stack, folder, allowDataLoss, secrets: stackSecrets(), reach: (name) => this.reach(name) };
+    const secrets = stackSecrets(writtenConfig(folder, stack));
+    this.context = { stack, folder, allowDataLoss, secrets, reach: (name) => this.reach(name) };
   }
 
   /** Reports the changes. It changes nothing in a cluster. */
@@ -219,11 +222,15 @@ export function verdictOf(findings: readonly ReportedVerdict[]): Verdict {
   return findings[0] ? { ...findings[0], text: textOf(findings) } : allowed;
 }
 
-/** Returns the secrets of the stack: all `orrery:` keys other than `orrery:cluster` and `orrery:shared`. */
-function stackSecrets(): Record<string, string> {
+/**
+ * Returns the secrets of the stack: all `orrery:` keys other than `orrery:cluster` and `orrery:shared`.
+ * @param written `config` of the stack file, whose plain keys are the user's own
+ */
+function stackSecrets(written: Record<string, unknown>): Record<string, string> {
   const entries = Object.entries(pulumi.runtime.allConfig()).flatMap(([key, value]) => {
     const [, name] = /^orrery:(?!(?:cluster|shared)$)(.+)/.exec(key) ?? [];
-    return name ? [[name, value]] : [];
+    const isPlain = key in written && !leavesOf(written[key]).some(({ path }) => path.includes("secure"));
+    return name && !isPlain ? [[name, value]] : [];
   });
   return Object.fromEntries(entries);
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
+import { appendFileSync, cpSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, describe, it } from "mocha";
 import { caseFolder } from "../../unit/stacks/plan/cases.ts";
 import { TestSite } from "../support/site.ts";
@@ -14,6 +15,8 @@ describe("the preview of a change that Kubernetes accepts", () => {
     assert.doesNotMatch((await site.succeed("up x")).x.warnings.join(), /chart shop/);
     await site.pass(90);
     site.edit("x", ({ addons }) => Object.assign(addons.shop, { values }));
+    // A plain key of the user is no secret, so its value stays in the warnings.
+    appendFileSync(join(site.folder, "Pulumi.x.yaml"), "  orrery:team: shop\n");
     return (await site.succeed("preview x --only")).x.warnings.join("\n");
   }
 
