@@ -83,6 +83,11 @@ export interface BreakingVersions {
   hint: string;
   /** Returns whether a cluster is affected. @default every cluster is */
   when?: (addons: PlannedAddons) => boolean;
+  /**
+   * Name of an object with which the add-on can prevent the failure. A cluster that has it is refused even if it already
+   * runs such a version, because it would lose the object. @default none
+   */
+  preventedBy?: string;
   /** True if `up` only warns, even before the cluster has such a version. @default false */
   onlyWarns?: true;
 }

@@ -3,6 +3,7 @@
  * Source: github.com/rook/rook, v1.20.6: Documentation/Upgrade/rook-upgrade.md, deploy/examples/operator.yaml;
  * github.com/ceph/ceph-csi-operator, v1.0.4: deploy/charts/ceph-csi-drivers, internal/controller/driver_controller.go.
  */
+import { valueAt } from "../config/schema-tree.ts";
 import type { AddonPlan, KubernetesObject, Values } from "./addon.ts";
 
 const namespace = "rook-ceph";
@@ -14,10 +15,14 @@ type Plugin = "ctrlplugin" | "nodeplugin";
 /** Range of the versions of Rook's chart that create no drivers. */
 export const withoutDrivers = ">=1.20";
 
+/** Only a cluster whose drivers Orrery creates has this role. */
+export const controllersRole = "rook-ceph-csi-controllers";
+
 /** The values below `csi` that {@link driverObjects} reads. They have the names of Rook 1.19. */
 export const driverValues: readonly string[] = [
   ...Object.values(switches),
   "disableCsiDriver",
+  "nfs",
   "pluginTolerations",
   "provisionerReplicas",
   "provisionerTolerations",
@@ -34,8 +39,8 @@ export function hasCephDrivers({ chart, objects }: Pick<AddonPlan, "chart" | "ob
 /** Returns objects with the names that Rook 1.19 used, so an upgrade keeps their pods' other settings and all volumes. */
 export function driverObjects(csi: Values): KubernetesObject[] {
   if (String(csi.disableCsiDriver) === "true") return [];
-  const enabled = Object.entries(switches).filter(([, key]) => String(csi[key]) !== "false");
-  return enabled.map(([type]) => ({
+  const enabled = Object.entries(switches).flatMap(([type, key]) => (String(csi[key]) === "false" ? [] : type));
+  return [...enabled, ...optionalTypes(csi)].map((type) => ({
     apiVersion: "csi.ceph.io/v1",
     kind: "Driver",
     metadata: { name: `${namespace}.${type}.csi.ceph.com`, namespace },
@@ -59,19 +64,24 @@ export function driverObjects(csi: Values): KubernetesObject[] {
   }));
 }
 
+function optionalTypes(csi: Values): string[] {
+  return String(valueAt(csi, ["nfs", "enabled"])) === "true" ? ["nfs"] : [];
+}
+
 /** Returns the operator's default name, which running drivers get as soon as the chart is upgraded. */
 function accountOf(type: string, plugin: Plugin): string {
   return `${type}-${plugin}-sa`;
 }
 
 /** Returns the accounts and their roles. They must exist before the upgrade of the chart deletes those of Rook 1.19. */
-export function driverAccounts(): KubernetesObject[] {
-  const accountsOf = (plugin: Plugin): string[] => Object.keys(switches).map((type) => accountOf(type, plugin));
+export function driverAccounts(csi: Values): KubernetesObject[] {
+  const types = [...Object.keys(switches), ...optionalTypes(csi)];
+  const accountsOf = (plugin: Plugin): string[] => types.map((type) => accountOf(type, plugin));
   const [controllers, nodes] = [accountsOf("ctrlplugin"), accountsOf("nodeplugin")];
   const all = [...controllers, ...nodes];
   return [
     ...all.map((name) => ({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace } })),
-    ...boundRole({ name: "rook-ceph-csi-controllers" }, controllerRules, controllers),
+    ...boundRole({ name: controllersRole }, controllerRules, controllers),
     ...boundRole({ name: "rook-ceph-csi-nodes" }, nodeRules, nodes),
     ...boundRole({ name: "rook-ceph-csi", namespace }, namespaceRules, all),
   ];

@@ -1,5 +1,6 @@
+import { valueAt } from "../../config/schema-tree.ts";
 import { defineAddon, noSettings } from "../addon.ts";
-import { hasCephDrivers, withoutDrivers } from "../ceph-drivers.ts";
+import { controllersRole, hasCephDrivers, withoutDrivers } from "../ceph-drivers.ts";
 import { driverRequests, operatorRequests } from "../ceph-requests.ts";
 import { inRange } from "../charts/version-range.ts";
 import { replicasOf, tolerationsOf } from "../placement.ts";
@@ -29,6 +30,16 @@ export default defineAddon({
       effect: "pods cannot mount volumes, because the CSI drivers are missing",
       hint: "set `defaults: v1.5` or later in the release, with which Orrery creates them",
       when: (addons) => !addons.some(hasCephDrivers),
+      preventedBy: controllersRole,
+    },
+    {
+      versions: withoutDrivers,
+      effect: "the drivers that run without the CSI operator lose their service accounts",
+      hint: "remove `csi.rookUseCsiOperator` from its values, and deploy that with Rook 1.19 first",
+      when: (addons) =>
+        addons.some(
+          ({ name, values }) => name === chart.name && `${valueAt(values, ["csi", "rookUseCsiOperator"])}` === "false",
+        ),
     },
   ],
   // The chart also selects the version of Ceph.

@@ -22,7 +22,7 @@ export function withCephDrivers(addons: AddonPlan[], config: ClusterConfig, fact
   return withContent(addons, rook, ({ values, objectsBefore, objects }) => ({
     values: withoutPaths(values, moved),
     ...(!hasOthers && {
-      objectsBefore: [...objectsBefore, ...driverAccounts()],
+      objectsBefore: [...objectsBefore, ...driverAccounts(Object(values.csi))],
       objects: [...objects, ...driverObjects(Object(values.csi))],
     }),
   }));

@@ -90,6 +90,19 @@ describe("the CSI drivers of Rook", () => {
     );
   });
 
+  it("include that for NFS with its accounts, if the values enable it", () => {
+    const { objects, objectsBefore } = addonOf("rook-ceph", { values: { csi: { nfs: { enabled: true } } } });
+    assert.deepEqual(
+      [...objectsBefore, ...objects].map(({ metadata }) => metadata.name).filter((name) => name.includes("nfs")),
+      ["nfs-ctrlplugin-sa", "nfs-nodeplugin-sa", "rook-ceph.nfs.csi.ceph.com"],
+    );
+  });
+
+  it("must be those of the CSI operator before the upgrade", () => {
+    const plan = planOf({ "rook-ceph": { values: { csi: { rookUseCsiOperator: false } } } });
+    assert.match(limitWarnings(plannedCharts(plan)).join(), /remove `csi.rookUseCsiOperator`/);
+  });
+
   it("are also in the template for Sveltos", () => {
     const { template, objects, objectsBefore } = addonOf("rook-ceph", { delivery: "sveltos" });
     assert.equal(objects.length, 2);
