@@ -16,7 +16,7 @@ import { isKeptNamespace, namespacesOf } from "../catalogue/plan/namespaces.ts";
 import { entryOf } from "../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
-import { groupOf } from "../facts/facts.ts";
+import { type ClusterRelease, groupOf } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
@@ -55,6 +55,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
   startedCharts?: Readonly<Record<string, string>>;
+  /** New `defaults` and `imageTags` of the release, which the state records before they are deployed. @default none */
+  startedDefaults?: Pick<ClusterRelease, "defaults" | "imageTags">;
   /** Returns the version of a chart in the last successful `up`. @default unknown */
   finishedCharts?: (chart: { addon: string }) => string | undefined;
   /** Options of the deployed Helm releases, by add-on. @default none */
@@ -115,7 +117,11 @@ export class PlatformAddons extends pulumi.ComponentResource {
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
     setFinalCheck(this, { resources: [...this.applied.values()].flat(), failures: this.hooks.failures });
 
-    this.registerOutputs({ ...(args.startedCharts && { startedCharts: args.startedCharts }), ...args.chartRecords });
+    this.registerOutputs({
+      ...(args.startedCharts && { startedCharts: args.startedCharts }),
+      ...(args.startedDefaults && { startedDefaults: args.startedDefaults }),
+      ...args.chartRecords,
+    });
     created?.(this);
   }
 

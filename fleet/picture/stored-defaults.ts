@@ -17,7 +17,7 @@ export async function withStoredDefaults(
   files: StackFiles,
   stack: EngineStack,
 ): Promise<ClusterPlan> {
-  if (!needsState(plan.facts.release)) return plan;
+  if (!needsState(plan.facts.release) && !plan.downstream) return plan;
   const { deployed, engine, name } = stack;
   const kept = keptDefaults(plan.config, deployed, deployedDefaults(deployed) ?? (await readSiteDefaults(engine)));
   return (Object.keys(kept).length > 0 && checkCluster(name, files, { kept }).plan) || plan;

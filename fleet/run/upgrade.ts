@@ -7,6 +7,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { Release } from "../../config/shared.ts";
 import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
+import { startedIn, withStarted } from "../../stacks/charts/started-defaults.ts";
 import { storedCharts } from "../../stacks/charts/stored-charts.ts";
 import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
 import { releaseProblem, waitingFor } from "../../stacks/checks/staging.ts";
@@ -86,7 +87,7 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
-  const irreversible = irreversibleSteps(plan, { ...deployed, charts: storedCharts(deployed) });
+  const irreversible = irreversibleSteps(withState, { ...deployed, charts: storedCharts(deployed) });
   const run = upOfSteps(fleet, { ...options, command }, path, irreversible);
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.
@@ -100,7 +101,7 @@ export async function runUpgrade(
     if (isLast) return run();
     const charts = chartsOfStep(withState, storedCharts(deployed), path.slice(0, index + 1));
     // Like named charts, new defaults and images wait for the last step.
-    const { defaults, imageTags } = deployed.release ?? {};
+    const { defaults, imageTags } = withStarted<Partial<Release>>(deployed.release ?? {}, startedIn(deployed), target);
     const changes = changesFor(request.stack, { ...release, charts, defaults, imageTags });
     const outcome = await withChangedStackFiles(foldersOf(project, request.lab), changes, run);
     if (!outcome?.ok) return outcome;

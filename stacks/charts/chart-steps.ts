@@ -21,6 +21,9 @@ import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./st
 /** The versions that a chart can have. After a failed `up`, there are several. */
 type Candidates = (string | undefined)[];
 
+/** Returns the deployed objects or files of the stack's own cluster, or of all its downstream clusters. */
+type Contents = (isDownstream: boolean) => readonly unknown[];
+
 /** A cluster's own Cilium is checked with its release. */
 function guardedCharts(plan: ChartsPlan): PlannedChart[] {
   return plannedCharts(plan).filter(({ addon, cluster }) => hasUpgradeRule(addon) && (cluster || addon !== "cilium"));
@@ -35,10 +38,17 @@ function located(stack: string, chart: PlannedChart, problem: Omit<Problem, "pat
 }
 
 /** Returns the breaking versions that a cluster does not have yet, with their files. */
-function breakingProblems(stack: string, plan: ChartsPlan, runningOf: (chart: PlannedChart) => Candidates): Problem[] {
+function breakingProblems(
+  stack: string,
+  plan: ChartsPlan,
+  runningOf: (chart: PlannedChart) => Candidates,
+  contents: Contents,
+): Problem[] {
   return plannedCharts(plan).flatMap((each) =>
-    each.breaks.flatMap(({ versions, effect, hint, onlyWarns }) => {
-      if (onlyWarns || runningOf(each).some((version) => version && inRange(version, versions))) return [];
+    each.breaks.flatMap(({ versions, effect, hint, onlyWarns, preventedBy }) => {
+      const runs = runningOf(each).some((version) => version && inRange(version, versions));
+      const wasPrevented = preventedBy && JSON.stringify(contents(each.cluster !== undefined)).includes(preventedBy);
+      if (onlyWarns || (runs && !wasPrevented)) return [];
       return located(stack, each, {
         message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
         hint: `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
@@ -52,8 +62,9 @@ export function chartStepProblems(
   stack: string,
   plan: ChartsPlan,
   runningOf: (chart: PlannedChart) => Candidates,
+  contents: Contents = () => [],
 ): Problem[] {
-  return [...pathProblems(stack, plan, runningOf), ...breakingProblems(stack, plan, runningOf)];
+  return [...pathProblems(stack, plan, runningOf), ...breakingProblems(stack, plan, runningOf, contents)];
 }
 
 function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: PlannedChart) => Candidates): Problem[] {
@@ -119,17 +130,22 @@ export async function chartStepRefusal(
     return each.cluster ? storedValues(each) !== plannedValues(each) : isReconfigured(addon, deployed);
   };
   const changed = plannedCharts(plan).filter(isChanged);
+  const contents: Contents = (isDownstream) =>
+    (deployed.resources?.() ?? []).filter(({ urn }) =>
+      isPartOf(urn, isDownstream ? types.downstreamClusters : types.platformAddons),
+    );
 
   const refusalWith = (running?: ChartsByCluster): string | undefined => {
     const found = (each: PlannedChart) => {
       const charts = running?.get(each.cluster);
       return charts?.isKnown && isChanged(each) ? charts.value(each.addon, planOf(each)?.namespace.name) : undefined;
     };
-    const problems = chartStepProblems(stack, plan, (each) => {
+    const runningOf = (each: PlannedChart): Candidates => {
       const { version, isDeployed } = found(each) ?? {};
       if (!version) return inState(each);
       return isDeployed ? [version] : [version, finished(each)];
-    });
+    };
+    const problems = chartStepProblems(stack, plan, runningOf, contents);
     if (problems.length > 0) return new ConfigError(problems).message;
     for (const each of changed) {
       const { version = "", isDeployed } = found(each) ?? {};

@@ -46,6 +46,11 @@ export function keptDefaults(
   ofSite: Defaults = oldestDefaults,
 ): KeptDefaults {
   const defaults = (deployed && deployedDefaults(deployed)) ?? ofSite;
-  if (defaults !== oldestDefaults) return { defaults };
-  return config && deployed ? earlierVersionsIn(config, storedCharts(deployed), deliveredIn(deployed)()) : {};
+  const isOldest = defaults === oldestDefaults;
+  // The release of a downstream cluster can have older defaults than its management cluster.
+  const canKeep = config && deployed && (isOldest || config.downstream);
+  return {
+    ...(isOldest ? {} : { defaults }),
+    ...(canKeep ? earlierVersionsIn(config, storedCharts(deployed), deliveredIn(deployed)()) : {}),
+  };
 }

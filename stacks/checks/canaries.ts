@@ -13,6 +13,7 @@ import { decided } from "../../facts/guards.ts";
 import { allowed, refused } from "../../facts/verdict.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
+import { startedIn, withStarted } from "../charts/started-defaults.ts";
 import { checkCluster } from "../plan/plan.ts";
 import { withConfirmedSecureBoot } from "./secure-boot.ts";
 import { isSameRelease, withCurrentRelease } from "./staging.ts";
@@ -114,7 +115,7 @@ async function planPause(
       `add ${stranded.join(", ")} to the list`,
     );
   }
-  const published = withCurrentRelease(available, name, before);
+  const published = withCurrentRelease(available, name, withStarted(before, startedIn(deployed), release));
   if (!published) return refuse("the stack has no record of the cluster's current release");
   const current = checkCluster(stack, files, { ...existing, published });
   if (!current.plan || current.problems.length > 0) {

@@ -15,6 +15,7 @@ import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { healthProblem } from "../../operations/picture/deployed-nodes.ts";
+import { startedIn, withStarted } from "../charts/started-defaults.ts";
 import { readStaging } from "./staging-health.ts";
 
 /**
@@ -53,13 +54,14 @@ export async function holdRelease(
   );
   if (wait.cause === undefined) return undefined;
   const reason = describeWait(wait);
-  const current = withCurrentRelease(published, name, before);
+  const kept = withStarted(before, startedIn(deployed), next);
+  const current = withCurrentRelease(published, name, kept);
   if (!current) {
     throw new RunError(
       `the new release waits because ${reason}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
     );
   }
-  const charts = namedChartChanges(before, next);
+  const charts = namedChartChanges(kept, next);
   const without = charts.length > 0 ? `, and does not get ${charts.join(", ")}` : "";
   const because = (cause: string) =>
     `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}${without}, because ${cause}; ` +

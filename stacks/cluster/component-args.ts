@@ -22,6 +22,7 @@ import { runningCluster } from "../../operations/nodes/node-operations.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { chartRecords } from "../charts/changed-releases.ts";
 import { startedCharts } from "../charts/chart-steps.ts";
+import { startedDefaults } from "../charts/started-defaults.ts";
 import { finishedCharts } from "../charts/stored-charts.ts";
 import { storedObjects } from "../checks/foreign-objects.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
@@ -133,6 +134,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     namespaceOf: plan.deployed.namespaceOf,
     chartRecords: chartRecords(plan, plan.deployed),
     startedCharts: startedCharts(plan, plan.deployed),
+    startedDefaults: startedDefaults(plan.facts.release, plan.deployed),
     finishedCharts: finishedCharts(plan.deployed),
     releases: plan.releases,
     storedInputs: storedInputs(plan.deployed),

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { TestSite } from "../support/site.ts";
 
 describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
@@ -11,15 +13,38 @@ describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
       .flatMap(({ objects }) => Object.values(objects))
       .filter(({ kind }) => kind === "Driver");
 
-  it("updates the drivers that Rook has created, without `adopt`", async () => {
+  it("updates the drivers that Rook has created, without `adopt`, and keeps them after a failure", async () => {
     setDefaults("v1.4");
     await site.succeed("up x");
     const before = drivers().map(({ metadata }) => metadata.uid);
     setDefaults("v1.5");
-    await site.succeed("up x");
+    const faults = [
+      { provider: "kubernetes", operation: "update", subject: "rook-ceph-cluster", kind: "error" } as const,
+    ];
+    assert.equal((await site.run("up x", undefined, { faults })).ok, false);
+    // The release now waits for a staging cluster.
+    writeFileSync(
+      join(site.folder, "Pulumi.y.yaml"),
+      site.read("Pulumi.x.yaml").replace("id: 50", "id: 51").replace("x.example", "y.example"),
+    );
+    site.edit("x", (config) => Object.assign(config, { after: "y" }));
+    await site.succeed("up x --only");
     assert.deepEqual(
       drivers().map(({ metadata, spec }) => [metadata.uid, spec.clusterName, spec.nodePlugin.serviceAccountName]),
       ["rbd", "cephfs"].map((type, index) => [before[index], "rook-ceph", `${type}-nodeplugin-sa`]),
     );
+  });
+
+  it("refuses earlier defaults, which would delete them", async () => {
+    site.edit("x", (config) => {
+      delete config.after;
+      Object(config.addons)["rook-ceph"] = { chart: { version: "v1.20.7" } };
+    });
+    setDefaults("v1.4");
+    assert.match(
+      JSON.stringify((await site.run("up x")).stacks.map(({ failure }) => failure)),
+      /the CSI drivers are missing/,
+    );
+    assert.equal(drivers().length, 2);
   });
 });

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { readStackFiles } from "../../../config/load.ts";
+import { types } from "../../../facts/resource-types.ts";
 import { advisoryWarnings } from "../../../stacks/charts/advisory-warnings.ts";
+import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
-import { siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
+import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
 import { holdRelease } from "../../../stacks/checks/staging.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
@@ -74,6 +76,44 @@ describe("the defaults of a cluster", () => {
     const held = await hold();
     assert.match(held.reason.text, /does not get the defaults v1.5, because cluster a does not run/);
     assert.equal(istio("b", { published: held.published, isHeld: true }), "1.29.10");
+  });
+
+  it("do not return to the earlier ones if staging fails after production has begun with them", async () => {
+    site.cluster("b", { addons, after: "a" });
+    site.up("b");
+    const startedDefaults = { defaults: "v1.5", imageTags: { openbao: "2.6.7", seaweedfs: "4.98" } };
+    const platform = { urn: "", type: types.platformAddons, outputs: { startedDefaults } };
+    const deployed = { ...site.deployed.get("b"), resources: () => [platform] };
+    deployed.release.published = { fileIds: {} };
+    site.release({ ...startedDefaults, kubernetes: "1.35.5" });
+    const held = await holdRelease(site.plan("b").config, published(), deployed, () => Promise.reject("down"));
+    const { kubernetes, defaults, imageTags } = held.published.releases.stable;
+    assert.deepEqual([kubernetes, { defaults, imageTags }], ["1.35.4", startedDefaults]);
+  });
+
+  it("cannot be reverted at the cost of Rook's drivers, while a cluster with its own drivers can have them", async () => {
+    site.cluster("a", { addons: { "rook-ceph": { chart: { version: "v1.20.7" } } } });
+    const refusalAfter = (defaults: string) => {
+      site.release({ defaults });
+      site.up("a");
+      const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:core/v1:Object::a`;
+      const objects = site.plan("a").addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
+      site.release({ defaults: "v1.4" });
+      const resources = () => objects.map((outputs) => ({ urn, outputs }));
+      return chartStepRefusal("a", site.plan("a"), { ...site.deployed.get("a"), resources });
+    };
+    assert.equal(await refusalAfter("v1.4"), undefined);
+    assert.match(String(await refusalAfter("v1.5")), /the CSI drivers are missing/);
+  });
+
+  it("leave a downstream cluster its versions of 1.3 when only the management cluster has newer ones", () => {
+    site.release({ defaults: "v1.5" });
+    site.up("a");
+    const urn = `urn:pulumi:a::orrery::${types.downstreamClusters}$${types.helmRelease}::a`;
+    const resources = () => [{ urn, outputs: { name: "edge-cert-manager", version: "v1.21.1", values: {} } }];
+    const config = { ...site.plan("a").config, downstream: { clusters: { edge: {} } } };
+    const { earlierVersions } = keptDefaults(config, { ...site.deployed.get("a"), resources });
+    assert.deepEqual(earlierVersions?.charts, { "edge/cert-manager": "v1.21.1" });
   });
 
   it("have one warning for a version with several faults, with a step that ends it", () => {

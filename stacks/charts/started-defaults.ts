@@ -1,0 +1,32 @@
+/** New defaults and images stay once their rollout has begun, even if the release then has to wait again. Pure functions. */
+import { isDeepStrictEqual } from "node:util";
+import { withoutUndefined } from "../../catalogue/merge.ts";
+import type { Release } from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+
+export type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
+
+/** Returns what this `up` begins to deploy. The output `release` only has it after a successful one. */
+export function startedDefaults({ defaults, imageTags }: Release, { release }: Deployed): StartedDefaults | undefined {
+  if (!release || isDeepStrictEqual([defaults, imageTags], [release.defaults, release.imageTags])) return undefined;
+  return withoutUndefined({ defaults, imageTags });
+}
+
+export function startedIn({ resources }: Deployed): StartedDefaults {
+  const platform = resources?.().findLast(({ type }) => type === types.platformAddons);
+  return platform?.outputs.startedDefaults ?? {};
+}
+
+/** Returns the release that a cluster keeps, with what it has begun to deploy, unless the next release reverts that. */
+export function withStarted<T extends StartedDefaults>(current: T, started: StartedDefaults, next: Release): T {
+  const tags = Object.entries(next.imageTags ?? {}).flatMap(([name, tag]) => {
+    const [before, begun] = [current, started].map(({ imageTags }) => Object(imageTags)[name]);
+    return begun && tag !== before ? [[name, begun]] : [];
+  });
+  return {
+    ...current,
+    ...(started.defaults && next.defaults !== current.defaults && { defaults: started.defaults }),
+    ...(tags.length > 0 && { imageTags: { ...current.imageTags, ...Object.fromEntries(tags) } }),
+  };
+}
