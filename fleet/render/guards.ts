@@ -5,6 +5,7 @@ import { askAll, type GuardName, reasonsIn } from "../../facts/guards.ts";
 import { type Refused, stopsRun } from "../../facts/verdict.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { Rendering } from "./closest-defaults.ts";
 import { harmfulCommitProblems } from "./harmful-commits.ts";
 import {
   deliveryProblem,
@@ -20,7 +21,7 @@ type Files = Readonly<Record<string, string>>;
 
 export interface Commit {
   stack: string;
-  plan: ClusterPlan;
+  plan: ClusterPlan & Pick<Rendering, "generated">;
   /** Root of the repository. */
   folder: string;
   /** All manifests of the last rendering. */
@@ -53,7 +54,10 @@ const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Pr
 
 /** @throws Error with all refusals. The first one decides whether it is a ConfigError, which has another exit code */
 export function requireHarmless(commit: Commit): void {
-  const problems = harmfulCommitProblems(commit.stack, commit.plan, commit.earlier, commit.next);
+  const problems = harmfulCommitProblems(commit.stack, commit.plan, commit.earlier, commit.next, [
+    commit.earlier,
+    commit.plan.generated,
+  ]);
   const refusals = askAll(renderGuards, { ...commit, problems }).filter(stopsRun);
   if (refusals.length === 0) return;
   const isOfSettings = ({ guard }: Refused): boolean => guard === "render-settings";

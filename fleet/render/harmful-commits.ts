@@ -6,6 +6,7 @@ import { schematicId, schematicOf } from "../../components/talos-image/schematic
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
+import type { PlannedChart } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
@@ -15,12 +16,16 @@ import { objectsIn } from "./removed-files.ts";
 
 type Files = Readonly<Record<string, string>>;
 
-/** Returns changes that `up` would refuse, but that an engine applies without it. */
+/**
+ * Returns changes that `up` would refuse, but that an engine applies without it.
+ * @param allFiles the earlier files, including those of generated charts
+ */
 export function harmfulCommitProblems(
   stack: string,
   { facts, config, addons, downstream }: Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">,
   before: Files,
   after: Files,
+  allFiles: readonly unknown[] = [before],
 ): Problem[] {
   const objects = (isDownstream: boolean) =>
     Object.entries(before).flatMap(([path, text]) =>
@@ -48,7 +53,7 @@ export function harmfulCommitProblems(
   ];
   const [rendered, running] = [renderedCharts(before), deployedDownstream(clusters)];
   const plan = { facts, config, addons, downstream };
-  const steps = chartStepProblems(stack, plan, (each) => {
+  const runningOf = (each: PlannedChart): (string | undefined)[] => {
     const { addon, cluster, chart } = each;
     const isRendered = cluster
       ? hasRenderedAddons(plan)
@@ -56,7 +61,8 @@ export function harmfulCommitProblems(
     // Only `up` knows whether a version is new if Pulumi applies it.
     const kept = !isRendered || isSameVersion(rendered(each), chart.version) ? chart.version : undefined;
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
-  });
+  };
+  const steps = chartStepProblems(stack, plan, runningOf, () => allFiles);
   return [...locate(problems, stackFileName(stack), clusterKey), ...steps];
 }
 

@@ -92,8 +92,9 @@ export async function planStaged(request: RenderRequest, project: string, given?
   warnings.push(...doubts);
   const plan = forms?.length ? planRender(request, project, { kept }, forms) : first;
   if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings };
-  const held = await stageRender(request.stack, states, plan, given !== undefined);
-  const staged = held.heldCharts || held.releases ? planRender(request, project, { ...held, kept }, forms) : plan;
+  const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, kept }, forms);
+  const held = await stageRender(request.stack, states, plan, given !== undefined, planHeld);
+  const staged = held.heldCharts || held.releases || held.defaults ? planHeld(held) : plan;
   return {
     plan: staged,
     warnings: [...warnings, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)],
@@ -140,11 +141,13 @@ function validFiles(project: string, stack: string): StackFiles {
 function planRender(
   { stack, to, files, lab, installers = [] }: RenderRequest,
   project: string,
-  { heldCharts, releases: heldReleases, kept }: Partial<Held> & { kept?: KeptDefaults } = {},
+  { heldCharts, releases: heldReleases, defaults, kept }: Partial<Held> & { kept?: KeptDefaults } = {},
   storedForms: string[] = [],
 ): RenderPlan {
   const { shared: written, clusters } = files ?? validFiles(project, stack);
   const shared = { ...written, releases: { ...written.releases, ...heldReleases } };
+  const name = clusters[stack]?.release ?? "";
+  if (defaults && shared.releases[name]) shared.releases[name] = { ...shared.releases[name], defaults };
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const pinned = [...installers, ...pinnedImages(images)];

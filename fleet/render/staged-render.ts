@@ -1,23 +1,29 @@
 /** Applies `after`, `soak` and canaries to the versions that an engine reads from Git. */
 
+import { releaseKeys } from "../../catalogue/versions/chart-version.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
+import type { Defaults } from "../../config/defaults.ts";
 import { readStackFiles } from "../../config/load.ts";
+import { ConfigError } from "../../config/problems.ts";
+import { defaultsOf, includesDefaults } from "../../facts/defaults/defaults.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
-import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
+import { deployedDefaults } from "../../stacks/charts/kept-defaults.ts";
+import { type ChartsPlan, chartKey, type PlannedChart, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { holdCharts, type StagedCharts, stagedChanges } from "../../stacks/charts/staged-charts.ts";
+import { withStarted } from "../../stacks/charts/started-defaults.ts";
 import { storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.ts";
 import { holdRelease, isSameRelease, withCurrentRelease } from "../../stacks/checks/staging.ts";
 import { unstagedWarnings } from "../../stacks/checks/unstaged-downstream.ts";
 import { deployedForms } from "../../stacks/plan/downstream/talos-form.compat.ts";
-import type { RepositoryPart } from "../../stacks/plan/git-repository.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { prepare } from "../context/prepare.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { closestDefaults, type Rendering } from "./closest-defaults.ts";
 import { renderedCharts } from "./harmful-commits.ts";
 import { objectsIn } from "./removed-files.ts";
 import { manifestsOf } from "./write.ts";
@@ -40,22 +46,45 @@ export interface Held extends StagedCharts {
    * @default none waits
    */
   releases?: SharedFacts["releases"];
+  /** Replaces those of the cluster's release. @default none */
+  defaults?: Defaults;
 }
 
 /**
  * Returns the versions that must stay out of Git.
- * @param hasStates if false, states are only read if a chart in Git would change, or if Git has downstream clusters
+ * @param hasStates if false, states are only read if a version in Git would change, or if Git has downstream clusters
  */
 export async function stageRender(
   stack: string,
   states: States,
-  plan: ChartsPlan & { earlier: Record<string, string>; part: RepositoryPart },
+  plan: Rendering,
   hasStates: boolean,
+  planWith: (held: Partial<Held>) => Rendering,
 ): Promise<Held> {
   const { config, facts } = plan;
   const before = renderedCharts(plan.earlier);
   const changes = stagedChanges(plan, deployedIn({}), before);
-  if (!hasStates && changes.length === 0 && !hasRenderedAddons(plan)) return { warnings: [] };
+  const charts = plannedCharts(plan).filter(({ addon }) => !releaseKeys.has(addon));
+  const isOfRelease = ({ releaseName }: PlannedChart): boolean => releaseName === facts.releaseName;
+  // Charts wait separately, so their versions do not show the defaults.
+  const inFiles = defaultsInFiles(plan, (defaults) => planWith({ defaults, heldCharts: versionsOf(charts, before) }));
+  const imageTags = tagsIn(plan, [plan.earlier, plan.generated]);
+  const newTags = Object.entries(tagsIn(plan, plan.part.files)).filter(([name]) => !(name in imageTags));
+  const hasNewDefaults = facts.release.defaults && inFiles && !includesDefaults(inFiles, facts.release.defaults);
+  const isChanged = changes.length + newTags.length > 0 || hasNewDefaults;
+  if (!hasStates && !isChanged && !hasRenderedAddons(plan)) return { warnings: [] };
+  const withoutStates = ({ heldCharts, warnings }: StagedCharts, cause: string): Held => {
+    const texts = newTags.map(([name, tag]) => `image ${name} gets ${tag} without waiting, because ${cause}`);
+    if (hasNewDefaults) texts.push(`these files keep the defaults ${inFiles}, because ${cause}`);
+    return {
+      heldCharts,
+      ...(hasNewDefaults && {
+        defaults: inFiles,
+        heldCharts: { ...versionsOf(charts.filter(isOfRelease), before), ...heldCharts },
+      }),
+      warnings: [...warnings, ...texts.map((text) => ({ text }))],
+    };
+  };
   const staged = await states(async (read): Promise<Held> => {
     const deployed = await read(stack);
     const { release } = deployed;
@@ -67,12 +96,45 @@ export async function stageRender(
     // An add-on can be deployed before it is first rendered. Its running version then comes from the state.
     const [stored, next] = [storedCharts(deployed), renderedCharts(manifestsOf(plan.part.files, plan.part))];
     const running: VersionOf = (chart) => before(chart) ?? (next(chart) && stored(chart));
-    const charts = await holdCharts(config, stagedChanges(plan, deployed, running), read, wait);
+    const due = await holdCharts(config, stagedChanges(plan, deployed, running), read, wait);
     if (wait && hasRenderedAddons(plan))
-      charts.warnings.push({ text: `downstream clusters do not get the new release, because ${wait.cause}` });
-    return { ...charts, releases: (held?.published ?? paused)?.releases };
+      due.warnings.push({ text: `downstream clusters do not get the new release, because ${wait.cause}` });
+    if (!release && config.after !== undefined && !(await read(config.after)).release)
+      return withoutStates(due, `cluster ${config.after} is not deployed`);
+    const current = (held?.published ?? paused)?.releases[facts.releaseName];
+    if (!current) return due;
+    // An engine can have applied what is in Git, although no `up` has recorded it.
+    return {
+      ...due,
+      heldCharts: { ...versionsOf(charts.filter(isOfRelease), before), ...due.heldCharts },
+      releases: { [facts.releaseName]: withStarted(current, { imageTags }, facts.release) },
+      defaults: inFiles === defaultsOf(facts) ? inFiles : (current.defaults ?? deployedDefaults(deployed)),
+    };
   });
-  return staged.isKnown ? staged.value : holdCharts(config, changes, () => Promise.reject(new Error(staged.reason)));
+  if (staged.isKnown) return staged.value;
+  const held = await holdCharts(config, changes, () => Promise.reject(new Error(staged.reason)));
+  return config.after === undefined ? held : withoutStates(held, `the states cannot be read: ${staged.reason}`);
+}
+
+/** Returns undefined if the earlier files do not show them, or if the stack file is not valid with all defaults. */
+function defaultsInFiles({ earlier }: Rendering, render: (defaults: Defaults) => Rendering): Defaults | undefined {
+  try {
+    const [closest, other] = closestDefaults(earlier, render);
+    return other ? undefined : closest?.defaults;
+  } catch (error) {
+    if (error instanceof ConfigError) return undefined;
+    throw error;
+  }
+}
+
+function versionsOf(charts: readonly PlannedChart[], versionOf: VersionOf): Record<string, string> {
+  return Object.fromEntries(charts.flatMap((each) => (versionOf(each) ? [[chartKey(each), versionOf(each)]] : [])));
+}
+
+/** Returns the `imageTags` of the release that some files contain. */
+function tagsIn({ facts }: ChartsPlan, files: unknown): Record<string, string> {
+  const words = new Set(JSON.stringify(files).split(/[^\w.-]+/));
+  return Object.fromEntries(Object.entries(facts.release.imageTags ?? {}).filter(([, tag]) => words.has(tag)));
 }
 
 /** Reads the Talos versions whose downstream machines keep the form of an earlier Orrery. */

@@ -1,0 +1,30 @@
+/** Recognizes the defaults of rendered files, which do not name them. Pure functions. */
+import { type Defaults, defaultsVersions } from "../../config/defaults.ts";
+import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
+import type { Delivered } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+import type { RepositoryPart } from "../../stacks/plan/git-repository.ts";
+
+type Files = Readonly<Record<string, string>>;
+export type Rendering = ChartsPlan & { part: RepositoryPart; earlier: Files; generated?: ReturnType<Delivered> };
+
+/** Returns the defaults that change the fewest lines of the earlier files, with the text of their files. */
+export function closestDefaults(
+  earlier: Files,
+  render: (defaults: Defaults) => Rendering,
+): { defaults: Defaults; text: string }[] {
+  const candidates = defaultsVersions.map((defaults) => {
+    const { files } = render(defaults).part;
+    return { defaults, text: JSON.stringify(files), distance: changedLines(earlier, files) };
+  });
+  return candidates.filter((one) => candidates.every(({ distance }) => distance >= one.distance));
+}
+
+/** Counts the lines that differ in the files that both sides have. */
+function changedLines(before: Files, after: Files): number {
+  const counts = Object.entries(before).map(([path, text]) => {
+    const linesOf = (file: string): Set<string> => new Set(file.split(/\r?\n/));
+    const [old, next] = [linesOf(text), linesOf(after[path] ?? text)];
+    return [...old, ...next].filter((line) => old.has(line) !== next.has(line)).length;
+  });
+  return counts.reduce((sum, count) => sum + count, 0);
+}
