@@ -143,7 +143,13 @@ function wrongChoice(at: Found, choices: string[]): Problem {
   if (typeof found === "number" && choices.includes(String(found))) {
     return { ...at, message: "must be text", hint: `write it in quotes: "${found}"` };
   }
-  return { ...at, message: "is not valid", allowed, hint: suggestion(String(found), choices) };
+  // A similar version would downgrade what a colleague has raised.
+  const isNewer =
+    /^v\d+\.\d+$/.test(String(found)) &&
+    choices.every((each) => each.localeCompare(String(found), "en", { numeric: true }) < 0);
+  const hint =
+    isNewer && at.path.endsWith(".defaults") ? "it needs a newer Orrery" : suggestion(String(found), choices);
+  return { ...at, message: "is not valid", allowed, hint };
 }
 
 function wrongUnion(

@@ -38,6 +38,11 @@ describe("the defaults of a cluster", () => {
     assert.ok(isRaised(istio("a")));
   });
 
+  it("are not called a typo if a newer Orrery has written them", () => {
+    site.release({ defaults: "v1.40" });
+    assert.throws(() => istio("a"), /it needs a newer Orrery/);
+  });
+
   it("apply again when a named version is reverted", () => {
     site.release({ charts: { "istio-base": "1.29.11" } });
     site.up("a");
