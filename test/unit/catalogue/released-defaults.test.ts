@@ -49,7 +49,9 @@ describe("released defaults", () => {
       assert.ok(released, `add this to facts/defaults/released.json: ${JSON.stringify({ [defaults]: inSource() })}`);
       const selected = chartsBy((entry, facts) => defaultVersion(entry, withDefaults(facts, defaults)));
       assert.deepEqual(selected, released.charts);
-      assert.deepEqual(Object.keys(released.images).sort(), imageNames.toSorted());
+      // With v1.4, Zitadel has the image of its chart.
+      const names = imageNames.filter((name) => defaults !== "v1.4" || name !== "zitadel");
+      assert.deepEqual(Object.keys(released.images).sort(), names.toSorted());
       if (defaults === newestDefaults)
         assert.deepEqual(inSource(), released, "a raised version needs a new entry in defaultsVersions");
     });

@@ -65,6 +65,7 @@ describe("the wait for a sync", () => {
         gitrepositories: [{ metadata, spec: { url } }],
         kustomizations: [
           {
+            apiVersion: "kustomize.toolkit.fluxcd.io/v1",
             kind: "Kustomization",
             metadata,
             spec: { path: "./apps", sourceRef: metadata },
