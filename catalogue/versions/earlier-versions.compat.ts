@@ -23,3 +23,6 @@ export const earlierImages = {
   openbao: "2.6.2",
   "postgres-client": "17.6-alpine3.22",
 } satisfies Partial<Record<ImageName, string>>;
+
+/** The defaults v1.4 name no tag for Zitadel, so it has the image of its chart. */
+export const zitadelOfChart: Readonly<Record<string, string>> = { "9.34.0": "v4.13.0", "9.34.1": "v4.13.1" };

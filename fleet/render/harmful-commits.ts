@@ -6,6 +6,7 @@ import { schematicId, schematicOf } from "../../components/talos-image/schematic
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
+import { imageStepProblems } from "../../stacks/charts/image-steps.ts";
 import type { PlannedChart } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
@@ -63,13 +64,14 @@ export function harmfulCommitProblems(
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
   };
   const steps = chartStepProblems(stack, plan, runningOf, () => allFiles);
-  return [...locate(problems, stackFileName(stack), clusterKey), ...steps];
+  const images = imageStepProblems(plan, [...objects(false), ...objects(true)]);
+  return [...locate(problems, stackFileName(stack), clusterKey), ...steps, ...images];
 }
 
 /** Returns the steps of a commit that cannot be undone. The state lacks the versions of what only Git manages. */
 export function irreversibleInFiles(plan: ClusterPlan, before: Files): string[] {
   const objects = Object.values(before).flatMap(objectsIn);
-  return irreversibleSteps(plan, { charts: versionsIn(objects), downstream: deployedDownstream(objects) });
+  return irreversibleSteps(plan, { objects, charts: versionsIn(objects), downstream: deployedDownstream(objects) });
 }
 
 export function renderedCharts(files: Files): VersionOf {

@@ -9,7 +9,7 @@ import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { startedIn, withStarted } from "../../stacks/charts/started-defaults.ts";
 import { storedCharts } from "../../stacks/charts/stored-charts.ts";
-import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
+import { irreversibleSteps, versionsInState } from "../../stacks/checks/irreversible-steps.ts";
 import { releaseProblem, waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
@@ -87,7 +87,7 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
-  const irreversible = irreversibleSteps(withState, { ...deployed, charts: storedCharts(deployed) });
+  const irreversible = irreversibleSteps(withState, versionsInState(deployed));
   const run = upOfSteps(fleet, { ...options, command }, path, irreversible);
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.

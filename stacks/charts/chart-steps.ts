@@ -13,6 +13,8 @@ import { observe } from "../../operations/picture/observation.ts";
 import { inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { sharedStack } from "../names.ts";
+import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
+import { imageStepProblems } from "./image-steps.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, type PlannedChart, plannedCharts } from "./planned-charts.ts";
 import { hasRenderedAddons } from "./rendered-addons.ts";
 import { type ChartsByCluster, isReconfigured, observeCharts, runningCharts, valueDigests } from "./running-charts.ts";
@@ -145,7 +147,10 @@ export async function chartStepRefusal(
       if (!version) return inState(each);
       return isDeployed ? [version] : [version, finished(each)];
     };
-    const problems = chartStepProblems(stack, plan, runningOf, contents);
+    const problems = [
+      ...chartStepProblems(stack, plan, runningOf, contents),
+      ...imageStepProblems(plan, deliveredIn(deployed)()),
+    ];
     if (problems.length > 0) return new ConfigError(problems).message;
     for (const each of changed) {
       const { version = "", isDeployed } = found(each) ?? {};

@@ -2,40 +2,33 @@
  * Finds the images of Orrery 1.3 and earlier that a cluster still runs. It only reads what Orrery itself has set: the
  * user's own workloads can have the same images.
  */
-import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
-import { valuesInTemplate } from "../../catalogue/delivery/sveltos-templates.ts";
+
 import { earlierCharts, earlierImages } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { servicesNamespace } from "../../components/downstream-clusters/services/objects.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { imageParts } from "../../facts/defaults/images.ts";
-import type { KubernetesObject } from "../../facts/facts.ts";
+import { type Objects, objectsOfAddon, tagIn, valuesIn } from "./delivered-addons.ts";
 import { chartKey } from "./planned-charts.ts";
 import { isSameVersion, type VersionOf } from "./stored-charts.ts";
 
-type Objects = readonly Partial<KubernetesObject>[];
 type EarlierImage = keyof typeof earlierImages;
 
 /** Returns the tags by image, or by `<downstream cluster>/<image>`. @param objects of a state or of rendered files */
 export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): [string, string][] {
-  const byName = Map.groupBy(objects, ({ metadata, name }) => metadata?.name ?? name);
   const jobs = objects.filter(({ kind, metadata }) => kind === "CronJob" && metadata?.namespace === servicesNamespace);
   return [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) => {
-    const prefixes = cluster === undefined ? [""] : [`${cluster}-`, "downstream-"];
-    const objectsOf = (addon: string, suffix: string): Objects =>
-      prefixes
-        .map((prefix) => [addon, addon + suffix].flatMap((name) => byName.get(prefix + name) ?? []))
-        .find((found) => found.length > 0) ?? [];
-    const values = objectsOf("openbao", "-values")
+    const objectsOf = (addon: string): Objects => objectsOfAddon(objects, { addon, cluster }, "-objects");
+    const values = objectsOfAddon(objects, { addon: "openbao", cluster }, "-values")
       .map(valuesIn)
       .find((each) => valueAt(each, ["server"]));
     const isEarlier: Record<EarlierImage, boolean | undefined> = {
       // The server decides first, because it must not be downgraded.
       openbao:
         lacksPatch(values, versionOf({ addon: "openbao", cluster }), ownValues(config, cluster)) ??
-        hasEarlierTag("openbao", objectsOf("openbao-injector", "-objects")) ??
+        hasEarlierTag("openbao", objectsOf("openbao-injector")) ??
         hasEarlierTag("openbao", cluster === undefined ? jobs : []),
-      "postgres-client": hasEarlierTag("postgres-client", objectsOf("powerdns", "-objects")),
+      "postgres-client": hasEarlierTag("postgres-client", objectsOf("powerdns")),
     };
     return Object.entries(earlierImages)
       .filter(([name]) => isEarlier[name as EarlierImage])
@@ -52,11 +45,6 @@ export function generatedChartsIn(files: Readonly<Record<string, string>>): Obje
     const [, name] = /([^/]+)\/templates\/objects\.yaml$/.exec(path) ?? [];
     return name ? { kind: "ConfigMap", metadata: { name: `${name}-objects` }, data: { text } } : [];
   });
-}
-
-function valuesIn(object: Objects[number]): unknown {
-  const ofApplicationSet = valueAt(object.spec, ["template", "spec", "source", "helm", "values"]);
-  return typeof ofApplicationSet === "string" ? valuesInTemplate(ofApplicationSet) : releaseIn(object).values;
 }
 
 function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[] {
@@ -83,7 +71,6 @@ function lacksPatch(values: unknown, chartVersion: string | undefined, own: read
 
 /** Returns undefined if the objects do not have the image. */
 function hasEarlierTag(name: EarlierImage, objects: Objects): boolean | undefined {
-  const text = JSON.stringify(objects.map(({ spec, data }) => [spec, data]));
-  const [, rest] = text.split(`${imageParts(name, { release: {} }).repository}:`);
-  return rest === undefined ? undefined : /^[\w.-]+/.exec(rest)?.[0] === earlierImages[name];
+  const tag = tagIn(objects, imageParts(name, { release: {} }).repository);
+  return tag === undefined ? undefined : tag === earlierImages[name];
 }

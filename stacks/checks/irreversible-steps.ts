@@ -1,4 +1,5 @@
 /** Names the version steps whose reversal Orrery would refuse. Pure functions. */
+
 import { providerNamed } from "../../catalogue/versions/providers.ts";
 import { refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
@@ -6,9 +7,12 @@ import { compareVersions } from "../../config/compatibility.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
+import type { Objects } from "../charts/delivered-addons.ts";
+import { imageSteps } from "../charts/image-steps.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "../charts/planned-charts.ts";
-import { changedCharts, type VersionOf } from "../charts/stored-charts.ts";
+import { changedCharts, storedCharts, type VersionOf } from "../charts/stored-charts.ts";
 import { sharedStack } from "../names.ts";
+import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
 import { stepProblem } from "./version-changes.ts";
 
 /** The versions before a change, from the state or from rendered files. */
@@ -16,6 +20,12 @@ export interface EarlierVersions extends Pick<Deployed, "downstream" | "canaries
   /** @default the cluster's own nodes are not compared */
   release?: Versions;
   charts: VersionOf;
+  /** @default images are not compared */
+  objects?: Objects;
+}
+
+export function versionsInState(deployed: Deployed): EarlierVersions {
+  return { ...deployed, charts: storedCharts(deployed), objects: deliveredIn(deployed)() };
 }
 
 /** Returns a sentence for each step. @param canaries nodes that get a newer Talos than the plan has */
@@ -23,7 +33,12 @@ export function irreversibleSteps(plan: ChartsPlan, before: EarlierVersions, can
   const downstream = (plan.downstream?.clusters ?? []).flatMap(({ name, steps }) =>
     systemSteps(name, before.downstream?.get(name), deployedDownstream(steps.flat()).get(name)),
   );
-  return [...ownSteps(plan, before, canaries), ...downstream, ...chartSteps(plan, before)];
+  const images = imageSteps(plan, before.objects ?? []).flatMap((step) => {
+    const { from, to, isUpgrade, releasePath } = step;
+    const edit = `${releasePath} to "${from}" in ${stackFileName(sharedStack)}`;
+    return isUpgrade ? `${stepText(`image ${chartKey(step)}`, from, to)}; to postpone it, set ${edit}` : [];
+  });
+  return [...ownSteps(plan, before, canaries), ...downstream, ...chartSteps(plan, before), ...images];
 }
 
 function ownSteps({ facts }: ChartsPlan, before: EarlierVersions, canaries?: Canaries): string[] {

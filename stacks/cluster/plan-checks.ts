@@ -28,7 +28,7 @@ import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
 import { takeoverVerdict } from "../checks/foreign-objects.ts";
-import { irreversibleSteps } from "../checks/irreversible-steps.ts";
+import { irreversibleSteps, versionsInState } from "../checks/irreversible-steps.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
@@ -208,7 +208,7 @@ async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckCon
 /** The warnings of an update are shown at its end, which is too late for these. */
 function announceIrreversible({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
   const log = isPreview ? warn : hookLog("info");
-  for (const text of irreversibleSteps(plan, { ...(confirmed ?? deployed), charts: storedCharts(deployed) }, canaries))
+  for (const text of irreversibleSteps(plan, versionsInState(confirmed ?? deployed), canaries))
     log(text, isPreview ? { effects: ["irreversible"] } : undefined);
 }
 

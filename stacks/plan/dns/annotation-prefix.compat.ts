@@ -2,6 +2,7 @@
  * Orrery 1.2 did not set the annotation prefix of external-dns, so chart 1.22 and later have used their own. A change of
  * the prefix would delete the records of the user's objects.
  */
+
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { usualPrefix } from "../../../catalogue/external-dns.ts";
@@ -12,6 +13,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../facts/facts.ts";
 import { types } from "../../../facts/resource-types.ts";
 import { isPartOf } from "../../../facts/urn.ts";
+import { objectsOfAddon } from "../../charts/delivered-addons.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
 const keeps = `keeps the annotation prefix ${newPrefix}`;
@@ -55,10 +57,7 @@ export function withDeployedPrefix(
 }
 
 function hasNewPrefix(objects: ReturnType<Delivered>, addon: string, cluster?: string): boolean {
-  const named = (wanted: string) =>
-    objects.filter(({ metadata, name }) => [wanted, `${wanted}-values`].includes(metadata?.name ?? String(name)));
-  const names = cluster === undefined ? [addon] : [`${cluster}-${addon}`, `downstream-${addon}`];
-  const own = names.map(named).find((found) => found.length > 0) ?? [];
+  const own = objectsOfAddon(objects, { addon, cluster }, "-values");
   // Some deliveries have the values as a template, which is not YAML.
   const text = JSON.stringify(own.map(({ spec, data, values }) => [spec, data, values]));
   const [, prefix] = /annotationPrefix[\\"']*:[\\"'\s]*([^\\"'\s]+)/.exec(text) ?? [];

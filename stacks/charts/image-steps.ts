@@ -1,0 +1,76 @@
+/** Compares the images of servers whose older minor versions may not read the data of newer ones. Pure functions. */
+import { openbaoOfChart, zitadelOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { locate, type Problem, pathOf, sharedKey, stackFileName } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { imageParts } from "../../facts/defaults/images.ts";
+import { sharedStack } from "../names.ts";
+import { type Objects, objectsOfAddon, tagIn, valuesIn } from "./delivered-addons.ts";
+import type { ChartId, ChartsPlan } from "./planned-charts.ts";
+import { versionsIn } from "./stored-charts.ts";
+
+interface Server {
+  /** Of both the add-on and its image. */
+  name: "openbao" | "seaweedfs" | "zitadel";
+  /** Path of the tag in its chart values. @default the image is in its objects */
+  value?: readonly string[];
+  /** The tag without that value, by the version of the chart. */
+  ofChart?: Readonly<Record<string, string>>;
+}
+
+const servers: readonly Server[] = [
+  { name: "openbao", value: ["server", "image", "tag"], ofChart: openbaoOfChart },
+  { name: "seaweedfs" },
+  { name: "zitadel", value: ["image", "tag"], ofChart: zitadelOfChart },
+];
+
+export interface ImageStep extends ChartId {
+  from: string;
+  to: string;
+  isUpgrade: boolean;
+  /** Whether the release names the new tag. */
+  isNamed: boolean;
+  /** Path of the tag below `orrery:shared`. */
+  releasePath: string;
+}
+
+/** Returns the changes of minor versions, except to a tag in the user's `values`. @param before of a state or of rendered files */
+export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, before: Objects): ImageStep[] {
+  const versionOf = versionsIn(before);
+  return [[undefined, own] as const, ...Object.entries(downstream?.addonFacts ?? {})].flatMap(([cluster, facts]) =>
+    servers.flatMap(({ name, value, ofChart = {} }): ImageStep | [] => {
+      const planned = (cluster ? downstream?.addons[cluster] : addons)?.find((addon) => addon.name === name);
+      if (!planned) return [];
+      const [id, { repository, tag }] = [{ addon: name, cluster }, imageParts(name, facts)];
+      const tagOf = (values: unknown, chart = ""): unknown =>
+        value && values && (valueAt(values, value) ?? ofChart[chart]);
+      // Empty values are unknown ones.
+      const values = objectsOfAddon(before, id, "-values")
+        .map(valuesIn)
+        .find((each) => Object.keys(each ?? {}).length > 0);
+      const from = value ? tagOf(values, versionOf(id)) : tagIn(objectsOfAddon(before, id, "-objects"), repository);
+      const to = value ? tagOf(planned.values, planned.version) : tagIn(planned.objects, repository);
+      if (!isVersion(from) || !isVersion(to) || (to !== tag && to !== ofChart[planned.version])) return [];
+      const step = compareVersions(minorOf(to), minorOf(from));
+      if (step === 0) return [];
+      const releasePath = pathOf(["releases", facts.releaseName, "imageTags", name]);
+      return { ...id, from, to, isUpgrade: step > 0, isNamed: facts.release.imageTags?.[name] === to, releasePath };
+    }),
+  );
+}
+
+function isVersion(tag: unknown): tag is string {
+  return typeof tag === "string" && /^v?\d+\.\d+/.test(tag);
+}
+
+/** Refuses the downgrades that no file names, such as after a revert of `defaults`. Returns problems with their file. */
+export function imageStepProblems(plan: ChartsPlan, before: Objects): Problem[] {
+  const problems = imageSteps(plan, before)
+    .filter(({ isUpgrade, isNamed }) => !isUpgrade && !isNamed)
+    .map(({ addon, cluster = plan.facts.name, from, to, releasePath }) => ({
+      path: releasePath,
+      message: `cluster ${cluster} has ${addon} ${from}, and would get ${to}, which may not read its data`,
+      hint: `set it to "${from}"; to downgrade anyway, set it to "${to}"`,
+    }));
+  return locate(problems, stackFileName(sharedStack), sharedKey);
+}

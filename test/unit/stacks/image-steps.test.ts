@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { types } from "../../../facts/resource-types.ts";
+import { renderStack } from "../../../fleet/render/render-stack.ts";
+import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
+import { irreversibleSteps } from "../../../stacks/checks/irreversible-steps.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { defaultsSite } from "../../support/defaults-site.ts";
+
+describe("the images of servers with data", () => {
+  const site = defaultsSite();
+  const cluster = (delivery: string) =>
+    site.cluster("a", {
+      domain: "example.net",
+      addons: {
+        ...Object.fromEntries(["cloudnative-pg", "cert-manager", "flux", "sveltos"].map((name) => [name, true])),
+        openebs: { settings: { defaultClass: true } },
+        argocd: { settings: { repository: { url: "https://git.example.net/clusters.git" } } },
+        ...{ seaweedfs: { delivery }, zitadel: { delivery } },
+      },
+    });
+  const objects = () =>
+    site.plan("a").addons.flatMap(({ name, version, values, objects }) => [{ name, version, values }, ...objects]);
+  const older = { seaweedfs: "4.18", zitadel: "v4.13.1" };
+  const upgrades =
+    /image seaweedfs: the upgrade from 4.18 .* cannot be undone.*image zitadel: the upgrade from v4.13.1/s;
+  const downgrades = /imageTags.seaweedfs.*would get 4.18.*imageTags.zitadel.*would get v4.13.1/s;
+
+  it("are announced as irreversible, unless the release postpones them", () => {
+    cluster("direct");
+    const before = { objects: objects(), charts: () => undefined };
+    site.release({ defaults: "v1.5" });
+    assert.match(String(irreversibleSteps(site.plan("a"), before)), upgrades);
+    site.release({ defaults: "v1.5", imageTags: { ...older, zitadel: "v4.13.2" } });
+    assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
+  });
+
+  it("are only downgraded by `up` if the release names the tag", async () => {
+    cluster("direct");
+    site.release({ defaults: "v1.5" });
+    const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:apps/v1:Deployment::a`;
+    const resources = objects().map((outputs) => ({ urn, type: "", outputs }));
+    const refusal = () => chartStepRefusal("a", site.plan("a"), { ...deployedIn({}), resources: () => resources });
+    assert.equal(await refusal(), undefined);
+    site.release({ defaults: "v1.4" });
+    assert.match(await refusal(), downgrades);
+    site.release({ defaults: "v1.4", imageTags: older });
+    assert.equal(await refusal(), undefined);
+  });
+
+  for (const delivery of ["flux", "argocd", "sveltos"]) {
+    it(`have the same rules in the files for ${delivery}`, () => {
+      const render = (release: object) => {
+        site.release(release);
+        return renderStack({ verb: "render", stack: "a", to: join(site.folder, "git"), json: false }, site.folder);
+      };
+      cluster(delivery);
+      render({ defaults: "v1.4" });
+      assert.match(String(render({ defaults: "v1.5" }).warnings), upgrades);
+      assert.throws(() => render({ defaults: "v1.4" }), downgrades);
+      assert.ok(render({ defaults: "v1.4", imageTags: older }).changed.length > 0);
+    });
+  }
+});
