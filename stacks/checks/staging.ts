@@ -16,6 +16,7 @@ import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../fact
 import { messageOf } from "../../facts/message.ts";
 import { healthProblem } from "../../operations/picture/deployed-nodes.ts";
 import { startedIn, withStarted } from "../charts/started-defaults.ts";
+import { firstDefaults } from "./first-defaults.ts";
 import { readStaging } from "./staging-health.ts";
 
 /**
@@ -32,6 +33,15 @@ export async function holdRelease(
   const { after, soak, release: name } = config;
   const next = published.releases[name];
   const { release: before, upgradingTo } = deployed;
+  const defaults = await firstDefaults(config, published, deployed, readCluster);
+  if (next && defaults) {
+    const cause = `cluster ${after} does not run the defaults ${next.defaults} yet`;
+    return {
+      published: { ...published, releases: { ...published.releases, [name]: { ...next, defaults } } },
+      reason: { text: `the cluster begins with the defaults ${defaults}, because ${cause}` },
+      wait: { cause },
+    };
+  }
   if (after === undefined || !next || !before || isSameRelease(before, next)) return undefined;
   // An interrupted upgrade continues, even if the other cluster is unhealthy now, and so does an interrupted first `up`.
   // Nodes with a new minor version cannot return to the previous one, but can get another patch.

@@ -7,6 +7,7 @@ import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
 import { holdRelease } from "../../../stacks/checks/staging.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
 describe("the defaults of a cluster", () => {
@@ -119,6 +120,19 @@ describe("the defaults of a cluster", () => {
     const config = { ...site.plan("a").config, downstream: { clusters: { edge: {} } } };
     const { earlierVersions } = keptDefaults(config, { ...site.deployed.get("a"), resources });
     assert.deepEqual(earlierVersions?.charts, { "edge/cert-manager": "v1.21.1" });
+  });
+
+  it("are no newer in a new production cluster than in staging", async () => {
+    site.up("a");
+    site.release({ defaults: "v1.5" });
+    site.cluster("b", { addons, after: "a" });
+    const hold = () =>
+      holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn({}), async () =>
+        site.deployed.get("a"),
+      );
+    assert.equal(istio("b", { published: (await hold()).published, isHeld: true }), "1.29.10");
+    site.up("a");
+    assert.equal(await hold(), undefined);
   });
 
   it("have one warning for a version with several faults, with a step that ends it", () => {

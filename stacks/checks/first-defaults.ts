@@ -1,0 +1,25 @@
+/** Keeps a new or rebuilt cluster from getting newer defaults than the cluster in its setting `after` has. */
+import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import { includesDefaults } from "../../facts/defaults/defaults.ts";
+import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { deployedDefaults } from "../charts/kept-defaults.ts";
+
+/** Returns the older defaults that it gets for now; undefined if it gets those of its release. */
+export async function firstDefaults(
+  { after, release }: ClusterConfig,
+  { releases, defaults: ofSite = oldestDefaults }: SharedFacts,
+  deployed: Deployed,
+  readCluster: (stack: string) => Promise<Deployed>,
+): Promise<Defaults | undefined> {
+  const wanted = releases[release]?.defaults;
+  const least = deployedDefaults(deployed) ?? ofSite;
+  if (after === undefined || deployed.release?.published || !wanted || includesDefaults(least, wanted))
+    return undefined;
+  // An installation does not wait for the other cluster, which need not even exist.
+  const staging = await observe(() => readCluster(after));
+  const tried = staging.isKnown ? deployedDefaults(staging.value) : undefined;
+  if (!tried || includesDefaults(tried, wanted)) return undefined;
+  return includesDefaults(tried, least) ? tried : least;
+}
