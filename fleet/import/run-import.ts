@@ -3,7 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
+import { oldestDefaults } from "../../config/defaults.ts";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
+import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { onlineNodes } from "../../facts/offline.ts";
@@ -123,7 +125,8 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const kept = isComplete(shared) ? { defaults: await readSiteDefaults(engine) } : {};
   const written = checkCluster(name, selection.files, { kept }).plan;
   if (!written) throw new Error(`${stackFileName(name)} has no cluster`);
-  if (!isNew && !isComplete(shared)) warn(...assumedDefaultsWarnings(name, selection.files, written));
+  if (!isNew && defaultsOf(written.facts) === oldestDefaults)
+    warn(...assumedDefaultsWarnings(name, selection.files, written));
   const hosts = isNew || request.dryRun ? undefined : await locateVms(run, written.facts.nodes);
   const plan = hosts?.size ? (planOn(hosts, kept, run) ?? written) : written;
   log(`${name}: reading the nodes`);
