@@ -8,13 +8,13 @@ Reads the states, and does not connect to the clusters.
 
 --update only edits the stack files. A release changes for all clusters that use it, even those that you do not name.
   deployed  records the defaults that the clusters have, and changes no version
-  defaults  the charts, images and values of this version of Orrery, as far as one \`up\` can deploy them
+  defaults  the charts, images and values that this Orrery proposes
   patches   the newest patches of Talos, Kubernetes and the charts
   newest    their newest versions that fit, and the newest defaults
 
 Exit codes
   0  all sources have answered
-  1  a version is unknown or was not written, or a stack file cannot be edited
+  1  a version is unknown or was not written, or a file cannot be edited
   2  the command line or a stack file is invalid`,
   examples: [
     ["Show the newer versions for all clusters", "outdated"],

@@ -22,14 +22,8 @@ const account = ["serviceaccount", "role", "rolebinding"];
 
 /** All changes of the first `up`, by their reason. docs/update-orrery.md or the changelog must explain each reason. */
 const expected = Object.values({
-  "new versions of charts": [
-    "update sol-cert-manager: chart, version",
-    "update sol-cluster-api-operator-coreprovider-cluster-api: spec",
-    "update sol-clusterprofile-downstream-cert-manager: spec",
-  ],
-  "OpenBAO gets security fixes, and pods wait for its injector": ["update sol-openbao: chart, values, version"],
-  "Sveltos gets a new version, and a token that does not expire": ["update sol-sveltos: chart, values, version"],
-  "PowerDNS gets a newer psql": ["update sol-powerdns-deployment-powerdns: spec"],
+  "pods wait for OpenBAO's injector": ["update sol-openbao: values"],
+  "Sveltos gets a token that does not expire": ["update sol-sveltos: values"],
   "databases use the Barman Cloud plugin": [
     "create sol-cloudnative-pg-barman",
     "update sol-backups-schedule: environment",
@@ -67,11 +61,12 @@ const expected = Object.values({
 const hubbleRenewal = /`up` renews the certificates in cilium-ca, hubble-server-certs, which/;
 const keptForm = /Talos v1.14.1 only start with cluster-api-bootstrap-talos up to 0.6.12/;
 
-/** The stored site has no receiver for its alerts, no boot timeout, an older Cluster API, and asks for the wrong form of Talos. */
+/** The stored site has no receiver for its alerts, no boot timeout, older add-ons, and asks for the wrong form of Talos. */
 function unexpected(warnings: string[] = []): string[] {
   const known = [
     /alerts have no receiver/,
-    /^provider cluster-api: the upgrade/,
+    /^(add-on|image) .*: version .*; to raise it, run/,
+    /^add-on sveltos: with version 1.13.0/,
     keptForm,
     hubbleRenewal,
     /bootTimeoutSeconds/,
@@ -163,7 +158,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     for (const { warnings, effects = [], verdicts = [] } of Object.values(stacks))
       assert.deepEqual([...unexpected(warnings), ...effects, ...verdicts], []);
     assert.match(String(stacks.sol?.changes.map(({ effect }) => effect)), /powerdns-database; its pods restart once/);
-    assert.match(String(stacks.sol?.warnings), /upgrade from v1.12.10 to .* cannot be undone; to postpone it/);
+    assert.match(String(stacks.sol?.warnings), /image openbao: version 2.6.2 lacks security fixes/);
     assert.match(String(stacks.sol?.warnings), keptForm);
     assert.match(String(stacks.sol?.warnings), hubbleRenewal);
     assert.deepEqual(hubbleYears(), [0, 0]);
@@ -194,10 +189,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
   });
 
   it("keeps its stack files, outputs, keys and data", async () => {
-    assert.deepEqual(
-      changedPaths(first, await observe()),
-      ["cert-manager", "openbao", "sveltos"].map((name) => `sol.addons.${name}.version`),
-    );
+    assert.deepEqual(changedPaths(first, await observe()), []);
   });
 
   it("has renewed Hubble's certificates, and no longer gives Sveltos tokens that expire", () => {

@@ -194,6 +194,7 @@ describe("lab/tools", () => {
       ];
       lab.talos.connectKubernetes({
         cniRunning: () => true,
+        api: () => ({}),
         list: (_clusterId, resource) => objects[resource],
         setUnschedulable(_clusterId, name, unschedulable) {
           const node = objects.nodes?.find(({ metadata }) => metadata.name === name);
