@@ -1,4 +1,5 @@
 /** A site whose VMs run real Talos. Nothing is simulated, and the test observes it with `talosctl` and `kubectl`. */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -8,6 +9,7 @@ import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { z } from "zod";
 import { mergeValues } from "../../../catalogue/merge.ts";
+import { newestDefaults } from "../../../config/defaults.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
@@ -71,7 +73,7 @@ export class TalosSite {
   }
 
   get plan() {
-    return planCluster("luna", readStackFiles(this.folder));
+    return planCluster("luna", readStackFiles(this.folder), { kept: { defaults: newestDefaults } });
   }
 
   edit(change: (config: Open) => void): void {

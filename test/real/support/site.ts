@@ -2,6 +2,7 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import type { Bag } from "../../../catalogue/charts/chart-files.ts";
+import { newestDefaults } from "../../../config/defaults.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
 import type { FleetOutcome } from "../../../fleet/summary/outcome.ts";
@@ -53,8 +54,8 @@ export class RealSite extends TestSite {
   }
 }
 
-export function planOf(site: TestSite, stack: string): ClusterPlan {
-  return planCluster(stack, readStackFiles(site.folder));
+export function planOf(site: TestSite, stack: string, defaults = newestDefaults): ClusterPlan {
+  return planCluster(stack, readStackFiles(site.folder), { kept: { defaults } });
 }
 
 /** Returns the configurations of all static pods, by `<component>/<node>`. */

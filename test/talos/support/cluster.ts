@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { newestDefaults } from "../../../config/defaults.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
@@ -45,7 +46,7 @@ export class RealCluster {
   }
 
   get plan(): ClusterPlan {
-    return planCluster("luna", readStackFiles(this.site.folder));
+    return planCluster("luna", readStackFiles(this.site.folder), { kept: { defaults: newestDefaults } });
   }
 
   get facts() {
