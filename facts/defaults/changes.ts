@@ -6,7 +6,7 @@ export interface DefaultChange {
   since: Defaults;
   /** `outdated` lists the change for clusters in which the newer defaults change one of these add-ons. */
   addons: readonly string[];
-  /** What is different afterwards, without a full stop. */
+  /** Describes the change, without a full stop. */
   text: string;
 }
 

@@ -21,7 +21,7 @@ const unsupported: Record<string, string> = {
 
 export interface PulumiCall {
   command: string;
-  /** Words after the command that are no options. */
+  /** Words after the command that are not options. */
   words: string[];
   stack?: string;
   folder?: string;

@@ -18,7 +18,7 @@ export interface DefaultsRow {
   latest: Defaults;
   /** Whether the release names them. Otherwise, only the state has them. */
   named: boolean;
-  /** What `latest` changes. */
+  /** Changes that come with `latest`. */
   changes: string[];
   /** Versions with a known security fault or without support. */
   warnings: string[];

@@ -45,7 +45,7 @@ export interface Objection {
   refusal: Refused;
   /** The entry of `unchecked` that the refusal replaces. */
   doubt: string;
-  /** What the answer depends on: the installed kinds, what a template looks up, the rules of admission, or any object. */
+  /** The answer depends on the installed kinds, what a template looks up, the rules of admission, or any object. */
   reads: "kinds" | "lookup" | "rules" | "anything";
   /** @default the error is about the whole chart */
   object?: ChartObject;

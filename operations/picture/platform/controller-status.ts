@@ -1,4 +1,4 @@
-/** What the controllers of the catalogue report outside the condition `Ready`. Pure functions. */
+/** Reads what the controllers of the catalogue report outside the condition `Ready`. Pure functions. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../facts/facts.ts";
 import type { CephCluster } from "../../clients/custom-objects.ts";

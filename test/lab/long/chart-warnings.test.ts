@@ -15,7 +15,7 @@ describe("the preview of a change that Kubernetes accepts", () => {
     assert.doesNotMatch((await site.succeed("up x")).x.warnings.join(), /chart shop/);
     await site.pass(90);
     site.edit("x", ({ addons }) => Object.assign(addons.shop, { values }));
-    // A plain key of the user is no secret, so its value stays in the warnings.
+    // A plain key of the user is not a secret, so its value stays in the warnings.
     appendFileSync(join(site.folder, "Pulumi.x.yaml"), "  orrery:team: shop\n");
     return (await site.succeed("preview x --only")).x.warnings.join("\n");
   }

@@ -122,7 +122,7 @@ describe("the defaults of a cluster", () => {
     assert.deepEqual(earlierVersions?.charts, { "edge/cert-manager": "v1.21.1" });
   });
 
-  it("are no newer in a new production cluster than in staging", async () => {
+  it("are not newer in a new production cluster than in staging", async () => {
     site.up("a");
     site.release({ defaults: "v1.5" });
     site.cluster("b", { addons, after: "a" });

@@ -56,7 +56,7 @@ describe("an error with which the cluster has answered", () => {
     it(`stays unchecked ${title}`, () => assert.ok(!isRefused(reads, changes, source)));
   }
 
-  it("is no refusal for a kind that the configuration of the nodes can add", () => {
+  it("is not a refusal for a kind that the configuration of the nodes can add", () => {
     const release = { kubernetes: "1.35.0" };
     const changesWith = (patch: object): object[] => {
       const config = clusterSchema.parse({ id: 1, release: "stable", machine: { patches: [patch] } });
