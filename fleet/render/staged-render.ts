@@ -128,7 +128,11 @@ function defaultsInFiles({ earlier }: Rendering, render: (defaults: Defaults) =>
 }
 
 function versionsOf(charts: readonly PlannedChart[], versionOf: VersionOf): Record<string, string> {
-  return Object.fromEntries(charts.flatMap((each) => (versionOf(each) ? [[chartKey(each), versionOf(each)]] : [])));
+  const entries = charts.flatMap((each): [string, string][] => {
+    const version = versionOf(each);
+    return version ? [[chartKey(each), version]] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Returns the `imageTags` of the release that some files contain. */

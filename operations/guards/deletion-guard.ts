@@ -63,7 +63,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       "deletion-guard",
       {},
       {
-        dependsOn: before.then(({ resources }) => resources),
+        dependsOn: before.then<pulumi.Resource[]>(({ resources }) => resources),
         protect,
         hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("destroy", "may-be-destroyed", beginDestroy)] },
       },
