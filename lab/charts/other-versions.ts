@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { overridesOf, spelledLike } from "../../catalogue/versions/chart-version.ts";
 import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
-import { compareVersions } from "../../config/compatibility.ts";
+import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { Release, StackFiles } from "../../config/index.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { chartSources, defaultVersions, publishVersions } from "../kubernetes/charts.ts";
@@ -32,8 +32,13 @@ export function publishNamedVersions(folder: string, releases: readonly Release[
   const gateways = named.flatMap(([addon, gatewayApi]) =>
     addon === "gateway-api" ? variants.map((release) => ({ ...release, gatewayApi })) : [],
   );
+  // `outdated` tries the next Kubernetes, which can select other charts.
+  const upgraded = releases.map((release) => ({
+    ...release,
+    kubernetes: `1.${minorNumber(release.kubernetes) + 1}.0`,
+  }));
   for (const source of chartSources()) {
-    const usual = defaultVersions(source, [...variants, ...gateways]);
+    const usual = defaultVersions(source, [...variants, ...gateways, ...upgraded]);
     const own = named.flatMap(([addon, version]) =>
       versionGroup(source.name).includes(addon) ? spelledLike(usual[0] ?? "", version) : [],
     );
