@@ -36,7 +36,8 @@ for (const { name, up } of archives) {
       );
       const { versions, defaults } = await outdated();
       assert.deepEqual(
-        versions.filter(({ running, wanted }) => running !== null && running !== wanted),
+        // The state only has the minor version of Talos for downstream clusters.
+        versions.filter(({ name, running, wanted }) => name !== "talos" && running !== null && running !== wanted),
         [],
       );
       assert.deepEqual([defaults?.[0]?.changes, defaults?.[0]?.warnings, interrupted()], [[], [], []]);
