@@ -89,7 +89,11 @@ describe("new defaults in the files of a cluster that waits for staging", () => 
   it("cannot be reverted at the cost of Rook's drivers", async () => {
     edit(10, {});
     await render();
-    site.release({ defaults: "v1.4", charts: { "rook-ceph": site.version("b", "rook-ceph") } });
+    site.release({
+      defaults: "v1.4",
+      imageTags: { seaweedfs: "4.18" },
+      charts: { "rook-ceph": site.version("b", "rook-ceph") },
+    });
     await assert.rejects(render(), /the CSI drivers are missing/);
     edit(10, {}, { chart: { allowBreaking: true } });
     await render();
