@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { overridesOf, spelledLike } from "../../catalogue/versions/chart-version.ts";
+import { earlierCharts } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { Release, StackFiles } from "../../config/index.ts";
@@ -42,6 +43,9 @@ export function publishNamedVersions(folder: string, releases: readonly Release[
     const own = named.flatMap(([addon, version]) =>
       versionGroup(source.name).includes(addon) ? spelledLike(usual[0] ?? "", version) : [],
     );
+    // Clusters keep this version, and the labs of early releases have no record of it.
+    const earlier = earlierCharts[source.name];
+    if (earlier) own.push(earlier.version);
     versions.set(source.name, [
       ...new Set([...(versions.get(source.name) ?? []), ...usual, ...stepsOf(source.name, usual), ...own]),
     ]);
