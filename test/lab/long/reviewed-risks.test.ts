@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("the risks that a preview names", () => {
@@ -20,13 +21,8 @@ describe("the risks that a preview names", () => {
     const added = await site.run("preview luna --only");
     assert.equal(added.stacks[0]?.result, "unchanged");
     assert.match(previewMarkdown(added).text, /^## Orrery: ⚠️ check the overrides of luna\n.*only 1 new override/s);
-    await site.withEngine("luna", async (stack, options, messages) => {
-      await stack.preview(options);
-      assert.match(
-        messages.map(({ text }) => text).join("\n"),
-        /in force:\n {2}`rollout.storageChecks: false` \(new\)/,
-      );
-    });
+    const { diagnostics } = await pulumiCli(site, ["preview", "--stack", "luna"]);
+    assert.match(diagnostics, /in force:\n +`rollout.storageChecks: false` \(new\)/);
 
     await site.run("up luna --only", silent, { skipUpToDate: true });
     const skipped = await site.run("preview luna --only", silent, { skipUpToDate: true });
