@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
-import { projectFolder } from "./setup/places.js";
+import { projectFolder } from "../setup/places.js";
 
 const { npm_command: command = "", npm_config_local_prefix: installedFolder } = process.env;
 
@@ -32,9 +32,7 @@ function build() {
   // Data, shell scripts and the Go modules that pin tools.
   const isCopied = (/** @type {string} */ file) => statSync(file).isDirectory() || !/\.[jt]s$/.test(file);
   const { include } = JSON.parse(readFileSync(inProject("tsconfig.build.json"), "utf8"));
-  for (const name of [...include, "tools/pinned", ".nvmrc", "Pulumi.yaml"].filter((each) =>
-    existsSync(inProject(each)),
-  )) {
+  for (const name of [...include, ".nvmrc", "Pulumi.yaml"].filter((each) => existsSync(inProject(each)))) {
     cpSync(inProject(name), path.join(dist, name), { recursive: true, filter: isCopied });
   }
   const { type, version, dependencies, peerDependencies } = JSON.parse(readFileSync(inProject("package.json"), "utf8"));

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import path from "node:path";
 import { isatty } from "node:tty";
+import { setUpNode, setUpTools } from "../setup/index.js";
+import { projectFolder } from "../setup/places.js";
+import { SetupError } from "../setup/run-quietly.js";
 import { nodeFlags } from "./node-flags.js";
-import { setUpNode, setUpTools } from "./setup/index.js";
-import { projectFolder } from "./setup/places.js";
-import { SetupError } from "./setup/run-quietly.js";
 
 const firstParent = process.ppid;
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
+import { inTests } from "../setup/in-tests.js";
+import { exampleFolder, frrFolder, platformFolder, projectFolder } from "../setup/places.js";
 /**
  * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
  * Node.js. Without a file, it only installs.
  */
 import { launch } from "./launch.js";
-import { inTests } from "./setup/in-tests.js";
-import { exampleFolder, frrFolder, platformFolder, projectFolder } from "./setup/places.js";
 import { basicTools, helmForTests, installTestTools, needsOf } from "./test-tools.js";
 
 const fleet = "fleet/main.ts";

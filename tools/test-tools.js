@@ -7,10 +7,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { refuseInTests } from "../setup/in-tests.js";
+import { projectFolder, toolsFolder } from "../setup/places.js";
+import { requiredVersions } from "../setup/talosctl.js";
 import { installChromium } from "./chromium.js";
-import { refuseInTests } from "./setup/in-tests.js";
-import { projectFolder, toolsFolder } from "./setup/places.js";
-import { requiredVersions } from "./setup/talosctl.js";
 
 const environments = {
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],

@@ -24,14 +24,14 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
-          cache-dependency-path: tools/pinned/*/go.sum
+          cache-dependency-path: setup/pinned/*/go.sum
       # Keeps the tools that set-up builds, until a pinned version changes. Each part needs other tools.
       - uses: actions/cache@v4
         with:
           path: |
             ~/.orrery/tools
             ~/.pulumi/versions
-          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
+          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('setup/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
       # For the tools of the long tests. The part `short` runs `npm start` and `npm test` without micromamba and the cached tools.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run "$PART"

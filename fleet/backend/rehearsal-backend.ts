@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { rehearsalFolder, rehearsalVariable } from "../../operations/backup/rehearsal.ts";
-import { siteFolder } from "../../tools/setup/places.js";
+import { siteFolder } from "../../setup/places.js";
 import { foldersOf } from "../project/folders.ts";
 
 interface Place {

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { inTests } from "../../tools/setup/in-tests.js";
+import { inTests } from "../../setup/in-tests.js";
 import { createLocalBackend, localBackendOf, newBackendUrl } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";

@@ -1,5 +1,5 @@
 import { readdirSync, statSync } from "node:fs";
-import { siteFolder } from "../../tools/setup/places.js";
+import { siteFolder } from "../../setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
 import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { environmentWithTools, isMissingTools, setUpHelm, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
-import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
+import { environmentWithTools, isMissingTools, setUpHelm, setUpPlugins, setUpTools } from "../../setup/index.js";
+import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
 import { fileBackend } from "../backend/cli.ts";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";

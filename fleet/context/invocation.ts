@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { setInvocation } from "../../config/hint-context.ts";
 import { clusterStacksIn } from "../../config/load.ts";
 import { shellWord } from "../../facts/shell-word.ts";
-import { siteFolder } from "../../tools/setup/places.js";
+import { siteFolder } from "../../setup/places.js";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { missingCluster } from "../picture/program-clusters.ts";
 

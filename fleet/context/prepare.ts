@@ -1,4 +1,4 @@
-import { findOnPath } from "../../tools/setup/programs.js";
+import { findOnPath } from "../../setup/programs.js";
 import { useLocalBackend } from "../backend/local-backend.ts";
 import { continueRehearsal } from "../backend/rehearsal-backend.ts";
 import type { Command } from "../command-line/command.ts";

@@ -1,9 +1,9 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { projectFolder as ownFolder } from "../../setup/places.js";
 import { fleetRun } from "../../stacks/fleet-run.ts";
 import type { Outputs, ProgramOptions } from "../../stacks/options.ts";
-import { projectFolder as ownFolder } from "../../tools/setup/places.js";
 import { projectSettings } from "../project/project-settings.ts";
 
 /** Returns the file that the Pulumi CLI runs in a project; undefined if the folder only has stack files. */

@@ -20,7 +20,7 @@ import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { imagesFolder } from "../../machines/tools/checksums.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { isCompiled } from "../../tools/setup/places.js";
+import { isCompiled } from "../../setup/places.js";
 import type { Folders } from "../project/folders.ts";
 import { entryOf } from "./entry.ts";
 

@@ -7,7 +7,7 @@ import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { checkServerIdentity, type TLSSocket } from "node:tls";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
-import { useSystemNetwork } from "../../machines/tools/system-network.js";
+import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
 import { agrees } from "../command-line/dialog.ts";

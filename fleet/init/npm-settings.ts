@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
-import { npmCommand } from "../../tools/setup/npm.js";
-import { pinnedPulumi } from "../../tools/setup/places.js";
-import { runQuietly } from "../../tools/setup/run-quietly.js";
+import { npmCommand } from "../../setup/npm.js";
+import { pinnedPulumi } from "../../setup/places.js";
+import { runQuietly } from "../../setup/run-quietly.js";
 import { manifestOf, textOf } from "./existing-project.ts";
 
 const sdk = "@pulumi/pulumi";

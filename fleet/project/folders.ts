@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { useAddonsOf } from "../../catalogue/plan/addon-folder.ts";
 import { orrery } from "../../config/command-name.ts";
-import { siteFolder } from "../../tools/setup/places.js";
+import { siteFolder } from "../../setup/places.js";
 import { UsageError } from "../command-line/arguments.ts";
 
 /** Folders of the fleet program. Git ignores them. */

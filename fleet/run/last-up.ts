@@ -35,7 +35,7 @@ const root = join(import.meta.dirname, "../..");
 const programFiles = [
   "index.ts",
   "package{,-lock}.json",
-  "{config,stacks,components,catalogue,machines,operations,facts,sdks}/**/*.{ts,js,json,sh}",
+  "{config,stacks,components,catalogue,machines,operations,facts,sdks,setup}/**/*.{ts,js,json,sh}",
 ];
 
 /** Computed at the start, because the files can change while the loaded program runs. */

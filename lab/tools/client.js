@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isCompiled, siteFolder } from "../../tools/setup/places.js";
+import { isCompiled, siteFolder } from "../../setup/places.js";
 import { isOffline, realTalosctl } from "./offline.js";
 
 /** @typedef {import("./tool.ts").ToolResult} ToolResult */
@@ -52,8 +52,8 @@ async function openFolder(folder) {
  * @returns {Promise<ToolResult>}
  */
 async function runAgain() {
-  const { planNode } = await import("../../tools/setup/node.js");
-  const { nodeFeatures } = await import("../../tools/setup/node-features.js");
+  const { planNode } = await import("../../setup/node.js");
+  const { nodeFeatures } = await import("../../setup/node-features.js");
   const { file, task } = planNode(nodeFeatures(), process.env);
   if (task)
     return failed(

@@ -1,7 +1,7 @@
 /** Commands of talosctl that do not need a node. The real talosctl executes them. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isCompiled, toolsFolder } from "../../tools/setup/places.js";
+import { isCompiled, toolsFolder } from "../../setup/places.js";
 
 /** File in the lab's folder. The lab's `talosctl` also reads it while no lab runs. */
 const versionsFile = "talos-versions";

@@ -3,7 +3,7 @@
 import { labHint } from "../../config/command-name.ts";
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../../facts/request-error.ts";
-import { useSystemNetwork } from "../tools/system-network.js";
+import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
 
 type Headers = Record<string, string>;

@@ -1,7 +1,7 @@
 /** HTTP requests to chart repositories, registries and the Image Factory. */
 import { createHash } from "node:crypto";
-import { reasonOf, rejectTransient, withRetries } from "./retry.js";
-import { useSystemNetwork } from "./system-network.js";
+import { reasonOf, rejectTransient, withRetries } from "../../setup/network/retry.js";
+import { useSystemNetwork } from "../../setup/network/system-network.js";
 
 /** A chart, schema or image that is not available. */
 export class Unavailable extends Error {}

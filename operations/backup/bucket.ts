@@ -5,8 +5,8 @@ import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import { messageOf } from "../../facts/message.ts";
-import { fileStream } from "../../machines/tools/file-stream.js";
-import { useSystemNetwork } from "../../machines/tools/system-network.js";
+import { fileStream } from "../../setup/network/file-stream.js";
+import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { fetchTrusting } from "./authority.ts";
 import { isRehearsal, rehearsalText } from "./rehearsal.ts";
 

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
-import { hasOfficialHost } from "../../tools/setup/language-host.js";
+import { hasOfficialHost } from "../../setup/language-host.js";
 import { median } from "./numbers.ts";
 import { cpuTimeIn } from "./processes.ts";
 import { writeScenario } from "./scenario.ts";

@@ -13,8 +13,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { listenOnLoopback } from "../../lab/loopback.ts";
-import { inTests } from "../../tools/setup/in-tests.js";
-import { pinnedPulumi, projectFolder, toolsFolder } from "../../tools/setup/places.js";
+import { inTests } from "../../setup/in-tests.js";
+import { pinnedPulumi, projectFolder, toolsFolder } from "../../setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../support/package.ts";
 
 describe("a new site passes init, npm ci and start", () => {

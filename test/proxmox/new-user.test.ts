@@ -17,7 +17,7 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { savedTokens } from "../../fleet/project/saved-access.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { projectFolder, toolsFolder } from "../../tools/setup/places.js";
+import { projectFolder, toolsFolder } from "../../setup/places.js";
 import { Client } from "./support/client.ts";
 import { Nodes } from "./support/nodes.ts";
 import { openSimulation } from "./support/simulation.ts";

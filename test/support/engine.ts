@@ -1,6 +1,6 @@
 import "./direct-secrets.ts";
 import "./direct-tools.ts";
-import { inTests } from "../../tools/setup/in-tests.js";
+import { inTests } from "../../setup/in-tests.js";
 
 // Even when Mocha was started without `tools/run.js`.
 process.env[inTests] = "1";

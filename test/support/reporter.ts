@@ -1,6 +1,6 @@
 import { relative } from "node:path";
 import Mocha from "mocha";
-import { projectFolder } from "../../tools/setup/places.js";
+import { projectFolder } from "../../setup/places.js";
 import { engineRuns } from "./engine-runs.ts";
 
 const { Base, Spec } = Mocha.reporters;

@@ -5,16 +5,15 @@ import { dirname, join, resolve, sep } from "node:path";
 import { nodeFlags } from "../../tools/node-flags.js";
 
 /** A folder can only import from later ones. */
-const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "config"];
+const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "config", "setup"];
 const root = resolve(import.meta.dirname, "../..");
 
 describe("imports", () => {
   for (const [position, folder] of folders.entries()) {
     it(`of ${folder} only point in one direction`, () => {
       const allowed = folders.slice(position);
-      const wrong = globSync(`${folder}/**/*.ts`, { cwd: root }).flatMap((file) => {
+      const wrong = globSync(`${folder}/**/*.{ts,js}`, { cwd: root }).flatMap((file) => {
         const others = importsOf(file)
-          .filter((path) => file !== "machines/tools/helm.ts" || path !== "tools/setup/helm.js")
           .map((path) => path.split(sep)[0] ?? "")
           .filter(isTopLevel);
         return others.filter((name) => !allowed.includes(name)).map((name) => `${file} imports from ${name}`);

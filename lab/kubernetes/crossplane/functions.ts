@@ -7,8 +7,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { sha256 } from "../../../machines/tools/checksums.ts";
-import { refuseInTests } from "../../../tools/setup/in-tests.js";
-import { toolsFolder } from "../../../tools/setup/places.js";
+import { refuseInTests } from "../../../setup/in-tests.js";
+import { toolsFolder } from "../../../setup/places.js";
 
 const source = join(import.meta.dirname, "functions");
 const cache = new Map<string, Answer>();

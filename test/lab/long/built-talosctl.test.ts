@@ -8,8 +8,8 @@ import { after, before, describe, it } from "mocha";
 import { talosconfigOf } from "../../../lab/talos/generate.ts";
 import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
 import { privateKeyOf } from "../../../operations/rotation/client-certificate.ts";
-import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../tools/setup/places.js";
-import { planTalosctl, requiredVersions } from "../../../tools/setup/talosctl.js";
+import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../setup/places.js";
+import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
 import { openTestLab, testSecrets } from "../parts/talos/helpers.ts";
 
 /** A resource of Talos' COSI API. */

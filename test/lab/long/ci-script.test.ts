@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 
 describe(".ci/run", () => {
   const files = [..."abcdefghijk", "parts/h"].map((name) => `test/lab/long/${name}.test.ts`);

@@ -8,7 +8,7 @@ import { readStackFiles } from "../../../config/load.ts";
 import { githubWorkflows } from "../../../fleet/init/workflows.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { testTool } from "../../../tools/test-tools.js";
 import { startS3 } from "../../support/s3.ts";
 import { fleetProgram, Runner } from "../support/runner.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { exampleFolder } from "../../../tools/setup/places.js";
-import { requiredVersions } from "../../../tools/setup/talosctl.js";
+import { exampleFolder } from "../../../setup/places.js";
+import { requiredVersions } from "../../../setup/talosctl.js";
 import { awkwardId } from "../../support/chance.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -5,6 +5,7 @@ import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { StackReference } from "@pulumi/pulumi";
 import { foldersOf } from "../../../fleet/project/folders.ts";
+import { projectFolder } from "../../../setup/places.js";
 import {
   Network,
   PlatformAddons,
@@ -14,7 +15,6 @@ import {
   TalosCluster,
   TalosImage,
 } from "../../../stacks/public.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

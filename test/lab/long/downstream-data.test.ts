@@ -5,7 +5,7 @@ import { previewMarkdown } from "../../../fleet/review/markdown.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
 import { World } from "../../../lab/world/world.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
 
 describe("a downstream cluster with a local volume", () => {

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { withToolAccess } from "../../../fleet/access/exec-variables.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 
 describe("exec in a site that has deployed nothing", function () {
   this.timeout(180_000);

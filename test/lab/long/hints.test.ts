@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { credentialsIn, withCredentials } from "../../../operations/rotation/certificates.ts";
 import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
 
 describe("hints in the lab", () => {

@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 
 describe("the language host, with the Pulumi CLI", () => {
   let folder: string;

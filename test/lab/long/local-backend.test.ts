@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { passphraseRemedy } from "../../../fleet/backend/local-backend.ts";
 import { saveToken } from "../../../fleet/project/saved-access.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 
 describe("a site with the local backend", function () {
   this.timeout(180_000);

@@ -21,7 +21,7 @@ import { fitsSalt, saltOf } from "../../../fleet/recovery-file/passphrase.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { LabBucket } from "../../../lab/s3/buckets.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
 
 const key = await generateIdentity();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { globSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { runCommand } from "../support/command-line.ts";
 import { importOf } from "../support/import.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { localBackendOf } from "../../../fleet/backend/local-backend.ts";
 import { projectText } from "../../../fleet/init/templates.ts";
-import { pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
+import { pinnedPulumi, projectFolder } from "../../../setup/places.js";
 import { copyToRepository, userShell as env, installArguments, npmLine } from "../../support/package.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -3,7 +3,7 @@ import { existsSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { shellWord } from "../../../facts/shell-word.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { ProgramSite } from "../support/program-site.ts";
 
 describe("hints in the lab for a Cluster with arguments", () => {

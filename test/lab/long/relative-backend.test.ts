@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { types } from "../../../facts/resource-types.ts";
 import { asSecret } from "../../../fleet/state/secrets.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
 
 describe("a backend in a relative folder", () => {

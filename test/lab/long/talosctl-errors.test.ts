@@ -5,8 +5,8 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { Talosctl } from "../../../operations/clients/talosctl.ts";
 import { answerOf } from "../../../operations/picture/life-answer.ts";
-import { exampleFolder } from "../../../tools/setup/places.js";
-import { requiredVersions } from "../../../tools/setup/talosctl.js";
+import { exampleFolder } from "../../../setup/places.js";
+import { requiredVersions } from "../../../setup/talosctl.js";
 import { freePort } from "../../support/ports.ts";
 import { certificate as cert, key } from "../../unit/machines/proxmox/test-certificate.ts";
 

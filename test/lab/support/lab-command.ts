@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { setInvocation } from "../../../config/hint-context.ts";
 import { dispatch } from "../../../fleet/dispatch/dispatch.ts";
 import { run, type ToolResult } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 
 /** These end their process, or pass its output on to other programs. */
 const needOwnProcess = ["shutdown", "exec", "update-hosts"];

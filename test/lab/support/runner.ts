@@ -6,8 +6,8 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { githubWorkflows } from "../../../fleet/init/workflows.ts";
-import { inTests } from "../../../tools/setup/in-tests.js";
-import { projectFolder, toolsFolder } from "../../../tools/setup/places.js";
+import { inTests } from "../../../setup/in-tests.js";
+import { projectFolder, toolsFolder } from "../../../setup/places.js";
 
 export const fleetProgram = `node '${join(projectFolder, "fleet/main.ts")}' --folder .`;
 

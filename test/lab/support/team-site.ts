@@ -13,7 +13,7 @@ import { Repositories } from "../../../lab/git/repositories.ts";
 import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import { siteOf } from "../../../lab/lab.ts";
 import { callInFolder } from "../../../lab/tools/folder.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "./site.ts";
 
 type Stage = "staging" | "production";

@@ -7,9 +7,9 @@ import { archiveFile, chartsFolder } from "../../../catalogue/charts/archive.ts"
 import { packManifests } from "../../../catalogue/charts/repository.ts";
 import { defaultsVersions } from "../../../config/defaults.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
+import { projectFolder } from "../../../setup/places.js";
 import { releasedCharts } from "../../../stacks/plan/charts.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
-import { projectFolder } from "../../../tools/setup/places.js";
 import { install } from "../../bench/installation.ts";
 import { TestSite } from "../../lab/support/site.ts";
 import { localSource } from "../../services/support/controllers.ts";

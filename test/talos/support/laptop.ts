@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
-import { toolsFolder } from "../../../tools/setup/places.js";
+import { toolsFolder } from "../../../setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../../support/package.ts";
 import type { RealCluster } from "./cluster.ts";
 

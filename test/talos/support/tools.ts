@@ -2,8 +2,8 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { minorNumber } from "../../../config/compatibility.ts";
+import { toolsFolder } from "../../../setup/places.js";
 import { nodeFlags } from "../../../tools/node-flags.js";
-import { toolsFolder } from "../../../tools/setup/places.js";
 import { shellWords } from "./plugins.ts";
 
 /**

@@ -3,8 +3,8 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { completeAnswers } from "../../../fleet/init/answers.ts";
 import { plannedSite, stackFilesFor } from "../../../fleet/init/new-site.ts";
+import { exampleFolder } from "../../../setup/places.js";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
-import { exampleFolder } from "../../../tools/setup/places.js";
 
 function experimentalAddonsOf({ addons }: ClusterPlan): string[] {
   const experimental = catalogue().flatMap(({ name, tested }) => (tested === "objects" ? name : []));

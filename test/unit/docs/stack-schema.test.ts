@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { parse } from "yaml";
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { projectFolder } from "../../../setup/places.js";
 import { stackSchema, stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
 
 const read = (file: string) => readFileSync(join(projectFolder, file), "utf8");
 

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { exampleFolder, projectFolder } from "../../../setup/places.js";
 import { outputNames } from "../../../stacks/cluster/record.ts";
 import {
   Cluster,
@@ -14,7 +15,6 @@ import {
   TalosCluster,
   TalosImage,
 } from "../../../stacks/public.ts";
-import { exampleFolder, projectFolder } from "../../../tools/setup/places.js";
 import { resolved, runMocked } from "../../support/mocks.ts";
 
 const read = (file) => readFileSync(join(projectFolder, file), "utf8");

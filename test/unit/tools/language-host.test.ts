@@ -4,11 +4,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import messages from "@pulumi/pulumi/proto/language_pb.js";
+import { setUpTools } from "../../../setup/index.js";
+import { hasOfficialHost, installLanguageHost } from "../../../setup/language-host.js";
+import { pinnedPulumi } from "../../../setup/places.js";
 import { runProgram } from "../../../tools/language-host/run-program.js";
 import { runtimeOptions } from "../../../tools/language-host/runtime-options.js";
-import { setUpTools } from "../../../tools/setup/index.js";
-import { hasOfficialHost, installLanguageHost } from "../../../tools/setup/language-host.js";
-import { pinnedPulumi } from "../../../tools/setup/places.js";
 
 describe("Orrery's language host", () => {
   const name = "pulumi-language-nodejs";

@@ -7,8 +7,8 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { effectiveChart } from "../../../catalogue/versions/chart-version.ts";
 import { knownPatches } from "../../../config/compatibility.ts";
 import { firstRelease } from "../../../fleet/init/templates.ts";
+import { exampleFolder, projectFolder } from "../../../setup/places.js";
 import { earlierProviders } from "../../../stacks/charts/providers.compat.ts";
-import { exampleFolder, projectFolder } from "../../../tools/setup/places.js";
 import { looksAt, type Manager, regexDependencies, sourceOf } from "../../support/renovate.ts";
 
 const read = (file: string): string => readFileSync(path.join(projectFolder, file), "utf8");

@@ -12,8 +12,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exampleFolder, pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
-import { planTalosctl } from "../../../tools/setup/talosctl.js";
+import { exampleFolder, pinnedPulumi, projectFolder } from "../../../setup/places.js";
+import { planTalosctl } from "../../../setup/talosctl.js";
 import { basicTools, needsOf } from "../../../tools/test-tools.js";
 
 describe("tools while tests run", () => {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../setup/places.js";
 
 describe("the report of the engine's runs", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-runs-"));

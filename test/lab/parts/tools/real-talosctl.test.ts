@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { readStackFiles } from "../../../../config/load.ts";
 import { openLab, siteOf } from "../../../../lab/lab.ts";
 import { realTalosctl, recordVersions } from "../../../../lab/tools/offline.js";
-import { frrFolder, projectFolder } from "../../../../tools/setup/places.js";
+import { frrFolder, projectFolder } from "../../../../setup/places.js";
 
 describe("the version of the real talosctl", () => {
   const { env } = process;

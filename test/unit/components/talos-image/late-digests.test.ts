@@ -7,7 +7,7 @@ import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { recordLateDigests, withExistingImages } from "../../../../components/talos-image/late-digests.ts";
 import { type Release, type SharedConfig, sharedSchema } from "../../../../config/index.ts";
 import { renderStack } from "../../../../fleet/render/render-stack.ts";
-import { exampleFolder } from "../../../../tools/setup/places.js";
+import { exampleFolder } from "../../../../setup/places.js";
 
 const digest = (letter: string) => `@sha256:${letter.repeat(64)}`;
 const example = (stack: string) => parse(readFileSync(join(exampleFolder, `Pulumi.${stack}.yaml`), "utf8"));

@@ -9,7 +9,7 @@ import { stringify } from "yaml";
 import shutdown from "../../../../fleet/commands/shutdown.ts";
 import up from "../../../../fleet/commands/up.ts";
 import { installTools } from "../../../../fleet/context/install-tools.ts";
-import { pinnedPulumi } from "../../../../tools/setup/places.js";
+import { pinnedPulumi } from "../../../../setup/places.js";
 import { sharedValue } from "../../../support/site.ts";
 
 describe("the check of the login before talosctl is installed, with a backend that does not answer", () => {

@@ -13,7 +13,7 @@ import {
   unknownCommand,
 } from "../../../../fleet/dispatch/parser.ts";
 import { projectFolder } from "../../../../fleet/project/folders.ts";
-import { exampleFolder, projectFolder as repository } from "../../../../tools/setup/places.js";
+import { exampleFolder, projectFolder as repository } from "../../../../setup/places.js";
 import { requestOf } from "../../../support/fleet-request.ts";
 
 async function parse(line: string) {

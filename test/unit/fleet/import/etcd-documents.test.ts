@@ -16,7 +16,7 @@ import { changedValues } from "../../../../operations/configuration/changed-valu
 import { publicRecord } from "../../../../operations/configuration/public-values.ts";
 import type { NodeDetails } from "../../../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../../../operations/import/secrets-bundle.ts";
-import { projectFolder } from "../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../setup/places.js";
 import { document } from "../../machines/config/planned.ts";
 
 describe("the etcd documents of Talos 1.15", function () {

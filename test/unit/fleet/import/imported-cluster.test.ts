@@ -4,9 +4,9 @@ import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { formatOf, plannedConfiguration } from "../../../../fleet/import/planned-configuration.ts";
 import { writtenDocuments } from "../../../../operations/import/differences.ts";
+import { projectFolder } from "../../../../setup/places.js";
 import { type ClusterPlan, checkCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
-import { projectFolder } from "../../../../tools/setup/places.js";
 import type { Open } from "../../../support/foreign.ts";
 
 const { shared } = readStackFiles(projectFolder);

@@ -7,7 +7,7 @@ import { describeCluster } from "../../../../fleet/import/stack-file.ts";
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
 import type { NodeDetails } from "../../../../operations/import/running-node.ts";
 import { imageOf } from "../../../../operations/picture/running-image.ts";
-import { projectFolder } from "../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../setup/places.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: patches and resources of Talos
 type Open = any;

@@ -5,9 +5,9 @@ import { readStackFiles } from "../../../../config/load.ts";
 import { completeAnswers } from "../../../../fleet/init/answers.ts";
 import { plannedSite, stackFilesFor } from "../../../../fleet/init/new-site.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
+import { exampleFolder } from "../../../../setup/places.js";
 import { limitWarnings } from "../../../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
-import { exampleFolder } from "../../../../tools/setup/places.js";
 
 describe("the release of a new site", function () {
   this.timeout(60_000);

@@ -4,8 +4,8 @@ import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
 import { type Stop, stopOn } from "../../../../fleet/progress/stop.ts";
 import { type FleetRun, StackRun } from "../../../../fleet/run/stack-run.ts";
+import { projectFolder } from "../../../../setup/places.js";
 import { nodeFlags } from "../../../../tools/node-flags.js";
-import { projectFolder } from "../../../../tools/setup/places.js";
 
 describe("fleet/stop", () => {
   const cases: [signal: string, terminal: boolean, reason: string, engine: boolean, told: number][] = [

@@ -4,7 +4,7 @@ import { requireCluster } from "../../../../fleet/context/with-cluster.ts";
 import { planFromFiles } from "../../../../fleet/picture/planned-cluster.ts";
 import { select } from "../../../../fleet/picture/stack-selection.ts";
 import { findDownstream } from "../../../../fleet/project/downstream-names.ts";
-import { projectFolder } from "../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../setup/places.js";
 
 describe("the name of a downstream cluster", () => {
   const site = join(projectFolder, "examples/fleet");

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { requireCluster } from "../../../../fleet/context/with-cluster.ts";
 import { select } from "../../../../fleet/picture/stack-selection.ts";
-import { exampleFolder } from "../../../../tools/setup/places.js";
+import { exampleFolder } from "../../../../setup/places.js";
 
 describe("a stack file that ends in .yml", () => {
   let folder: string;

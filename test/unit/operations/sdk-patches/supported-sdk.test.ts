@@ -59,7 +59,9 @@ describe("the check of Pulumi's SDK", () => {
 
   it("covers the only folder that uses private parts of the SDK", () => {
     const root = resolve(import.meta.dirname, "../../../..");
-    const files = globSync("{stacks,components,catalogue,operations,machines,fleet,tools}/**/*.{ts,js}", { cwd: root });
+    const files = globSync("{stacks,components,catalogue,operations,machines,fleet,setup,tools}/**/*.{ts,js}", {
+      cwd: root,
+    });
     const privateUse =
       /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)|\.getEngine\(|pulumi:pulumi:[a-z]/;
     const loading = files.filter((file) => privateUse.test(readFileSync(resolve(root, file), "utf8")));

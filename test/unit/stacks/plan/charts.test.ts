@@ -7,9 +7,9 @@ import { packChart } from "../../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { enforce } from "../../../../facts/verdict.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { exampleFolder } from "../../../../setup/places.js";
 import { provideCharts, releasedCharts } from "../../../../stacks/plan/charts.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
-import { exampleFolder } from "../../../../tools/setup/places.js";
 import { replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
 
 describe("charts of a cluster's releases", () => {

@@ -12,9 +12,9 @@ import { type CheckResult, renderResults } from "../../../../../fleet/doctor/fin
 import { type Probes, realProbes } from "../../../../../fleet/doctor/probes.ts";
 import { type Step, steps, titleOf } from "../../../../../fleet/doctor/steps.ts";
 import { tokenScript } from "../../../../../fleet/tokens/script.ts";
+import { missingPlugins } from "../../../../../setup/plugins.js";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
-import { missingPlugins } from "../../../../../tools/setup/plugins.js";
 import { granted, rolesIn, runTokenScript } from "../../../../support/pveum.ts";
 
 const root = join(import.meta.dirname, "../../../../..");

@@ -6,7 +6,7 @@ import { run } from "../../../../../machines/tools/run-tool.ts";
 import { requireWithin } from "../../../../../machines/wait.ts";
 import { Bucket, type BucketAccess } from "../../../../../operations/backup/bucket.ts";
 import { rcloneVariables } from "../../../../../operations/backup/rclone.ts";
-import { projectFolder } from "../../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../../setup/places.js";
 import { testTool } from "../../../../../tools/test-tools.js";
 import { startWeed } from "../../../../support/s3.ts";
 import { addBucket } from "../../../support/recovery-site.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { readPatchFiles } from "../../../../../../fleet/import/new-stack.ts";
 import { mainDocumentOf } from "../../../../../../machines/config/configuration-diff.ts";
-import { projectFolder } from "../../../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../../../setup/places.js";
 import { importForeign, type Open, sharedWith } from "../../../../../support/foreign.ts";
 
 describe("the patch files of an import", () => {

@@ -20,7 +20,7 @@ import { projectName, stackFilesFor } from "../../../../../../fleet/init/new-sit
 import { missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
 import { renovateFiles } from "../../../../../../fleet/init/renovate.ts";
 import { localPackageProblem } from "../../../../../../fleet/project/local-package.ts";
-import { pinnedPulumi, projectFolder } from "../../../../../../tools/setup/places.js";
+import { pinnedPulumi, projectFolder } from "../../../../../../setup/places.js";
 
 /** With an endpoint, `init` would contact the developer's own hosts. */
 const offline = { ...process.env, PROXMOX_VE_ENDPOINT: "" };

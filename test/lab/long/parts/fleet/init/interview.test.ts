@@ -9,7 +9,7 @@ import { clusterSize } from "../../../../../../fleet/init/cluster-size.ts";
 import { endpointOf } from "../../../../../../fleet/init/connect.ts";
 import { interview } from "../../../../../../fleet/init/interview.ts";
 import { plannedSite } from "../../../../../../fleet/init/new-site.ts";
-import { projectFolder } from "../../../../../../tools/setup/places.js";
+import { projectFolder } from "../../../../../../setup/places.js";
 import { fakeHost, fingerprint, token } from "../../../../../unit/fleet/init/fake-host.ts";
 
 describe("init with endpoints", function () {

@@ -13,10 +13,10 @@ import { type Files, plannedSite, stackFilesFor } from "../../../../../../fleet/
 import { firstRelease } from "../../../../../../fleet/init/templates.ts";
 import { writeNewestPatches } from "../../../../../../fleet/outdated/new-site.ts";
 import { type LoopbackServer, listenOnLoopback } from "../../../../../../lab/loopback.ts";
+import { projectFolder } from "../../../../../../setup/places.js";
 import { limitWarnings, untestedWarnings } from "../../../../../../stacks/charts/chart-warnings.ts";
 import { type PlannedChart, plannedCharts } from "../../../../../../stacks/charts/planned-charts.ts";
 import { planCluster } from "../../../../../../stacks/plan/plan.ts";
-import { projectFolder } from "../../../../../../tools/setup/places.js";
 
 const raised = (version: string, step: "patch" | "minor" = "patch"): string =>
   version.replace(/\d.*/, String(semver.inc(version, step)));

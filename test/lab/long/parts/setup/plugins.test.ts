@@ -10,8 +10,8 @@ import { promisify } from "node:util";
 import { create } from "tar";
 import { checkDownloads } from "../../../../../fleet/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../../../lab/loopback.ts";
-import { projectFolder } from "../../../../../tools/setup/places.js";
-import { assetOf, missingPlugins, planPlugins } from "../../../../../tools/setup/plugins.js";
+import { projectFolder } from "../../../../../setup/places.js";
+import { assetOf, missingPlugins, planPlugins } from "../../../../../setup/plugins.js";
 
 describe("the plugins of the providers", () => {
   let home: string;

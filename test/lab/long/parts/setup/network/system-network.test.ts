@@ -9,7 +9,7 @@ import { type AddressInfo, connect, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { planNode } from "../../../../../../tools/setup/node.js";
+import { planNode } from "../../../../../../setup/node.js";
 import { certificate, key } from "../../../../../unit/machines/proxmox/test-certificate.ts";
 
 const content = "<ListBucketResult/>";
@@ -21,7 +21,7 @@ const clients = {
     const access = { bucket: "b", prefix: "p", region: "r", accessKeyId: "a", secretAccessKey: "s" };
     await new Store({ ...access, endpoint: process.env.SERVER }).list();`,
   "set-up": `
-    const { downloadAsset } = await import("./tools/setup/release.js");
+    const { downloadAsset } = await import("./setup/release.js");
     const asset = { repository: "a/b", tag: "v1", name: "tool", checksums: "sums" };
     const env = { ORRERY_GITHUB: process.env.SERVER };
     if ((await downloadAsset(asset, process.env.TARGET, env, new AbortController().signal)).failure) process.exit(1);`,
@@ -86,7 +86,7 @@ describe("the proxy and the system's certificate authorities", () => {
   it("skip a range of IPv6, also after a request to another host", async () => {
     // Only the route matters: the certificate has another address, and the machine can lack IPv6.
     const code = `
-      (await import("./machines/tools/system-network.js")).useSystemNetwork("https://example.net");
+      (await import("./setup/network/system-network.js")).useSystemNetwork("https://example.net");
       try { ${clients["a mirror of charts"]} } catch {}
       try { ${clients["Proxmox VE"]} } catch {}`;
     assert.equal(await usesProxy(code, "fd00::/8", "[::ffff:127.0.0.1]"), true);

@@ -8,8 +8,8 @@ import { create } from "tar";
 import { checkHelm } from "../../../fleet/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../lab/loopback.ts";
 import { findHelm, type HelmLookup, skipHelmInstallation } from "../../../machines/tools/helm.ts";
-import { pinnedHelm, planHelm } from "../../../tools/setup/helm.js";
-import { findOnPath } from "../../../tools/setup/programs.js";
+import { pinnedHelm, planHelm } from "../../../setup/helm.js";
+import { findOnPath } from "../../../setup/programs.js";
 
 describe("set-up of Helm", () => {
   const platform = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenOnLoopback } from "../../../lab/loopback.ts";
 import { download } from "../../../machines/tools/download.ts";
-import { pinnedPulumi } from "../../../tools/setup/places.js";
-import { planPulumi } from "../../../tools/setup/pulumi.js";
-import { downloadAsset } from "../../../tools/setup/release.js";
+import { pinnedPulumi } from "../../../setup/places.js";
+import { planPulumi } from "../../../setup/pulumi.js";
+import { downloadAsset } from "../../../setup/release.js";
 
 type Fault = (response: ServerResponse) => unknown;
 const badGateway: Fault = (response) => response.writeHead(502).end();

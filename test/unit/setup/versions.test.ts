@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { describe, it } from "mocha";
-import { nodePackage, nodeVersions, planNode } from "../../../tools/setup/node.js";
-import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";
-import { requiredVersions } from "../../../tools/setup/talosctl.js";
-import { isAtLeast, versionIn, versionsIn } from "../../../tools/setup/versions.js";
+import { nodePackage, nodeVersions, planNode } from "../../../setup/node.js";
+import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
+import { requiredVersions } from "../../../setup/talosctl.js";
+import { isAtLeast, versionIn, versionsIn } from "../../../setup/versions.js";
 
 describe("versions", () => {
   for (const { text, version } of [

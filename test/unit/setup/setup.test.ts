@@ -18,14 +18,14 @@ import os from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { dependenciesTask } from "../../../tools/setup/dependencies.js";
-import { buildFromModule } from "../../../tools/setup/go.js";
-import { exampleFolder, frrFolder, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";
-import { findOnPath, versionOf } from "../../../tools/setup/programs.js";
-import { duration, runTasks } from "../../../tools/setup/progress.js";
-import { planPulumi } from "../../../tools/setup/pulumi.js";
-import { downloadAsset } from "../../../tools/setup/release.js";
-import { planTalosctl, requiredVersions } from "../../../tools/setup/talosctl.js";
+import { dependenciesTask } from "../../../setup/dependencies.js";
+import { buildFromModule } from "../../../setup/go.js";
+import { exampleFolder, frrFolder, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
+import { findOnPath, versionOf } from "../../../setup/programs.js";
+import { duration, runTasks } from "../../../setup/progress.js";
+import { planPulumi } from "../../../setup/pulumi.js";
+import { downloadAsset } from "../../../setup/release.js";
+import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
 
 const never = new AbortController().signal;
 

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { checkDownloads } from "../../../fleet/doctor/workstation.ts";
-import { planKubectl } from "../../../tools/setup/kubectl.js";
-import { pinnedPulumi, talosctlBinary } from "../../../tools/setup/places.js";
-import { planPulumi } from "../../../tools/setup/pulumi.js";
-import { planTalosctl } from "../../../tools/setup/talosctl.js";
+import { planKubectl } from "../../../setup/kubectl.js";
+import { pinnedPulumi, talosctlBinary } from "../../../setup/places.js";
+import { planPulumi } from "../../../setup/pulumi.js";
+import { planTalosctl } from "../../../setup/talosctl.js";
 
 const manager = `#!/bin/sh\nread -r version <"\${0##*/}.version" && echo "$version"; exit\n${"#".repeat(2 ** 20)}\n`;
 const talosctl = "#!/bin/sh\necho Talos v1.14.1\n";

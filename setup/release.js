@@ -3,9 +3,9 @@ import { mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { Readable, Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { fileStream } from "../../machines/tools/file-stream.js";
-import { reasonOf, rejectTransient, TransientError, withRetries } from "../../machines/tools/retry.js";
-import { useSystemNetwork } from "../../machines/tools/system-network.js";
+import { fileStream } from "./network/file-stream.js";
+import { reasonOf, rejectTransient, TransientError, withRetries } from "./network/retry.js";
+import { useSystemNetwork } from "./network/system-network.js";
 import { SetupError } from "./run-quietly.js";
 
 /** Time until a response must begin. Machines with access to package registries only must not wait long at first. */

@@ -4,7 +4,7 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** Folder of Orrery's code: its repository, or `dist` of the installed package. */
-export const projectFolder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../..");
+export const projectFolder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "..");
 
 /** Whether this is the compiled package, which has no sources and no `node_modules` of its own. */
 export const isCompiled = existsSync(path.join(projectFolder, "fleet", "main.js"));
@@ -69,7 +69,7 @@ export function talosctlBinary(env, version) {
  * @param {string} name `pulumi` or `talosctl-v1.11.5`
  */
 export function toolModule(name) {
-  return path.join(projectFolder, "tools", "pinned", name);
+  return path.join(projectFolder, "setup", "pinned", name);
 }
 
 /**
