@@ -2,7 +2,14 @@ import { satteri } from "@astrojs/markdown-satteri";
 import starlight from "@astrojs/starlight";
 import { defineConfig, passthroughImageService } from "astro/config";
 import { base, publicUrl, root, slugOf } from "./addresses.ts";
-import { sidebarOf } from "./sidebar.ts";
+import { type SidebarGroup, sidebarOf } from "./sidebar.ts";
+
+type SidebarItem = { label: string; slug: string } | { label: string; collapsed: boolean; items: SidebarItem[] };
+
+function itemOf({ label, entries, groups }: SidebarGroup, collapsed: boolean): SidebarItem {
+  const pages = entries.map(({ label, file }) => ({ label, slug: slugOf(file) }));
+  return { label, collapsed, items: [...pages, ...groups.map((group) => itemOf(group, true))] };
+}
 
 export default defineConfig({
   site: publicUrl?.origin,
@@ -19,11 +26,7 @@ export default defineConfig({
       pagefind: { ranking: { termFrequency: 1 } },
       sidebar: [
         { label: "What is Orrery?", slug: slugOf("README.md") },
-        ...sidebarOf(root).map(({ label, entries }, index) => ({
-          label,
-          collapsed: index > 0,
-          items: entries.map(({ label, file }) => ({ label, slug: slugOf(file) })),
-        })),
+        ...sidebarOf(root).map((part, index) => itemOf(part, index > 1)),
       ],
     }),
   ],

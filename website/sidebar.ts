@@ -7,17 +7,31 @@ export const indexFile = "docs/README.md";
 export interface SidebarGroup {
   label: string;
   entries: { label: string; file: string }[];
+  groups: SidebarGroup[];
 }
 
 export function sidebarOf(root: string): SidebarGroup[] {
-  const [, ...sections] = readFileSync(join(root, indexFile), "utf8").split(/^## /m);
-  return sections.map((section) => ({
-    label: section.slice(0, section.indexOf("\n")),
-    entries: [...section.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, label = "", link = ""]) => ({
-      label,
-      file: join("docs", link),
-    })),
-  }));
+  return groupsIn(readFileSync(join(root, indexFile), "utf8"), 2);
+}
+
+/** Returns a group for each heading of a level. */
+function groupsIn(markdown: string, level: number): SidebarGroup[] {
+  const [, ...sections] = markdown.split(`\n${"#".repeat(level)} `);
+  return sections.map((section) => {
+    const [list = ""] = section.split("\n#");
+    return {
+      label: section.slice(0, section.indexOf("\n")),
+      entries: [...list.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, label = "", link = ""]) => ({
+        label,
+        file: join("docs", link),
+      })),
+      groups: groupsIn(section, level + 1),
+    };
+  });
+}
+
+export function filesIn({ entries, groups }: SidebarGroup): string[] {
+  return [...entries.map(({ file }) => file), ...groups.flatMap(filesIn)];
 }
 
 /** Whether a page only forwards readers who follow a link of an earlier release. */
