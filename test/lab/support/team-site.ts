@@ -1,7 +1,7 @@
-/** A whole example in Git, which the commands of the generated workflow deploy in the lab. */
+/** A whole example in the lab. The commands of its page deploy it, and those of the generated workflow change it. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -13,7 +13,7 @@ import { Repositories } from "../../../lab/git/repositories.ts";
 import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import { siteOf } from "../../../lab/lab.ts";
 import { callInFolder } from "../../../lab/tools/folder.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { followPage } from "./follow-page.ts";
 import { TestSite } from "./site.ts";
 
 type Stage = "staging" | "production";
@@ -38,13 +38,21 @@ function commandsOf(job: string, stack: string): string[] {
 
 export class TeamSite extends TestSite {
   private readonly lab = join(this.folder, ".orrery/lab");
+  private readonly page: string;
 
+  /** Creates an empty folder. Each test begins with {@link followPage}. */
   constructor(example: string) {
     super([], example, mkdtempSync(join(tmpdir(), "orrery-team-")));
-    const filter = (path: string): boolean => !path.endsWith(".orrery");
-    cpSync(join(projectFolder, "examples", example), this.folder, { recursive: true, filter });
-    writeFileSync(join(this.folder, ".gitignore"), ".orrery\nkey.txt\n");
+    rmSync(join(this.folder, "Pulumi.yaml"));
+    this.page = `examples/${example}/README.md`;
+  }
+
+  /** Runs the commands of the example's page on its unedited files, and returns the transcript. */
+  async followPage(): Promise<string> {
+    const transcript = await followPage(this.page, this.folder);
+    appendFileSync(join(this.folder, ".gitignore"), "key.txt\n");
     git(this.folder, "init", "--initial-branch", "main");
+    return transcript;
   }
 
   /**

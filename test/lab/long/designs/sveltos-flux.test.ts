@@ -24,7 +24,7 @@ describe("examples/sveltos-flux, deployed by commits", function () {
     (await site.run("up hub --only", undefined, { skipUpToDate: true, previewFirst: false })).stacks[0];
 
   it("runs the add-ons that the labels select, and an application that needs them", async () => {
-    await site.merge();
+    await site.followPage();
     await site.wait("hub", 300, 300);
     site.assertRuns("flux-system ingress-nginx minio openbao powerdns projectsveltos");
     site.assertRuns(

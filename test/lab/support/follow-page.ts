@@ -1,0 +1,61 @@
+/** Types the commands of a page into a shell, as its reader does. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { projectFolder } from "../../../setup/places.js";
+import { userShell } from "../../support/package.ts";
+import { labCommandsOf } from "../../support/page-commands.ts";
+
+/** A reader has an identity for Git, and answers the questions of Pulumi. */
+const env: NodeJS.ProcessEnv = {
+  ...userShell,
+  GIT_AUTHOR_NAME: "Test",
+  GIT_AUTHOR_EMAIL: "test@example.net",
+  GIT_COMMITTER_NAME: "Test",
+  GIT_COMMITTER_EMAIL: "test@example.net",
+  PULUMI_SKIP_CONFIRMATIONS: "true",
+};
+
+const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+
+/** Makes `npx orrery` and `import "orrery"` use the sources. `package.test.ts` tests the real installation, which is slow. */
+export function linkOrrery(site: string): void {
+  const [installed, bin] = [join(site, "node_modules/orrery"), join(site, "node_modules/.bin")];
+  for (const folder of [installed, bin]) mkdirSync(folder, { recursive: true });
+  for (const name of ["catalogue", "docs", "examples", "stacks", "tools"]) {
+    symlinkSync(join(projectFolder, name), join(installed, name));
+  }
+  const exports = {
+    ".": "./stacks/public.ts",
+    "./addon": "./catalogue/public.ts",
+    "./compile-cache": "./tools/compile-cache.js",
+  };
+  writeFileSync(join(installed, "package.json"), JSON.stringify({ name: "orrery", type: "module", exports }));
+  writeFileSync(join(site, "package.json"), "{}");
+  // Without --folder, the sources use the stack files of their repository.
+  const program = [process.execPath, join(projectFolder, "fleet/main.ts"), "--folder", site].map(quoted).join(" ");
+  writeFileSync(join(bin, "orrery"), `#!/bin/sh\nORRERY_COMMAND='npx orrery' exec ${program} "$@"\n`, { mode: 0o755 });
+}
+
+/**
+ * Runs commands in one shell, and returns the transcript, in which each command follows a `$`.
+ * @throws AssertionError with the transcript if a command fails
+ */
+export async function typeCommands(cwd: string, commands: readonly string[]): Promise<string> {
+  // `set -e` would ignore a failure on the left of `&&`.
+  const lines = commands.map((command) => `echo ${quoted(`$ ${command}`)}\n{ ${command}\n} || exit`);
+  const script = ["exec 2>&1", "set -o pipefail", ...lines].join("\n");
+  const shell = spawn("bash", ["-c", script], { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
+  const [transcript, [code]] = await Promise.all([text(shell.stdout), once(shell, "close")]);
+  assert.equal(code, 0, transcript);
+  return transcript;
+}
+
+/** Installs Orrery in an empty folder, and runs the commands of a page there. */
+export function followPage(page: string, folder: string): Promise<string> {
+  linkOrrery(folder);
+  return typeCommands(folder, labCommandsOf(page));
+}
