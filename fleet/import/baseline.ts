@@ -9,7 +9,7 @@ import { generate } from "../../machines/config/talosctl-generate.ts";
 import { reasonOf } from "../../machines/tools/run-tool.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
 import type { Description } from "./describe-cluster.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 import { olderFormats } from "./planned-configuration.ts";
 
 /** @param patches of the user's files @throws Error if `talosctl` is not installed, or rejects a patch */

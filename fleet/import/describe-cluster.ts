@@ -10,8 +10,9 @@ import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { rangeOf } from "../../machines/nodes/node-members.ts";
 import { isSame } from "../../operations/import/differences.ts";
 import { describeImage, imageProblems, imageWarnings, releaseProblem } from "./describe-images.ts";
-import { describeNetwork, type FoundNode, type Network, needsOwnLinks } from "./describe-network.ts";
+import { describeNetwork, type Network, needsOwnLinks } from "./describe-network.ts";
 import { describeNode, nodeWarnings } from "./describe-nodes.ts";
+import type { FoundNode } from "./found-nodes.ts";
 import { newestVersions } from "./mixed-versions.ts";
 
 export interface Request {

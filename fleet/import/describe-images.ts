@@ -5,7 +5,7 @@ import type { Plain } from "../../machines/config/stack-patches.ts";
 import { releaseExtensions } from "../../machines/nodes/node-extensions.ts";
 import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import { hasSignedInstaller, ownInstallerOf } from "../../operations/import/installed-image.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 
 /** Returns the settings of a node for its extensions, its kernel arguments and its installer. */
 export function describeImage(node: FoundNode, release: Release): Plain {

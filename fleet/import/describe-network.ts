@@ -1,162 +1,114 @@
-/** Derives `network` of a stack file from running nodes. Pure functions. */
-
-import { bridgeOn, type ProxmoxServer } from "../../config/host-groups.ts";
-import { canonicalAddress, familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
-import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
-import { writtenDocuments } from "../../operations/import/differences.ts";
+/** Derives `network` of a stack file from running nodes, and leaves out the settings that have their default. */
+import type { ProxmoxServer } from "../../config/host-groups.ts";
+import { familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
+import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { hasOtherLinkSettings, vipOf } from "../../operations/import/link-settings.ts";
-import { hasSparePorts, type NodeLink, nodeLinkOf } from "../../operations/import/node-link.ts";
-import type { NodeDetails } from "../../operations/import/running-node.ts";
-import type { DiscoveredCluster } from "../../operations/import/survey.ts";
-import type { ExistingVm } from "./existing-vms.ts";
+import { hasSparePorts } from "../../operations/import/node-link.ts";
+import { describeBridge } from "./describe-bridge.ts";
+import { type FoundNode, podAndServiceSubnets, vmDeviceOf } from "./found-nodes.ts";
 
-export interface FoundNode extends NodeDetails {
-  documents: Plain[];
-  main: Plain;
-  link: NodeLink;
-  /** Undefined for bare metal. */
-  vm?: ExistingVm;
-}
+const defaultMtu = 1500;
 
 /** Value of `network`. */
 export interface Network extends Plain {
   mtu?: number;
   nodeSubnets: string[];
   gateways: string[];
-  otherSubnets?: { cidr: string; gateway: string }[];
+  otherSubnets?: Subnet[];
   podSubnets: string[];
   serviceSubnets: string[];
 }
 
-export const asMetal = "or add --metal, so that Orrery manages the nodes but not their VMs";
-
-/** Returns the nodes with their links and VMs. @throws Error if a stack file cannot describe one of them */
-export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm[]): FoundNode[] {
-  const found = nodes.map((node) => {
-    const documents = writtenDocuments(node.configuration);
-    const main = documents.find(({ kind }) => kind === undefined) ?? {};
-    const families = rangesIn(main).serviceSubnets.map(familyOf);
-    const ranges = listAt<string>(main, "machine.kubelet.nodeIP.validSubnets");
-    const link = nodeLinkOf(node.name, node.network, node.internalAddresses, families, ranges);
-    const [own, peer] = [link.addresses[0]?.address, peers.get(node.name)];
-    if (peer && canonicalAddress(peer) !== own) {
-      throw new Error(`etcd on ${node.name} uses ${peer}, but Orrery runs etcd on the address of the node, ${own}`);
-    }
-    const vm = vms.find((each) => deviceOf(each, link));
-    const missing = Object.keys(vm?.networks ?? {}).findIndex((_, index) => !vm?.networks[`net${index}`]);
-    if (missing >= 0) {
-      throw new Error(
-        `${node.name} (VM ${vm?.vmId}) has no net${missing}, but a later network device, so the Proxmox provider would add one; ` +
-          `number its devices without a gap, ${asMetal}`,
-      );
-    }
-    if (!vm && !["metal", "container"].includes(node.image.platform)) {
-      throw new Error(
-        `${node.name} is installed for the platform ${node.image.platform}, and could lose its address with the image for bare metal; ` +
-          "import it as a VM: without --metal, and with a token that sees it on a host of Pulumi.shared.yaml",
-      );
-    }
-    return { ...node, schematic: node.image.schematic, documents, main, link, vm };
-  });
-  // A family that the link of any node lacks is only one of pods and services.
-  const count = Math.min(...found.map(({ link }) => link.addresses.length));
-  return found.map((node) => ({ ...node, link: { ...node.link, addresses: node.link.addresses.slice(0, count) } }));
+interface Subnet {
+  cidr: string;
+  gateway: string;
 }
 
-/** @param nodes with a control plane first @throws Error if they are not in one network */
-export function describeNetwork(
-  nodes: [FoundNode, ...FoundNode[]],
-  proxmox: ProxmoxServer,
-): { network: Network; warnings: string[] } {
-  const [first] = nodes;
-  const { addresses, mtu } = first.link;
-  const vms = nodes.filter(({ vm }) => vm);
-  // Hosts can have their own names for the bridge of the cluster.
-  const renamed = Object.values(proxmox.hosts ?? {}).flatMap(({ bridge }) =>
-    typeof bridge === "object" ? Object.keys(bridge) : [],
-  );
-  const common = [...vms.flatMap(({ vm, link }) => deviceOf(vm, link)?.bridge ?? []), ...renamed].find((name) =>
-    vms.every(({ vm, link }) => bridgeOn(proxmox, vm?.host ?? "", name) === deviceOf(vm, link)?.bridge),
-  );
-  const attachment = ({ vm, link }: FoundNode) => {
-    const { bridge, vlanId } = deviceOf(vm, link) ?? {};
-    return { bridge: common ?? bridge, vlanId };
-  };
-  requireSame(
-    vms,
-    "bridge or VLAN",
-    (node) => Object.values(attachment(node)).filter(Boolean).join(" VLAN "),
-    `, ${asMetal}`,
-  );
-  const all = nodes.flatMap(({ link }) => link.addresses);
-  const warnings: string[] = [];
-  const subnets = [...Map.groupBy(all, ({ subnet }) => subnet)].map(([cidr, members]) => {
-    const known = members.find(({ gateway }) => gateway)?.gateway;
-    if (known) return { cidr, gateway: known };
-    const candidates = [0, ...members].map((_, index) => nthAddress(parseRange(cidr), index + 1));
-    const gateway = candidates.find((each) => !members.some(({ address }) => address === each)) ?? "";
-    warnings.push(
-      `no node has a gateway in ${cidr}, so the stack file names ${gateway}; correct it before you add a node without ownLinks`,
-    );
-    return { cidr, gateway };
-  });
-  const otherSubnets = subnets.slice(addresses.length);
-  const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
-  const [vip] = controlPlanes.flatMap(({ documents, link }) => vipOf(documents, link) ?? []);
-  const endpoint = String(settingAt(first.main, "cluster.controlPlane.endpoint"));
-  const host = vip ?? (controlPlanes.length === 1 ? addresses[0]?.address : undefined);
-  const isDerived = endpoint === `https://${host?.includes(":") ? `[${host}]` : host}:6443`;
+/** The first node is a control plane. Its link defines the network of the cluster. */
+type Nodes = [FoundNode, ...FoundNode[]];
+
+/** @throws Error if the VMs use different bridges or VLANs */
+export function describeNetwork(nodes: Nodes, proxmox: ProxmoxServer): { network: Network; warnings: string[] } {
+  const [{ link, main }] = nodes;
+  const families = link.addresses.map(({ address }) => familyOf(address));
+  const { subnets, warnings } = subnetsOf(nodes);
+  // The list begins with the subnets of the first node: one for each family.
+  const mainSubnets = subnets.slice(0, families.length);
+  const otherSubnets = subnets.slice(families.length);
   const network = {
     mode: "external",
-    ...(addresses.length > 1 ? { primaryFamily: familyOf(addresses[0]?.address ?? "") } : {}),
-    ...(vms[0] ? attachment(vms[0]) : {}),
-    ...(mtu === 1500 ? {} : { mtu }),
-    nodeSubnets: addresses.map(({ subnet }) => subnet),
-    gateways: subnets.slice(0, addresses.length).map(({ gateway }) => gateway),
-    ...(otherSubnets.length > 0 ? { otherSubnets } : {}),
-    vip,
-    // The endpoint is also the issuer of the tokens of all service accounts.
-    ...(isDerived ? {} : { endpoint }),
-    ...rangesIn(first.main),
+    ...(families.length > 1 && { primaryFamily: families[0] }),
+    ...describeBridge(nodes, proxmox),
+    ...(link.mtu !== defaultMtu && { mtu: link.mtu }),
+    nodeSubnets: mainSubnets.map(({ cidr }) => cidr),
+    gateways: mainSubnets.map(({ gateway }) => gateway),
+    ...(otherSubnets.length > 0 && { otherSubnets }),
+    ...describeEndpoint(nodes),
+    ...podAndServiceSubnets(main),
   };
   return { network, warnings };
 }
 
 /** Returns whether the links of a node must stay in its patches, because Orrery would configure them differently. */
-export function needsOwnLinks({ documents, link, vm, network: status }: FoundNode, network: Network): boolean {
+export function needsOwnLinks(node: FoundNode, network: Network): boolean {
+  const { link } = node;
   const gateways = [...network.gateways, ...(network.otherSubnets ?? []).map(({ gateway }) => gateway)];
-  const { bond, vlanId } = link.settings;
+  const hasOtherGateway = link.addresses.some(({ gateway = "" }) => !gateways.includes(gateway));
+  const hasOtherMtu = link.mtu !== (network.mtu ?? defaultMtu);
   return (
     !link.isSimple ||
-    link.mtu !== (network.mtu ?? 1500) ||
-    link.addresses.some(({ gateway = "" }) => !gateways.includes(gateway)) ||
-    (vm !== undefined && (deviceOf(vm, link) !== vm.networks.net0 || Boolean(bond ?? vlanId))) ||
-    hasOtherLinkSettings(documents, link, hasSparePorts(status, link))
+    hasOtherMtu ||
+    hasOtherGateway ||
+    hasUnusualVmLink(node) ||
+    hasOtherLinkSettings(node.documents, link, hasSparePorts(node.network, link))
   );
 }
 
-function deviceOf(vm: ExistingVm | undefined, { macAddress, portAddress }: NodeLink) {
-  return Object.values(vm?.networks ?? {}).find((device) => [macAddress, portAddress].includes(device.macAddress));
+/** In a VM, Orrery puts the addresses directly on `net0`, without a bond or a VLAN inside the guest. */
+function hasUnusualVmLink(node: FoundNode): boolean {
+  if (!node.vm) return false;
+  const { bond, vlanId } = node.link.settings;
+  return vmDeviceOf(node) !== node.vm.networks.net0 || Boolean(bond ?? vlanId);
 }
 
-/** @throws Error if two nodes have different values */
-function requireSame(nodes: FoundNode[], what: string, pick: (node: FoundNode) => unknown, otherwise = ""): void {
+/** Returns the subnets in the order of the nodes. A stack file needs a gateway for each, so a missing one is guessed. */
+function subnetsOf(nodes: Nodes): { subnets: Subnet[]; warnings: string[] } {
+  const addresses = nodes.flatMap(({ link }) => link.addresses);
+  const subnets: Subnet[] = [];
+  const warnings: string[] = [];
+  for (const [cidr, members] of Map.groupBy(addresses, ({ subnet }) => subnet)) {
+    let gateway = members.find((member) => member.gateway)?.gateway;
+    if (!gateway) {
+      gateway = firstFreeAddress(cidr, new Set(members.map(({ address }) => address)));
+      warnings.push(
+        `no node has a gateway in ${cidr}, so the stack file names ${gateway}; correct it before you add a node without ownLinks`,
+      );
+    }
+    subnets.push({ cidr, gateway });
+  }
+  return { subnets, warnings };
+}
+
+function firstFreeAddress(cidr: string, taken: ReadonlySet<string>): string {
+  const range = parseRange(cidr);
+  let position = 1;
+  while (taken.has(nthAddress(range, position))) position++;
+  return nthAddress(range, position);
+}
+
+/**
+ * The endpoint must not change, because it is also the issuer of the tokens of all service accounts. So the stack file
+ * names it, unless Orrery derives the same one from the VIP or from the address of the only control plane.
+ */
+function describeEndpoint(nodes: Nodes): { vip?: string; endpoint?: string } {
   const [first] = nodes;
-  const other = first && nodes.find((node) => pick(node) !== pick(first));
-  if (!other) return;
-  throw new Error(
-    `the ${what} of ${other.name} (${pick(other)}) differs from that of ${first.name} (${pick(first)}), and a stack file has only one; give both the same${otherwise}`,
-  );
+  const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
+  const [vip] = controlPlanes.flatMap(({ documents, link }) => vipOf(documents, link) ?? []);
+  const endpoint = String(settingAt(first.main, "cluster.controlPlane.endpoint"));
+  const defaultHost = vip ?? (controlPlanes.length === 1 ? first.link.addresses[0]?.address : undefined);
+  return defaultHost && endpoint === apiUrl(defaultHost) ? { vip } : { vip, endpoint };
 }
 
-/** Source of the defaults: github.com/siderolabs/talos, pkg/machinery/constants. */
-function rangesIn(main: Plain): Record<"podSubnets" | "serviceSubnets", string[]> {
-  const ranges = (key: string, usual: string) => {
-    const given = listAt<string>(main, `cluster.network.${key}`);
-    return given.length > 0 ? given : [usual];
-  };
-  return {
-    podSubnets: ranges("podSubnets", "10.244.0.0/16"),
-    serviceSubnets: ranges("serviceSubnets", "10.96.0.0/12"),
-  };
+function apiUrl(address: string): string {
+  return address.includes(":") ? `https://[${address}]:6443` : `https://${address}:6443`;
 }

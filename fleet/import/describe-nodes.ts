@@ -2,7 +2,7 @@
 import { isObject } from "../../config/is-object.ts";
 import { familyOf } from "../../facts/ranges.ts";
 import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 
 /** Returns the settings of a VM, or of a bare-metal machine without its suffix. */
 export function describeNode(node: FoundNode, hasOwnLinks: boolean): Plain {

@@ -12,7 +12,7 @@ import { type Difference, differencesOf, isSame } from "../../operations/import/
 import { isLinkSetting } from "../../operations/import/link-settings.ts";
 import { isForEveryNode, nameOf, settingsFor } from "../../operations/import/other-settings.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 import { clusterOf, isManaged, type Place, placeOf } from "./patch-places.ts";
 
 /** In the order in which Orrery applies them. */

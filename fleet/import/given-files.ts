@@ -10,8 +10,8 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { baseline } from "./baseline.ts";
 import type { Description } from "./describe-cluster.ts";
-import type { FoundNode } from "./describe-network.ts";
 import { type FilePlace, filePlaces, type Match, placesFor, runs } from "./file-places.ts";
+import type { FoundNode } from "./found-nodes.ts";
 
 export interface GivenFile {
   /** Path in the project. */

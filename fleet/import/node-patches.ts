@@ -12,7 +12,7 @@ import {
 import { withoutSecrets } from "../../operations/import/setting-secrets.ts";
 import { baseline, closestFormat } from "./baseline.ts";
 import type { Description } from "./describe-cluster.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 import { type GivenFiles, placeFiles, type UsedFile } from "./given-files.ts";
 import { isManaged, placeOf } from "./patch-places.ts";
 

@@ -3,7 +3,7 @@ import { type PatchedCluster, patchProblems } from "../../machines/config/patch-
 import { listAt } from "../../machines/config/stack-patches.ts";
 import { isLinkSetting } from "../../operations/import/link-settings.ts";
 import { nameOf, patchesOf, type Setting } from "../../operations/import/other-settings.ts";
-import type { FoundNode } from "./describe-network.ts";
+import type { FoundNode } from "./found-nodes.ts";
 
 /** Settings that Orrery derives from keys of the stack file, for nodes that are not in `kept`. */
 const managed = new RegExp(

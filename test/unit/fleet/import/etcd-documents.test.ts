@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { parse, stringify } from "yaml";
 import { readStackFiles } from "../../../../config/load.ts";
 import { redactor } from "../../../../config/redaction.ts";
-import { locateNodes } from "../../../../fleet/import/describe-network.ts";
+import { locateNodes } from "../../../../fleet/import/found-nodes.ts";
 import { describeCluster, type StackFile } from "../../../../fleet/import/stack-file.ts";
 import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
 import { withOlderKeys } from "../../../../machines/config/forms/fold.ts";

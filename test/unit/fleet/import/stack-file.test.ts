@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { readStackFiles } from "../../../../config/load.ts";
-import { locateNodes } from "../../../../fleet/import/describe-network.ts";
 import { vmOf } from "../../../../fleet/import/existing-vms.ts";
+import { locateNodes } from "../../../../fleet/import/found-nodes.ts";
 import { describeCluster } from "../../../../fleet/import/stack-file.ts";
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
 import type { NodeDetails } from "../../../../operations/import/running-node.ts";
