@@ -2,7 +2,7 @@
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import { appsOf, type Site } from "./implied-addons.ts";
-import { domainOf, zoneOf } from "./services.ts";
+import { domainOf, zoneOf } from "./services/dns.ts";
 
 export function serviceProblems(site: Site, addons: Readonly<Record<string, readonly AddonPlan[]>>): Problem[] {
   const { downstream, offers } = site;

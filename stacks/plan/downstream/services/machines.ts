@@ -1,0 +1,63 @@
+/** Plans what the management cluster needs to look after the machines of a downstream cluster. */
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import {
+  type MachineTask,
+  machineConfigurator,
+  machineLabeler,
+  machineLoop,
+} from "../../../../components/downstream-clusters/services/machines.ts";
+import { allowEgress } from "../../../../components/downstream-clusters/services/objects.ts";
+import { pushedLocally, stackSource } from "../../../../components/downstream-clusters/services/secrets.ts";
+import { infrastructures } from "../../../../config/downstream.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import type { DownstreamCluster } from "../../../../facts/downstream-cluster.ts";
+import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { isAutoscaled } from "../../../../facts/machine-groups.ts";
+import { clusterApiMachines } from "../../../../machines/infrastructures.ts";
+import type { LossSettings } from "../../../../operations/downstream/machine-loss.ts";
+import type { Site } from "../implied-addons.ts";
+import type { Sources } from "./sources.ts";
+
+/**
+ * With `takesOver`, a commit can add the first cluster on a hypervisor without a run of Pulumi. So the credentials of
+ * each configured hypervisor must already be there.
+ */
+export function addHypervisorCredentials({ downstream }: Site, sources: Sources): void {
+  if (!downstream.takesOver) return;
+  const anyCluster = "";
+  for (const name of infrastructures.filter((each) => downstream[each])) {
+    sources.add(stackSource(clusterApiMachines[name].credentials(anyCluster, downstream)));
+  }
+}
+
+/** With `takesOver`, Pulumi does not prepare a cluster's namespace. These objects give it access to the hypervisor. */
+export function planHypervisorAccess(
+  { name, config }: DownstreamCluster,
+  { downstream, offers }: Site,
+  sources: Sources,
+): KubernetesObject[] {
+  if (!downstream.takesOver) return [];
+  const credentials = clusterApiMachines[config.infrastructure].credentials(name, downstream);
+  const copy = pushedLocally(credentials, sources.add(stackSource(credentials)));
+  return offers["network-policies"] ? [...copy, allowEgress(name)] : copy;
+}
+
+/** Plans the Deployment `<cluster>-machines`, which keeps Cluster API from deleting a machine with data. */
+export function planMachineLoop(
+  cluster: DownstreamCluster,
+  addons: readonly AddonPlan[],
+  site: Site,
+  allowedLoss: LossSettings,
+): KubernetesObject[] {
+  const task = additionalTask(cluster, addons);
+  const hasSveltos = site.downstream.platform === "sveltos";
+  return machineLoop(site.facts, cluster.name, allowedLoss, task, hasSveltos, isAutoscaled(cluster.config));
+}
+
+/** The loop also configures machines on Harvester, and labels those on Proxmox VE for the CSI driver. */
+function additionalTask({ config, release }: DownstreamCluster, addons: readonly AddonPlan[]): MachineTask | undefined {
+  if (config.infrastructure === "harvester") return machineConfigurator(release.talos);
+  const driver = addons.find((addon) => addon.name === "proxmox-csi");
+  const region = valueAt(driver?.values, ["node", "nodeSelector", "topology.kubernetes.io/region"]);
+  return region === undefined ? undefined : machineLabeler(String(region));
+}
