@@ -5,7 +5,7 @@ import type { StoredCluster } from "../../operations/picture/stored.ts";
 import { addedAndRemoved, changed, sizeChanges } from "../../operations/picture/wanted.ts";
 import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { changedCharts, storedCharts } from "../../stacks/charts/stored-charts.ts";
-import { isSameRelease } from "../../stacks/checks/staging.ts";
+import { isSameRelease } from "../../stacks/checks/release-record.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 

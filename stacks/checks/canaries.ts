@@ -15,8 +15,8 @@ import { withRunningVersions } from "../../operations/picture/running-release.ts
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 import { startedIn, withStarted } from "../charts/started-defaults.ts";
 import { checkCluster } from "../plan/plan.ts";
+import { isSameRelease, withCurrentRelease } from "./release-record.ts";
 import { withConfirmedSecureBoot } from "./secure-boot.ts";
-import { isSameRelease, withCurrentRelease } from "./staging.ts";
 
 interface Hold {
   published: SharedFacts;

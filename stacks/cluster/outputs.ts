@@ -13,7 +13,7 @@ import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
 import { defaultsOutput } from "../charts/kept-defaults.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
-import { isSameRelease } from "../checks/staging.ts";
+import { isSameRelease } from "../checks/release-record.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";

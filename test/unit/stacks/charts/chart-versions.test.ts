@@ -32,7 +32,7 @@ import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-chart
 import { runningCharts } from "../../../../stacks/charts/running-charts.ts";
 import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
-import { isSameRelease } from "../../../../stacks/checks/staging.ts";
+import { isSameRelease } from "../../../../stacks/checks/release-record.ts";
 import { versionProblems } from "../../../../stacks/checks/version-changes.ts";
 import { keptPrefixWarnings } from "../../../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";

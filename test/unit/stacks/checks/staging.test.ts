@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../../config/index.ts";
 import type { Deployed, SharedFacts } from "../../../../facts/facts.ts";
-import { affectedAddons, holdRelease, waitingFor } from "../../../../stacks/checks/staging.ts";
+import { waitingFor } from "../../../../stacks/checks/soak-time.ts";
+import { holdRelease } from "../../../../stacks/checks/staging.ts";
+import { affectedAddons } from "../../../../stacks/checks/staging-health.ts";
 import { testShared } from "../../../support/site.ts";
 
 describe("a release that another cluster runs first", () => {
