@@ -183,7 +183,7 @@ export const clusterSchema = z.strictObject({
       /**
        * Time for which a starting node [waits for a time server](power.md#start-without-a-time-server), in seconds. With 0,
        * it waits without a limit. A change needs no reboot.
-       * @default 120; imported nodes and unchanged nodes from Orrery 1.3 or earlier keep what they have
+       * @default 120; imported nodes, and deployed nodes until their next change, keep what they have
        */
       bootTimeoutSeconds: z.number().int().min(0).max(3600).optional(),
       /** Runs ordinary pods on control planes. @default false, or true without workers */

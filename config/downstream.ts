@@ -317,8 +317,8 @@ export const downstreamSchema = z.strictObject({
   controlPlaneUpdates: z.enum(["up", "provider"]).optional(),
   /**
    * Form of the machine configurations with Talos 1.14 or later. `v1.13` is the form of Talos 1.13. `release` requests
-   * the form of the cluster's Talos version, as Orrery 1.2 and 1.3 did, and only works with the bootstrap provider up
-   * to 0.6.12. A change replaces the machines.
+   * the form of the cluster's Talos version, and only works with the bootstrap provider up to 0.6.12.
+   * A change replaces the machines.
    * @default v1.13, but a deployed Talos version keeps its form
    */
   talosForm: z.enum(["v1.13", "release"]).optional(),

@@ -16,7 +16,6 @@ export default defineCommand({
   details: `Generates the configuration from the stack files, with all patches, and does not connect to the cluster.
 The keys of the cluster are replaced by "[secret]", and references to secret keys stay as they are.
 The installer has no digest, and a cluster that was created with an earlier Talos keeps the format of that version.
-A node that Orrery 1.0 has created also keeps the time server time.cloudflare.com.
 After a change of the endpoint, the issuer of tokens is the one that up or status has last read on this machine.`,
   tools: "lab",
   examples: [

@@ -26,3 +26,15 @@ export function testLevelOf({ name, tested }: Pick<Addon, "name" | "tested">): T
   if (tested) return testLevels[tested];
   throw new Error(`the add-on ${name} must set tested to one of ${Object.keys(testLevels).join(", ")}`);
 }
+
+/** Returns docs/tested.md with a current table of the add-ons at each level. */
+export function withTestLevels(page: string, addons: readonly Addon[]): string {
+  const header = "| tested | meaning | add-ons |\n| --- | --- | --- |\n";
+  const [before, after] = page.split(header);
+  if (after === undefined) throw new Error(`docs/tested.md must have a table that begins with:\n${header}`);
+  const rows = Object.values(testLevels).map((level) => {
+    const names = addons.filter((addon) => testLevelOf(addon) === level).map(({ name }) => `\`${name}\``);
+    return `| ${level.label} | ${level.meaning} | ${names.join(", ")} |\n`;
+  });
+  return before + header + rows.join("") + after.replace(/^(\|.*\n)*/, "");
+}

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { catalogue } from "../../../catalogue/addons/index.ts";
 import { commandsPage } from "../../../fleet/commands-page.ts";
 import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
 import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
+import { withTestLevels } from "../../../tools/docs/test-levels.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
@@ -81,5 +83,12 @@ describe("docs/add-ons.md", () => {
       [],
       "settings without a comment in their schema",
     );
+  });
+});
+
+describe("docs/tested.md", () => {
+  it("has the level of each add-on", () => {
+    const written = readFileSync(join(root, "docs/tested.md"), "utf8");
+    assert.equal(written, withTestLevels(written, catalogue()), "run `npm run docs` and commit docs/tested.md");
   });
 });
