@@ -36,6 +36,8 @@ export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges
   chartVersions?: NamedVersions;
   /** Add-ons that the stack files define. @default none */
   ownAddons?: Addon[];
+  /** Versions of Talos by the name of their image on Harvester. @default none */
+  harvesterImages?: Record<string, string>;
   /** VyOS routers by their address. */
   routers: Record<string, RouterState>;
 }
@@ -82,6 +84,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
       const release = files.shared.releases[config.release];
       return ownAddons(release ? withOwnVersions(config, { release }) : config, catalogue());
     }),
+    harvesterImages: Object.fromEntries(clusters.flatMap((config) => harvesterImagesOf(config, files.shared))),
     routers: Object.fromEntries(
       Object.values(files.shared.routers).map(({ host, port, user, hostKey, version, asn }) => [
         host,
@@ -101,6 +104,11 @@ function withDownstream(config: ClusterConfig): ClusterConfig[] {
     addons: mergeAddons(common, addons),
   }));
   return [config, ...others];
+}
+
+function harvesterImagesOf({ downstream }: ClusterConfig, { releases }: SharedConfig): [string, string][] {
+  const images = Object.entries(downstream?.harvester?.images ?? {});
+  return images.map(([release, image]) => [image, releases[release]?.talos ?? ""]);
 }
 
 function bridgesOf(

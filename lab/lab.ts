@@ -129,6 +129,10 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   // Existing routers keep their configuration.
   const routers = routersOf(world);
   for (const [host, router] of Object.entries(site.routers)) routers[host] ??= router;
+  // An uploaded image keeps its content if its release changes.
+  for (const [image, version] of Object.entries(site.harvesterImages ?? {})) {
+    world.part("harvesterImages", () => ({}))[image] ||= version;
+  }
   bootMetal(world, site, talos);
   const stopClock = speed > 0 ? runWithPauses(world.clock, speed) : undefined;
   return {

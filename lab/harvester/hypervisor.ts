@@ -11,7 +11,13 @@ declare module "../world/state.ts" {
   interface WorldParts {
     /** Virtual machines by `namespace/name`. */
     harvester: Record<string, { cpu: number; memory: string; network: string }>;
+    /** Versions of Talos in the images that the user has uploaded, by `namespace/name`. */
+    harvesterImages: Record<string, string>;
   }
+}
+
+function imageOf({ volumes }: Record<string, unknown>): string {
+  return (volumes as { imageName?: string }[])[0]?.imageName ?? "";
 }
 
 export function harvesterHypervisor(world: World): Hypervisor {
@@ -21,9 +27,10 @@ export function harvesterHypervisor(world: World): Hypervisor {
     templateKind: "HarvesterMachineTemplate",
     startsInMaintenance: true,
 
+    talosVersion: (spec) => world.state.parts.harvesterImages?.[imageOf(spec)],
+
     create({ name, spec, cluster }) {
-      const [volume] = spec.volumes as { imageName?: string }[];
-      if (!volume?.imageName) return { problem: "spec.volumes[0].imageName is required when volumeType is 'image'" };
+      if (!imageOf(spec)) return { problem: "spec.volumes[0].imageName is required when volumeType is 'image'" };
       const id = `${cluster.targetNamespace}/${name}`;
       const [network = ""] = spec.networks as string[];
       vms()[id] = { cpu: Number(spec.cpu), memory: String(spec.memory), network };

@@ -12,7 +12,6 @@ const statuses: [RegExp, (object: KubernetesObject, api: ClusterApi) => Yaml][] 
   [/^cert-manager\.io (Certificate|(Cluster)?Issuer)$/, (object) => report(object, { Ready: "" })],
   [/^external-secrets\.io (Cluster)?SecretStore$/, (object) => report(object, { Ready: "" })],
   [/^trust\.cert-manager\.io Bundle$/, (object) => report(object, { Synced: "" })],
-  [/^pkg\.crossplane\.io (Provider|Function)$/, ofPackage],
   [/^gateway\.networking\.k8s\.io GatewayClass$/, (object) => report(object, { Accepted: "" })],
   [/^gateway\.networking\.k8s\.io Gateway$/, ofGateway],
   [/^gateway\.networking\.k8s\.io \w+Route$/, ofRoute],
@@ -31,11 +30,6 @@ function report({ metadata }: KubernetesObject, failures: Record<string, string>
     condition(type, !reason, { reason: reason || type, observedGeneration: metadata.generation }),
   );
   return { conditions };
-}
-
-/** The lab only runs Crossplane's controllers in a management cluster. */
-function ofPackage(object: KubernetesObject, api: ClusterApi): Yaml {
-  return api.runs("Deployment.apps/crossplane-system/crossplane") && report(object, { Installed: "", Healthy: "" });
 }
 
 /** Without a pool of Cilium, the lab assumes that another tool assigns addresses. */

@@ -107,7 +107,7 @@ function registered(node: RunningNode): KubernetesObject {
       nodeInfo: {
         bootID: `boot-${node.runningSinceMs}`,
         kubeletVersion: node.kubeletVersion,
-        osImage: `Talos (${node.talosVersion})`,
+        osImage: node.talosVersion && `Talos (${node.talosVersion})`,
         operatingSystem: "linux",
         architecture: "amd64",
       },

@@ -71,11 +71,11 @@ function nodesOf(context: Context, cluster: KubernetesObject): RunningNode[] {
   const nodes = Object.entries(context.state.machines)
     .filter(([, machine]) => machine.cluster === key && phaseOf(context, machine) === "Running")
     .filter(([, machine]) => !machine.talos && vmRuns(context, machine))
-    .map(([name, { owner }]): RunningNode => {
+    .map(([name, { owner, versions }]): RunningNode => {
       const role = owner.startsWith("TalosControlPlane.") ? "controlplane" : "worker";
       // These fields only exist for the machines of own clusters.
       const unknown = { addresses: [], labels: {}, taints: {}, kubeletVersion: "", talosVersion: "" };
-      return { name, role, runningSinceMs: 0, ...unknown };
+      return { name, role, runningSinceMs: 0, ...unknown, ...versions };
     });
   return nodes.some(({ role }) => role === "controlplane") ? nodes : [];
 }

@@ -15,6 +15,8 @@ export interface Hypervisor {
   templateKind: string;
   /** Whether Talos ignores the configuration that the provider passes on, and waits for one. @default false */
   startsInMaintenance?: boolean;
+  /** Returns the version in the image of a machine whose Talos the lab does not run. */
+  talosVersion?(spec: MachineRequest["spec"]): string | undefined;
   /** Creates a VM and starts it; returns the reason if it cannot. After a final one, the provider never tries again. */
   create(request: MachineRequest): { id: string } | { problem: string; isFinal?: true };
   /** Gives a VM its address, and returns its hardware. @default its VMs have no Talos */

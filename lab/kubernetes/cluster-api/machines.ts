@@ -177,6 +177,8 @@ function createVm(context: Context, name: string, machine: MachineState, group: 
     }
     machine.vm = { hypervisor: hypervisor.clusterKind, id: made.id, sinceMs: world.clock.nowMs };
     if (hypervisor.startsInMaintenance) machine.vm.isUnconfigured = true;
+    const talosVersion = hypervisor.talosVersion?.(machineSpecOf(template));
+    if (talosVersion) machine.versions = { talosVersion, kubeletVersion: group.version };
     world.touch();
   }
   if (userData) startTalos(context, machine, { hypervisor, infrastructure }, userData);

@@ -5,6 +5,7 @@ import { sign } from "../../vault/openbao.ts";
 import type { ClusterApi } from "../api.ts";
 import { issueClusterCa } from "../cert-manager.ts";
 import { defaultClass } from "../chart-storage.ts";
+import { runCrossplane } from "../crossplane/crossplane.ts";
 import { runDatabases } from "../databases.ts";
 import { makeSecrets } from "../external-secrets.ts";
 import { condition } from "../fields.ts";
@@ -36,6 +37,7 @@ export function runInside(
   if (canProvision && storageNodes(nodes).length > 0) provisionVolumes(api, nodes);
   runDatabases(api);
   runLonghorn(api, nodes);
+  runCrossplane(api);
 }
 
 /** Reports the certificates of issuers that log in to OpenBAO or Vault with a service account. */
