@@ -1,4 +1,4 @@
-import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { exampleKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { uncheckedDeletionProblems } from "../../components/downstream-clusters/rollout-strategy.ts";
@@ -10,6 +10,7 @@ import { imageStepProblems } from "../../stacks/charts/image-steps.ts";
 import type { PlannedChart } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
+import { exampleKeyProblems } from "../../stacks/checks/hazards.ts";
 import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -23,11 +24,12 @@ type Files = Readonly<Record<string, string>>;
  */
 export function harmfulCommitProblems(
   stack: string,
-  { facts, config, addons, downstream }: Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">,
+  plan: Pick<ClusterPlan, "facts" | "config" | "shared" | "addons" | "downstream">,
   before: Files,
   after: Files,
   allFiles: readonly unknown[] = [before],
 ): Problem[] {
+  const { facts, config, addons, downstream } = plan;
   const objects = (isDownstream: boolean) =>
     Object.entries(before).flatMap(([path, text]) =>
       path.includes("/downstream/") === isDownstream ? objectsIn(text) : [],
@@ -47,13 +49,9 @@ export function harmfulCommitProblems(
       message: `pauses the release "${facts.releaseName}", but these files would upgrade downstream clusters to it`,
       hint: "remove it, run `up` to finish the upgrade, and then run `render`",
     }),
-    ...problemIf(hasExampleKey(after) && !hasExampleKey(before), {
-      path: `addons.${backupAddon}.settings.publicKey`,
-      ...exampleKeyProblem,
-    }),
+    ...(hasExampleKey(after) && !hasExampleKey(before) ? exampleKeyProblems(plan) : []),
   ];
   const [rendered, running] = [renderedCharts(before), deployedDownstream(clusters)];
-  const plan = { facts, config, addons, downstream };
   const runningOf = (each: PlannedChart): (string | undefined)[] => {
     const { addon, cluster, chart } = each;
     const isRendered = cluster

@@ -119,14 +119,24 @@ function downstreamKeyProblems({ config }: Planned): Problem[] {
   );
 }
 
-function backupKeyHazards({ addons, config, shared }: Planned, deployed?: MaybeObserved): Hazard[] {
+function ownKeyProblems({ addons, config, shared }: Planned): Problem[] {
   // The schema checks the site's key.
   if (keysIn(shared.backup?.publicKey).includes(exampleKey) && usesSiteBucket(config, shared)) return [];
   const path = ["addons", backupAddon, "settings", "publicKey"];
-  if (![valueAt(config, path)].flat().includes(exampleKey) || !addons.some(({ name }) => name === backupAddon))
-    return [];
-  const isNew = deployed !== undefined && !canHaveExampleKey(deployed);
-  return [{ problem: { path: pathOf(path), ...exampleKeyProblem }, isNew }];
+  const isUsed = [valueAt(config, path)].flat().includes(exampleKey) && addons.some(({ name }) => name === backupAddon);
+  return problemIf(isUsed, { path: pathOf(path), ...exampleKeyProblem });
+}
+
+/** Returns the places in a cluster's stack file that send backups with the example's key. */
+export function exampleKeyProblems(plan: Planned): Problem[] {
+  return [...ownKeyProblems(plan), ...downstreamKeyProblems(plan)];
+}
+
+function backupKeyHazards(plan: Planned, deployed?: MaybeObserved): Hazard[] {
+  return ownKeyProblems(plan).map((problem) => ({
+    problem,
+    isNew: deployed !== undefined && !canHaveExampleKey(deployed),
+  }));
 }
 
 /** If Git applies the job, the state only has its namespace. */
