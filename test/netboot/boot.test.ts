@@ -1,6 +1,6 @@
 /**
  * Boots QEMU machines from the real Tinkerbell. `npm run test:netboot` runs this file in its own network namespace.
- * uefi.test.ts has UEFI. Not covered: real firmware, Tinkerbell's chart, a DHCP relay, arm64, and the installation by `up`.
+ * uefi.test.ts has UEFI.
  * @needs etcd kube-apiserver kubectl tinkerbell dnsmasq qemu-system-x86_64 namespaces
  */
 import assert from "node:assert/strict";

@@ -1,7 +1,6 @@
 /**
  * Boots QEMU machines with UEFI from Tinkerbell's iPXE and the planned script. dnsmasq and a web server stand in for Smee
  * and the Image Factory. `npm run test:netboot` runs this file in its own network namespace.
- * Not covered: real firmware, Secure Boot, arm64, and Talos' own boot loader.
  * @needs dnsmasq qemu-system-x86_64 ovmf ipxe.efi namespaces
  */
 import assert from "node:assert/strict";

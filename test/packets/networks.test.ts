@@ -5,7 +5,6 @@
  * without guests. It must have a kernel with 9p, and the packages busybox-static, frr, frr-pythontools, bird2, socat,
  * ethtool, iputils-ping and iputils-arping. The test does not change it.
  *
- * Not covered: Talos, Cilium and VyOS themselves, the router's NAT and DHCP, and the nftables firewall of Proxmox VE.
  * @manual it needs the root file system of a Proxmox VE host
  */
 import assert from "node:assert/strict";

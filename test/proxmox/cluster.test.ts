@@ -17,8 +17,7 @@
  * After a failure, the VMs stay, and the test prints the value of `ORRERY_PROXMOX_SITE` with which the next run continues.
  * Select its steps with `--grep`; the last one removes everything. That folder has the output of all commands.
  *
- * Without KVM, it needs two fast cores: at 2.0 GHz, containerd fails its health checks.
- * Not proved: Cilium between VMs, a complete `replace` or `power-on`, bare metal, Secure Boot, TPM, own installers.
+ * Without KVM, it needs two cores that are faster than 2.0 GHz, or containerd fails its health checks.
  */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-/** Not covered: privileges for devices and custom CPU types, VLANs, a router, and a deployed platform. */
 import assert from "node:assert/strict";
 import type { CheckResult } from "../../fleet/doctor/findings.ts";
 import { deleteGuests, siteOfSuite, target } from "./support/suite.ts";

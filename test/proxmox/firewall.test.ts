@@ -1,4 +1,4 @@
-/** Only checks the configuration: no packet passes the firewall. Not covered: the rules of hosts and VNets. */
+/** Only checks the configuration: no packet passes the firewall. */
 import assert from "node:assert/strict";
 import { changesOf } from "../lab/support/import.ts";
 import type { Open } from "./support/client.ts";

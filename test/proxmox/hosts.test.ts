@@ -1,7 +1,3 @@
-/**
- * Not covered: a failover, the recovery from a lost host, the shutdown of downstream machines, and a refresh with
- * images from the imager or with VMs that high availability has moved.
- */
 import assert from "node:assert/strict";
 import { changesOf } from "../lab/support/import.ts";
 import { silentBackend } from "../lab/support/silent-backend.ts";

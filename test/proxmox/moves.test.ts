@@ -1,7 +1,4 @@
-/**
- * The VMs boot nothing. Not covered: a move of all control planes to one host, two control planes that swap their
- * hosts, and an `up` that is killed while it moves a stopped VM.
- */
+/** The VMs boot nothing. */
 import assert from "node:assert/strict";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { isBootImage, VmDrives } from "../../machines/proxmox/vm-drive.ts";

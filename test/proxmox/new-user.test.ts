@@ -8,7 +8,7 @@
  * `init` PROBES AND USES ADDRESSES IN THE NETWORK OF THE HOSTS, and the test deletes the default boot image. It also deletes
  * its VMs and tokens, but leaves the user `orrery@pve` with its roles and its pool.
  *
- * The nodes are simulated. Not covered: VLANs, a network without IPv4, a second factor, and the download of `kubectl`.
+ * The nodes are simulated.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,7 +1,4 @@
-/**
- * Only checks the configuration: no packet passes a VLAN or EVPN. Not covered: fabrics, pending route maps and prefix
- * lists.
- */
+/** Only checks the configuration: no packet passes a VLAN or EVPN. */
 import assert from "node:assert/strict";
 import { changesOf } from "../lab/support/import.ts";
 import type { Open } from "./support/client.ts";

@@ -1,7 +1,3 @@
-/**
- * Not covered: two Proxmox clusters with several hosts each, a host that joins a cluster, and a refresh at the former
- * endpoint of a control plane.
- */
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,3 @@
-/** Not covered: an update of packages, real Talos, disks on Ceph, a QDevice, other guests, downstream machines. */
 import assert from "node:assert/strict";
 import type { Open } from "./support/client.ts";
 import { siteOfSuite, target } from "./support/suite.ts";

@@ -1,7 +1,4 @@
-/**
- * Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it.
- * Not proved: charts outside their default namespace, the images of MinIO and talos-backup, Istio's current repository.
- */
+/** Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

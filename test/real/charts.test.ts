@@ -1,7 +1,6 @@
 /**
  * Changes real charts through the command line; main.ts describes how to run it. Each test continues with the cluster of
  * the previous one.
- * Not proved: deliveries other than Pulumi, downstream clusters, webhooks, and the schemas of Cilium's CRDs.
  */
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";

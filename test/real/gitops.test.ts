@@ -3,7 +3,6 @@
  * Argo CD and Flux. Pulumi installs their charts, and their programs run as processes with the roles of these charts.
  * argocd opens its metrics port on all addresses.
  * test/services/servers.ts describes the variables for logs and for local charts.
- * Not covered: pods and webhooks, Cilium, private repositories, OCI charts, and downstream clusters.
  * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm git openssl redis-server argocd
  * @needs source-controller helm-controller kustomize-controller
  */

@@ -1,7 +1,6 @@
 /**
  * Gets a certificate from Pebble, the test server of Let's Encrypt, with the issuer `acme` and HTTP-01.
  * Stand-in: the test checks the solver's route, and runs the solver's pod at the gateway's address.
- * Not covered: a real gateway, DNS-01 at Cloudflare, and renewals.
  * @needs etcd kube-apiserver kubectl helm pebble pebble-challtestsrv cert-manager-controller cert-manager-webhook
  * @needs cert-manager-acmesolver namespaces
  */

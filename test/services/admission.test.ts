@@ -2,7 +2,6 @@
  * Applies the charts and objects of add-ons to a real Kubernetes API, which checks them against their definitions, their
  * CEL rules and their Pod Security level. No controller runs.
  * Zitadel's chart makes Helm download schemas.
- * Not proved: the schema of Zitadel's values, and `volsync-kopia`.
  * @needs etcd kube-apiserver kubectl helm
  */
 import assert from "node:assert/strict";

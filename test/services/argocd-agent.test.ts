@@ -1,7 +1,6 @@
 /**
  * Runs the principal in one cluster, and Argo CD with an agent in another: first as `downstream.apps: agent` sets it up,
  * then in the mode `managed`. OpenSSL issues the certificates.
- * Not proved: the central Argo CD with its web interface, certificates from OpenBAO, and their renewal.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm git redis-server argocd argocd-agent socat
  * @needs namespaces
  */

@@ -1,7 +1,6 @@
 /**
  * Runs real Argo CD with the objects of examples/platform.
  * argocd must be the program of Argo CD's image, which has all commands. It opens its metrics port on all addresses.
- * Not covered: `platform: argocd`, the agents, and private repositories.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm kustomize git redis-server go argocd
  */
 import assert from "node:assert/strict";

@@ -1,7 +1,6 @@
 /**
  * The autoscaler of the example's cluster dev, with the pod and the role of its chart, and the core controller of
  * Cluster API. The cluster is an API server with a scheduler. The test does the work of the other providers.
- * Not covered: other versions of the autoscaler than 1.34, real machines, and the eviction of pods.
  * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm capi cluster-autoscaler root
  */
 import assert from "node:assert/strict";

@@ -1,6 +1,5 @@
 /**
  * Runs the WAL check of `backup.ping` with its own permissions. The same API also plays the downstream cluster.
- * Not proved: its pod, and conditions that CloudNativePG has written itself.
  * @needs etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
  */
 import assert from "node:assert/strict";

@@ -1,7 +1,7 @@
 /**
  * Runs the BGP speaker of a node, and FRR as its Proxmox host or as its VyOS router.
  * Needs root, cgroup v2, unshare, nsenter, ip, bird, and FRR 10 with its user.
- * The commands for VyOS are translated for FRR. FRR 8.4 on both sides opens no session. Not covered: VRFs and EVPN.
+ * The commands for VyOS are translated for FRR. FRR 8.4 on both sides opens no session.
  * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";

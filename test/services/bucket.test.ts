@@ -1,6 +1,5 @@
 /**
  * `npm run test:services` installs SeaweedFS 4.18. The `weed` on the PATH must be that of the newest defaults.
- * Not covered: its pod and its gateway.
  * @needs micromamba weed
  */
 import assert from "node:assert/strict";

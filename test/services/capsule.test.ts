@@ -1,7 +1,6 @@
 /**
  * Runs real Capsule and capsule-proxy with the values of the cluster dev in examples/platform. The test does the work of
  * cert-manager, and static tokens replace the login.
- * Not covered: Capsule 0.13.1.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm capsule capsule-proxy namespaces
  */
 import assert from "node:assert/strict";

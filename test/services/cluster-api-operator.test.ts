@@ -1,7 +1,6 @@
 /**
  * The Cluster API operator, with the roles and webhooks of its chart, installs all providers. Kubernetes creates their
  * pods under Pod Security, but no kubelet runs them. The operator has no network, and finds the releases in its cache.
- * Not covered: successful downloads, and the controllers for Harvester and Tinkerbell.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm cluster-api-operator namespaces
  */
 import assert from "node:assert/strict";

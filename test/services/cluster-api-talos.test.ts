@@ -10,8 +10,6 @@
  *       shared: { releases: { stable: { talos: v1.13.9 } } } # added to orrery:shared
  *       downstream: { network: { vlanId: 41 }, clusters: { dev: { workers: 2 } } }
  *
- * Not proved: a worker that joins, several control planes, Talos 1.13, Cilium, CoreDNS, Sveltos, the guest agent,
- * discovery, VLAN tags.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";

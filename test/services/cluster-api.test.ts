@@ -9,7 +9,7 @@
  *
  * `--grep "with pools"` needs neither pulumi nor shared storage.
  *
- * Not covered: Harvester, and clusters of tenants. test/talos/downstream.test.ts has real nodes and upgrades.
+ * test/talos/downstream.test.ts has real nodes and upgrades.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";

@@ -1,7 +1,6 @@
 /**
  * Runs real Crossplane with the definitions and compositions of examples/platform. Cluster API only has its definitions,
  * and the test writes its status. Sveltos installs small charts for a PlatformService.
- * Not proved: the official packages, the charts of applications, and the takeover of a tenant's cluster.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm crossplane provider-kubernetes
  * @needs function-go-templating function-auto-ready addon-controller socat namespaces
  */

@@ -2,8 +2,6 @@
  * Moves an add-on between Helm, real Flux and real Argo CD, with the program's objects, rendered files and hooks.
  * The test calls the hooks in the order of Pulumi's engine, and helm and kubectl replace the Kubernetes provider.
  * argocd opens its metrics port on all addresses.
- * Not covered: charts with definitions or jobs, OCI charts, Flux' folder `objects`, and the versions for older
- * Kubernetes.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm git redis-server argocd source-controller
  * @needs helm-controller kustomize-controller
  */

@@ -1,6 +1,5 @@
 /**
  * Logs in to kubectl and Argo CD at Dex, with curl as the browser. As in Zitadel, the client IDs are digits.
- * Not covered: Zitadel, Grafana, Argo CD's command line, and a gateway in front of Argo CD.
  * @needs etcd kube-apiserver kubectl helm redis-server dex argocd kubectl-oidc_login
  */
 import assert from "node:assert/strict";

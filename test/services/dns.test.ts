@@ -1,6 +1,5 @@
 /**
  * Runs PowerDNS on PostgreSQL, and external-dns for the management cluster and for `media`.
- * Not proved: PowerDNS 5.0, VyOS, and Cloudflare.
  * @needs etcd kube-apiserver kubectl external-dns postgresql pdns-server pdns-backend-pgsql
  */
 import assert from "node:assert/strict";

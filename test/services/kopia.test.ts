@@ -1,7 +1,6 @@
 /**
  * Runs the operator of the add-on volsync-kopia with its chart, and its jobs with the real script and Kopia. Folders
  * replace the volumes, and the test writes the status of each job.
- * Not proved: snapshots of volumes, the owners of files, TLS, and Restic with this fork.
  * @needs etcd kube-apiserver kubectl helm micromamba volsync kopia jq socat namespaces
  */
 import assert from "node:assert/strict";

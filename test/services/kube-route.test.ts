@@ -1,7 +1,6 @@
 /**
  * Runs real Sveltos with the route to capsule-proxy of examples/platform. The test assigns the proxy's address, and
  * registers the management cluster.
- * Not covered: other kinds of routes, and traffic through Envoy or NGINX.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm addon-controller event-manager sveltos-agent
  */
 import assert from "node:assert/strict";

@@ -1,6 +1,6 @@
 /**
  * The issuer is a stand-in. Its tokens follow github.com/zitadel/zitadel, internal/api/oidc/userinfo.go.
- * Not covered: Grafana's login. dex.test.ts has kubelogin and Argo CD.
+ * dex.test.ts has kubelogin and Argo CD.
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";

@@ -2,8 +2,7 @@
  * Runs Prometheus 2 in the management cluster, and as an agent in `media`.
  * The test stands in for the chart and the operator, which translate the values; for Envoy, which follows the route and
  * checks the password; and for the scraped API servers.
- * It also stands in for the Secrets. Not covered: Prometheus 3, the discovery of targets, `privateAuthority`, reports
- * of other stacks, Alertmanager and Grafana.
+ * It also stands in for the Secrets.
  * @needs prometheus promtool
  */
 import assert from "node:assert/strict";

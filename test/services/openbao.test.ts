@@ -1,6 +1,5 @@
 /**
  * Runs three OpenBAO servers from the chart in `sol`, and cert-manager in `sol` and in `dev`.
- * Not covered: manual unsealing, ACME, renewals, and the injector.
  * @needs etcd kube-apiserver kubectl helm bao cert-manager-controller cert-manager-webhook namespaces
  */
 import assert from "node:assert/strict";

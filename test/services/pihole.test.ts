@@ -1,6 +1,5 @@
 /**
  * Runs external-dns with the arguments and the roles of its chart, and Pi-hole's server.
- * Not covered: HTTPS, and routes of gateways, which dns.test.ts has.
  * @needs etcd kube-apiserver kubectl helm external-dns pihole-FTL dig namespaces
  */
 import assert from "node:assert/strict";

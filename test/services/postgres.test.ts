@@ -1,7 +1,6 @@
 /**
  * Runs the operator of CloudNativePG with the roles and webhooks of its chart, on the databases of examples/platform. No
  * PostgreSQL starts.
- * Not covered: backups and restores.
  * @needs etcd kube-apiserver kubectl helm cloudnative-pg namespaces
  */
 import assert from "node:assert/strict";

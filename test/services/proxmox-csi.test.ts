@@ -4,7 +4,6 @@
  * Needs etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, helm, proxmox-csi-controller,
  * csi-provisioner, csi-attacher and csi-resizer. It also needs the variables of test/proxmox/main.ts, and the token of
  * the add-on in `ORRERY_PROXMOX_CSI_TOKEN`. Without it, the test is skipped. Create both tokens with `orrery tokens`.
- * Not proved: the node plugin, Ceph, LVM, ZFS, and other CSI drivers.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";

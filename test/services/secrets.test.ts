@@ -1,6 +1,5 @@
 /**
  * Runs OpenBAO with the add-on's configuration, and external-secrets in the management cluster and in `media`.
- * Not covered: the webhook of external-secrets, and the roles of its chart.
  * @needs etcd kube-apiserver kubectl bao external-secrets
  */
 import assert from "node:assert/strict";

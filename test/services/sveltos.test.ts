@@ -1,6 +1,5 @@
 /**
  * Runs real Sveltos with the profiles of examples/platform and small charts.
- * Not covered: real charts and their workloads, OCI registries, and add-ons for the management cluster itself.
  * @needs etcd kube-apiserver kubectl helm addon-controller
  */
 import assert from "node:assert/strict";

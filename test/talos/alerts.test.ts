@@ -1,7 +1,4 @@
-/**
- * Orrery's alerts for backups, from kube-state-metrics to a webhook.
- * Not proved: Grafana, metrics of Cilium's Envoy and of other clusters, and the alerts for Ceph and Longhorn.
- */
+/** Orrery's alerts for backups, from kube-state-metrics to a webhook. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";

@@ -2,7 +2,6 @@
  * Breaks add-ons on one node, checks that `up` and `status` name each cause, and follows each hint.
  * - `ORRERY_TEST_GIT=https://<user>:<token>@<host>/<path>` names a private repository. Without it, Flux is left out.
  * - `ORRERY_TEST_RECORD=1` saves the replies of Kubernetes for test/unit/operations/picture/platform.
- * Not proved: Argo CD, Sveltos, downstream clusters, and a node without time, which a container cannot be.
  * @needs kubernetes-provider
  * @driver docker
  */

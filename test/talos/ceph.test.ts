@@ -3,8 +3,6 @@
  * driver with `hasDisks`.
  * Stand-ins: Helm installs the planned releases, instead of the Kubernetes provider. The pods use the network of their
  * nodes. The commands of Rook's plugin for kubectl run in the operator's pod, where the plugin runs them.
- * Not proved: the CSI driver and mounted volumes, file systems, encryption, upgrades, `replace`, and the wait
- * between two reboots.
  * @manual neither docker.sh nor qemu.sh gives nodes a data disk
  */
 import assert from "node:assert/strict";

@@ -1,8 +1,3 @@
-/**
- * Not covered: IPv6, Cilium, interrupted runs, more control planes for a cluster that has one, canaries with another
- * Talos version or their return, the roles `operator` and `admin` of `credentials`, and kernel logs in the bundle of
- * `support`.
- */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { talosctlPath } from "../../machines/tools/required-tools.ts";

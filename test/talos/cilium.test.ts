@@ -4,8 +4,6 @@
  * It is skipped unless the user is root and the driver has `canRunCilium`, which docker.sh does not. It needs cgroup v2,
  * FRR 10, `ip`, `unshare`, `nsenter`, `curl`, and `pulumi plugin install resource kubernetes 4.34.2`. Charts in
  * `ORRERY_TEST_SOURCES` also need `helm`.
- * Not proved: the official images, Talos' kernel, tunnels, Envoy and the traffic of gateways, BFD, upgrades of Cilium,
- * and the start order in downstream clusters.
  * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";

@@ -4,7 +4,6 @@
  * instead of Cilium.
  *
  * Charts in `ORRERY_TEST_SOURCES` need `helm`.
- * Not covered: workers, Cilium, and real Proxmox VE.
  * @needs kubernetes-provider talos-provider
  * @driver docker
  */

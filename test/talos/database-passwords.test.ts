@@ -1,4 +1,4 @@
-/** Follows the manual, with both injectors. Not proved: a server in another cluster. */
+/** Follows the manual, with both injectors. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

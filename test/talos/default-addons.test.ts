@@ -1,7 +1,6 @@
 /**
  * Checks that the add-ons of `luna` do their jobs. They include those of `terra` and of `orrery init`. support/platform.ts lists
  * what it needs.
- * Not proved: Cilium's own gateways, the web interface of Hubble, ACME, and secret stores outside the cluster.
  */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

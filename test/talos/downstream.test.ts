@@ -16,7 +16,6 @@
  * - Unless the driver has `canRunCilium`, a bridge on each node replaces Cilium, and the cluster has no DNS, Services or
  *   cloud controller manager. With it, the test also needs `helm` and Sveltos' addon-controller, which downloads Cilium.
  *
- * Not covered: the operator, Talos' installer and its platform nocloud, VLAN tags, and three control planes.
  * @manual it needs a driver whose nodes are in 10.10.40.0/24, and the Talos providers of Cluster API
  */
 import assert from "node:assert/strict";

@@ -1,4 +1,4 @@
-/** The cluster is bare metal with one control plane. Not covered: Secure Boot, and the commands of docs/import.md. */
+/** The cluster is bare metal with one control plane. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -2,7 +2,6 @@
  * Follows docs/traffic.md: Istio in ambient mode next to Cilium, with mTLS between pods on two nodes.
  *
  * It needs what support/platform.ts lists.
- * Not proved: pods that join without a restart, waypoints, several replicas of istiod, and upgrades.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-/** Not proved: several servers, and the routes of a gateway. */
 import assert from "node:assert/strict";
 import { settingAt } from "../../machines/config/stack-patches.ts";
 import { deployAddonsForSuite, platformCluster } from "./support/platform.ts";

@@ -1,4 +1,4 @@
-/** Plain `pulumi` with real nodes. Not covered: `Cluster` in a user's own program. */
+/** Plain `pulumi` with real nodes. */
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";

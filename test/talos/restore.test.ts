@@ -1,7 +1,4 @@
-/**
- * Follows docs/recovery.md.
- * Not covered: snapshots in a bucket or from the add-on `talos-backup`, and the return of applications and volumes.
- */
+/** Follows docs/recovery.md. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { pause } from "../../machines/wait.ts";

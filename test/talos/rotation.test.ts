@@ -1,4 +1,3 @@
-/** Not covered: several control planes, and add-ons. */
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

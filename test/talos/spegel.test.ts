@@ -1,6 +1,5 @@
 /**
  * Spegel on two nodes whose first address is IPv6, beside registry mirrors of the site.
- * Not proved: nodes whose first address is IPv4, and mirrors with TLS or a login.
  * @needs ip tar
  */
 import assert from "node:assert/strict";

@@ -1,4 +1,3 @@
-/** Not proved: changes of partitions and extensions, and the return of a removed control plane. */
 import assert from "node:assert/strict";
 import type { RealCluster } from "./support/cluster.ts";
 import { driver } from "./support/driver.ts";

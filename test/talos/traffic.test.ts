@@ -2,7 +2,6 @@
  * Follows docs/traffic.md: a machine outside the cluster reaches an application by its name, with TLS, in both families.
  *
  * It is skipped unless the user is root.
- * Not proved: ACME, several replicas, TLS passthrough, addresses from BGP, and a name server that forwards the zone.
  * @needs root cgroup-v2 namespaces curl
  */
 import assert from "node:assert/strict";

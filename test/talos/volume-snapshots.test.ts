@@ -2,7 +2,6 @@
  * Backs up a volume through a VolumeSnapshot and restores it, with snapshot-controller and VolSync as pods on one node.
  * Stand-ins: Helm installs the planned releases, instead of the Kubernetes provider. The test calls the method for volumes,
  * as `up`, `backup` and `restore` do. The storage is Kubernetes' driver for tests.
- * Not proved: the snapshots of Ceph and Longhorn.
  * @needs helm ip
  * @driver docker
  */

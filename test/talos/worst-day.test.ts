@@ -6,7 +6,6 @@
  *
  * Charts in `ORRERY_TEST_SOURCES` need `helm`.
  * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
- * Not proved: several nodes, storage with snapshots, and the delivery of add-ons by Flux or Argo CD.
  * @needs kubernetes-provider ip openssl
  * @driver docker
  */
