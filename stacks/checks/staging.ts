@@ -40,9 +40,9 @@ export async function holdRelease(
   if (after === undefined || !next) return undefined;
 
   // A new cluster has no release to keep, but it can begin with older add-ons.
-  const defaults = await firstDefaults(config, published, deployed, readCluster);
-  if (defaults) {
-    const cause = `cluster ${after} does not run the defaults ${next.defaults} yet`;
+  const older = await firstDefaults(config, published, deployed, readCluster);
+  if (older) {
+    const { defaults, cause } = older;
     return {
       published: { ...published, releases: { ...published.releases, [name]: { ...next, defaults } } },
       reason: { text: `the cluster begins with the defaults ${defaults}, because ${cause}` },

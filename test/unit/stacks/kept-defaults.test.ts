@@ -135,6 +135,15 @@ describe("the defaults of a cluster", () => {
     assert.equal(await hold(), undefined);
   });
 
+  it("are the site's in a new production cluster while the state of staging cannot be read", async () => {
+    site.release({ defaults: "v1.5" });
+    site.cluster("b", { addons, after: "a" });
+    const hold = (read) => holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn({}), read);
+    const held = await hold(() => Promise.reject(new Error("access denied")));
+    assert.match(held.reason.text, /defaults v1.4, because the state of cluster a cannot be read: access denied/);
+    assert.equal(await hold(async () => deployedIn({})), undefined);
+  });
+
   it("have one warning for a version with several faults, with a step that ends it", () => {
     const known = ["has a fault", "has no support"].map((text) => ({ chart: "istio-base", versions: "<1.30", text }));
     const warnings = () => advisoryWarnings(site.plan("a"), known);
