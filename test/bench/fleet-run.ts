@@ -4,11 +4,17 @@ import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { FleetOutcome } from "../../fleet/summary/outcome.ts";
-import { TreeMemory } from "./processes.ts";
+import { passphraseEnv, requireDefaultCosts } from "./default-site.ts";
+import { cpuTimeIn, TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";
 
-export interface FleetRun {
+export interface CommandTime {
   wallMs: number;
+  /** Of all processes. */
+  cpuMs: number;
+}
+
+export interface FleetRun extends CommandTime {
   /** Peak memory of all processes: fleet program, lab, Pulumi CLI and tools. */
   peakMiB: number;
   outcome: FleetOutcome;
@@ -24,12 +30,23 @@ export async function runFleet(
   stacks: string[],
   env: Record<string, string> = {},
 ): Promise<FleetRun> {
-  const args = ["node_modules/.bin/orrery", verb, ...stacks];
+  const { output, ...cost } = await runCommand(scenario, [verb, ...stacks, "--lab", "--json"], env);
+  if (verb === "up") requireDefaultCosts(scenario.folder);
+  return { ...cost, outcome: JSON.parse(output) };
+}
+
+/** Runs `orrery` with any arguments. @throws Error with the program's output if it fails */
+export async function runCommand(
+  scenario: Scenario,
+  args: string[],
+  env: Record<string, string> = {},
+): Promise<CommandTime & { peakMiB: number; output: string }> {
+  const cpuBefore = childrenCpuMs();
   const started = performance.now();
-  const child = spawn(process.execPath, [...args, "--lab", "--json"], {
+  const child = spawn(process.execPath, ["node_modules/.bin/orrery", ...args], {
     cwd: scenario.folder,
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, ...env },
+    env: { ...process.env, ...passphraseEnv, ...env },
   });
   // Stops the fleet program if the benchmark is stopped.
   const stop = () => child.kill();
@@ -40,8 +57,12 @@ export async function runFleet(
   const peakMiB = memory.close();
   process.off("exit", stop);
   if (code !== 0)
-    throw new Error(`orrery ${verb} ${stacks.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
-  return { wallMs, peakMiB, outcome: JSON.parse(output) };
+    throw new Error(`orrery ${args.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
+  return { wallMs, cpuMs: childrenCpuMs() - cpuBefore, peakMiB, output };
+}
+
+function childrenCpuMs(): number {
+  return cpuTimeIn(readFileSync("/proc/self/stat", "utf8")).childrenMs;
 }
 
 /** Deletes the records of the last `up`, so that the engine runs although nothing has changed. */

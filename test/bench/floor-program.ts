@@ -9,7 +9,6 @@ import { pathToFileURL } from "node:url";
 import { automation, CustomResource } from "@pulumi/pulumi";
 import type { LabProvider, ResourceType } from "../../lab/protocol/provider.ts";
 import { serveProvider } from "../../lab/protocol/serve.ts";
-import { createPulumiHome } from "../../lab/pulumi-home.ts";
 
 const [verb, folder = "", count = "0", size = "0"] = process.argv.slice(2);
 
@@ -57,7 +56,7 @@ const stack = await automation.LocalWorkspace.createOrSelectStack(
       PULUMI_BACKEND_URL: pathToFileURL(state).href,
       PULUMI_CONFIG_PASSPHRASE: "floor",
       PULUMI_DEBUG_PROVIDERS: served.attachment,
-      PULUMI_HOME: createPulumiHome(folder),
+      PULUMI_HOME: join(folder, "pulumi"),
       // As in previews of the fleet program.
       PULUMI_PARALLEL_DIFF: "true",
       PULUMI_SKIP_UPDATE_CHECK: "1",

@@ -1,8 +1,11 @@
 /** Measures the program in the lab and compares the results with their aims: `npm run bench`. */
+
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { type Comparison, compare } from "./comparison.ts";
+import { useDefaultCosts } from "./default-site.ts";
 import { type DownstreamPreview, measureDownstream } from "./downstream.ts";
 import { runFleet } from "./fleet-run.ts";
 import { install, pack, useShellEnvironment } from "./installation.ts";
@@ -10,7 +13,7 @@ import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 import { measureRecovery } from "./recovery.ts";
-import { aimsTable, chartLines, type Line, linesOf, upgradeLine } from "./report.ts";
+import { aimsTable, chartLines, comparisonTable, type Line, linesOf, upgradeLine } from "./report.ts";
 import { writeScenario } from "./scenario.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 import { measureStatus, type StatusCosts } from "./status.ts";
@@ -28,7 +31,8 @@ Options
   --upgrade             only the upgrades of up to 30 nodes; writes no page
   --status              only status, with few and with 5,000 pods; writes no page
   --charts <kubeconfig> only previews of charts, in a cluster as for test:real; writes no page
-  --baseline <tarball>  compares the duration of status with that of this package
+  --baseline <tarball>  also compares common commands with those of this package
+  --compare             only that comparison; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -46,6 +50,7 @@ const { values } = parseArgs({
     status: { type: "boolean" },
     charts: { type: "string" },
     baseline: { type: "string" },
+    compare: { type: "boolean" },
     recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
     clusters: { type: "string", default: "3,10,100" },
@@ -64,6 +69,9 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => 
 
 if (values.help) {
   console.log(help);
+} else if (values.compare && !baseline) {
+  console.error("error: --compare needs --baseline <tarball>");
+  process.exitCode = 2;
 } else if (values.charts) {
   const { measureCharts } = await import("./charts.ts");
   const kubeconfig = resolve(process.env.INIT_CWD ?? "", values.charts);
@@ -85,6 +93,11 @@ async function run(): Promise<void> {
     useShellEnvironment();
     print("installing the package");
     install(folder, tarball || pack(folder));
+    useDefaultCosts(folder);
+    // The comparison comes first, so that both packages begin with an empty compile cache.
+    const comparison = baseline ? await compareWith(baseline, folder, runs) : undefined;
+    if (comparison) console.log(comparisonTable(comparison));
+    if (values.compare) return;
     if (values.upgrade) return await upgrades(folder);
     if (values.status)
       return console.log(aimsTable(linesOf({ nodes, clusters, status: await statusCosts(folder, runs) })));
@@ -108,7 +121,7 @@ async function run(): Promise<void> {
     const status = quick || tarball ? undefined : await statusCosts(folder, runs);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview, recovery, status, snapshots, downstream, tarball };
+      const results = { nodes, clusters, plainPreview, recovery, status, snapshots, downstream, comparison, tarball };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };
@@ -130,11 +143,15 @@ async function run(): Promise<void> {
 
 function statusCosts(folder: string, runs: number): Promise<StatusCosts> {
   print("`status`");
-  if (!baseline) return measureStatus([folder], runs);
+  return measureStatus(join(folder, "status"), runs);
+}
+
+function compareWith(tarball: string, folder: string, runs: number): Promise<Comparison> {
   const other = join(folder, "baseline");
   mkdirSync(other);
-  install(other, baseline);
-  return measureStatus([folder, other], runs);
+  install(other, tarball);
+  useDefaultCosts(other);
+  return compare({ own: folder, baseline: other }, runs, (what) => print(`comparison: ${what}`));
 }
 
 async function upgrades(folder: string): Promise<void> {

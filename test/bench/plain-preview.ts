@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { readStackFiles } from "../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
 import { hasOfficialHost } from "../../setup/language-host.js";
+import { passphraseEnv } from "./default-site.ts";
 import { median } from "./numbers.ts";
 import { cpuTimeIn } from "./processes.ts";
 import { writeScenario } from "./scenario.ts";
@@ -45,6 +46,8 @@ export async function measurePlainPreview(folder: string, runs: number): Promise
   process.chdir(folder);
   const lab = await openLab({ folder: join(folder, "lab"), site: siteOf(readStackFiles(folder)) });
   try {
+    // This file keeps Pulumi from writing its logs.
+    rmSync(join(folder, "lab/pulumi/logs"));
     for (const name of ["shared", stack]) await deploy(lab, folder, name);
     await deploy(lab, empty, stack);
     const [programs, empties]: [CpuParts[], CpuParts[]] = [[], []];
@@ -71,7 +74,7 @@ function medians(runs: CpuParts[]): CpuParts {
 
 async function deploy(lab: Lab, folder: string, stack: string): Promise<void> {
   mkdirSync(join(folder, "state"), { recursive: true });
-  await pulumi(folder, environment(lab, folder), ["stack", "init", stack, "--secrets-provider", lab.secretsProvider]);
+  await pulumi(folder, environment(lab, folder), ["stack", "init", stack, "--secrets-provider", "passphrase"]);
   await runProgram(lab, folder, ["up", "--yes", "--skip-preview", "--stack", stack]);
 }
 
@@ -92,7 +95,7 @@ async function runProgram(lab: Lab, folder: string, args: string[]): Promise<Cpu
 
 function environment(lab: Lab, folder: string): NodeJS.ProcessEnv {
   const backend = pathToFileURL(join(folder, "state")).href;
-  return { ...process.env, ...lab.env, PULUMI_BACKEND_URL: backend, PULUMI_SKIP_UPDATE_CHECK: "1" };
+  return { ...process.env, ...lab.env, ...passphraseEnv, PULUMI_BACKEND_URL: backend, PULUMI_SKIP_UPDATE_CHECK: "1" };
 }
 
 async function pulumi(cwd: string, env: NodeJS.ProcessEnv, args: string[]): Promise<void> {

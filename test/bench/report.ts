@@ -1,7 +1,8 @@
 import type { ChartCosts } from "./charts.ts";
+import type { Comparison } from "./comparison.ts";
 import type { DownstreamPreview } from "./downstream.ts";
 import type { Cost, Measurement } from "./measure.ts";
-import { bytes, duration, slope } from "./numbers.ts";
+import { bytes, duration, median, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
 import type { RecoveryTime } from "./recovery.ts";
 import type { SnapshotMemory } from "./snapshot-memory.ts";
@@ -27,6 +28,7 @@ export interface Results {
   downstream?: DownstreamPreview[];
   recovery?: RecoveryTime;
   status?: StatusCosts;
+  comparison?: Comparison;
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
@@ -86,17 +88,13 @@ export function chartLines({ unchangedCalls, addedMs, byHandMs }: ChartCosts): L
   ];
 }
 
-function statusLines({ few, many, pods, baseline }: StatusCosts): Line[] {
+function statusLines({ few, many, pods }: StatusCosts): Line[] {
   const moreMB = ((many.peakMiB - few.peakMiB) * 2 ** 20) / 1e6;
-  const compared = (what: string, key: "wallMs" | "cpuMs"): Line[] =>
-    baseline ? [ratioLine(what, 1.3, "the baseline", [few[key], baseline[key]], duration)] : [];
   return [
-    ...compared("`status` of 6 nodes", "wallMs"),
-    ...compared("`status` of 6 nodes, CPU time", "cpuMs"),
     {
       what: `requests of \`status\` with ${pods} more pods`,
       aim: `${few.requests}: as many as without them`,
-      measured: `${many.requests}${baseline ? ` (baseline without them: ${baseline.requests})` : ""}`,
+      measured: String(many.requests),
       isMet: many.requests > 0 && many.requests <= few.requests,
     },
     {
@@ -216,6 +214,27 @@ function ratioLine(
     // Other load can make the bare engine's cost negative.
     isMet: baseValue > 0 && ratio <= factor,
   };
+}
+
+/**
+ * Formats the ratios to a baseline. Each run gives one ratio, and their range shows the noise. A command misses the aim
+ * if its duration or its CPU time is more than a tenth higher in every run.
+ */
+export function comparisonTable({ baselineVersion, commands }: Comparison): string {
+  const limit = 1.1;
+  const rows = commands.map(({ what, own, baseline }) => {
+    const measures = (["wallMs", "cpuMs"] as const).map((key) => {
+      const ratios = own.map((time, run) => time[key] / (baseline[run]?.[key] ?? Number.NaN));
+      const [least, middle, most] = [Math.min(...ratios), median(ratios), Math.max(...ratios)];
+      const range = `${middle.toFixed(2)} (${least.toFixed(2)} to ${most.toFixed(2)})`;
+      return { least, middle, cells: [duration(median(own.map((time) => time[key]))), range] };
+    });
+    const unlessMissed = measures.every(({ middle }) => middle <= limit) ? "met" : "within the noise";
+    const verdict = measures.some(({ least }) => least > limit) ? "missed" : unlessMissed;
+    return [what, ...measures.flatMap(({ cells }) => cells), verdict];
+  });
+  const ratio = `ratio to ${baselineVersion}`;
+  return table(["command", "duration", ratio, "CPU time", ratio, `aim: at most ${limit}`], rows);
 }
 
 export function aimsTable(lines: Line[]): string {

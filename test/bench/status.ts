@@ -1,18 +1,11 @@
-/** Measures `status` beside that of another version, and with many pods. */
-import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+/** Measures `status` with few and with many pods. */
 import type { ClusterApi } from "../../lab/kubernetes/api.ts";
 import { byHand } from "../lab/support/by-hand.ts";
-import { counters, runFleet } from "./fleet-run.ts";
+import { counters, type FleetRun, runFleet } from "./fleet-run.ts";
 import { median } from "./numbers.ts";
-import { cpuTimeIn } from "./processes.ts";
 import { type Scenario, writeScenario } from "./scenario.ts";
 
 export interface StatusCost {
-  wallMs: number;
-  /** Of all processes. */
-  cpuMs: number;
   peakMiB: number;
   /** Calls of `kubectl` and `talosctl`. */
   requests: number;
@@ -23,52 +16,41 @@ export interface StatusCosts {
   /** With `pods` further pods. */
   many: StatusCost;
   pods: number;
-  /** Like `few`, with another version. @default not measured */
-  baseline?: StatusCost;
 }
 
 const [applications, replicas] = [100, 50];
 
-/** @param folders in which this version and, optionally, the baseline are installed */
-export async function measureStatus(folders: string[], runs: number): Promise<StatusCosts> {
-  const sites = folders.map((folder) => writeScenario(join(folder, "status"), 1, 6));
-  for (const site of sites) {
-    await runFleet(site, "up", []);
-    // The first run fills the compile cache.
-    await runFleet(site, "status", []);
-  }
-  const [few = assert.fail(), baseline] = await inTurns(sites, runs);
-  const [own = assert.fail()] = sites;
-  await byHand(own, own.stacks[0] ?? "", ({ api }) => addPods(api));
-  const [many = assert.fail()] = await inTurns([own], runs);
-  return { few, many, baseline, pods: applications * replicas };
+export async function measureStatus(folder: string, runs: number): Promise<StatusCosts> {
+  const site = writeScenario(folder, 1, 6);
+  await runFleet(site, "up", []);
+  // The first run fills the compile cache.
+  await runStatus(site);
+  const few = await medianCost(site, runs);
+  await byHand(site, site.stacks[0] ?? "", ({ api }) => addPods(api));
+  return { few, many: await medianCost(site, runs), pods: applications * replicas };
 }
 
-/** Returns the medians for each site. The sites take turns, so that other load affects all of them. */
-async function inTurns(sites: Scenario[], runs: number): Promise<StatusCost[]> {
-  const samples = sites.map((): StatusCost[] => []);
-  for (let run = 0; run < runs; run += 1) {
-    for (const [index, site] of sites.entries()) samples[index]?.push(await costOf(site));
-  }
-  return samples.map((costs) => {
-    const of = (key: keyof StatusCost): number => median(costs.map((cost) => cost[key]));
-    return { wallMs: of("wallMs"), cpuMs: of("cpuMs"), peakMiB: of("peakMiB"), requests: of("requests") };
-  });
-}
-
-async function costOf(site: Scenario): Promise<StatusCost> {
-  const cpuMs = (): number => cpuTimeIn(readFileSync("/proc/self/stat", "utf8")).childrenMs;
-  const requests = (): number =>
-    Object.entries(counters(site)).reduce(
-      (sum, [name, count]) => sum + (/^(kube|talos)ctl\./.test(name) ? count : 0),
-      0,
-    );
-  const before = { cpuMs: cpuMs(), requests: requests() };
-  const { wallMs, peakMiB, outcome } = await runFleet(site, "status", []);
-  const health = outcome.stacks.find((each) => each.health)?.health;
+export async function runStatus(site: Scenario): Promise<FleetRun> {
+  const run = await runFleet(site, "status", []);
+  const health = run.outcome.stacks.find((each) => each.health)?.health;
   // A command that gives up early would look fast.
   if (!health?.text.startsWith("healthy")) throw new Error(`the measured cluster is not healthy: ${health?.text}`);
-  return { wallMs, peakMiB, cpuMs: cpuMs() - before.cpuMs, requests: requests() - before.requests };
+  return run;
+}
+
+async function medianCost(site: Scenario, runs: number): Promise<StatusCost> {
+  const costs: StatusCost[] = [];
+  for (let run = 0; run < runs; run += 1) {
+    const before = requestsIn(site);
+    const { peakMiB } = await runStatus(site);
+    costs.push({ peakMiB, requests: requestsIn(site) - before });
+  }
+  return { peakMiB: median(costs.map((cost) => cost.peakMiB)), requests: median(costs.map((cost) => cost.requests)) };
+}
+
+function requestsIn(site: Scenario): number {
+  const calls = Object.entries(counters(site)).filter(([name]) => /^(kube|talos)ctl\./.test(name));
+  return calls.reduce((sum, [, count]) => sum + count, 0);
 }
 
 /** Adds Deployments with running pods of about 4 kB each. */

@@ -23,15 +23,20 @@ export interface UpgradeTime {
 
 /** Installs another image on all nodes of a cluster, and measures how long that takes. */
 export async function measureUpgrade(scenario: Scenario, stack: string): Promise<UpgradeTime> {
+  changeImage(scenario);
+  const before = recordsOf(scenario).length;
+  await runFleet(scenario, "up", [stack], { ORRERY_LAB_SPEED: String(speed) });
+  return upgradeTime(recordsOf(scenario).slice(before));
+}
+
+/** Edits the releases, so that the next `up` upgrades each node. */
+export function changeImage(scenario: Scenario): void {
   const file = join(scenario.folder, "Pulumi.shared.yaml");
   const shared = parse(readFileSync(file, "utf8"));
   for (const release of Object.values<{ kernelArguments?: string[] }>(shared.config["orrery:shared"].releases)) {
     release.kernelArguments = [...(release.kernelArguments ?? []), "orrery.benchmark=1"];
   }
   writeFileSync(file, stringify(shared));
-  const before = recordsOf(scenario).length;
-  await runFleet(scenario, "up", [stack], { ORRERY_LAB_SPEED: String(speed) });
-  return upgradeTime(recordsOf(scenario).slice(before));
 }
 
 /** Reads the duration of an upgrade from the records of the lab. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Measurement } from "../../bench/measure.ts";
-import { linesOf } from "../../bench/report.ts";
+import { comparisonTable, linesOf } from "../../bench/report.ts";
 
 const cost = (ms: number, engines = 0) => ({ wallMs: ms, stackMs: ms, peakMiB: 500, unchangedResources: 0, engines });
 const at = (clusters: number, nodesPerCluster: number, rest: Partial<Measurement>): Measurement => ({
@@ -36,6 +36,21 @@ describe("the report of the benchmark", () => {
     const plainPreview = { nodes: 5, program, empty, hasOfficialHost: true };
     assert.deepEqual(results(linesOf({ nodes: [], clusters: [], plainPreview })), [
       ["plain `pulumi preview` of 5 nodes, in CPU time", "1.60 times (4.8 s, 3.0 s)", false],
+    ]);
+  });
+
+  it("tells a slower command from noise, by the ratios of single runs", () => {
+    const times = (...all) => all.map((cpuMs) => ({ wallMs: 1000, cpuMs }));
+    const baseline = times(1000, 2000, 1000);
+    const commands = [
+      { what: "same", own: times(1000, 2100, 1300), baseline },
+      { what: "noisy", own: times(1000, 2400, 1300), baseline },
+      { what: "slower", own: times(1150, 2400, 1300), baseline },
+    ];
+    assert.deepEqual(comparisonTable({ baselineVersion: "1.4.0", commands }).split("\n").slice(2), [
+      "| same | 1.0 s | 1.00 (1.00 to 1.00) | 1.3 s | 1.05 (1.00 to 1.30) | met |",
+      "| noisy | 1.0 s | 1.00 (1.00 to 1.00) | 1.3 s | 1.20 (1.00 to 1.30) | within the noise |",
+      "| slower | 1.0 s | 1.00 (1.00 to 1.00) | 1.3 s | 1.20 (1.15 to 1.30) | missed |",
     ]);
   });
 
