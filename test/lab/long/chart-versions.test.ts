@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import type { SharedConfig } from "../../../config/index.ts";
+import { releasedVersions } from "../../../facts/defaults/defaults.ts";
 import { renderStaged } from "../../../fleet/render/render-stack.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
@@ -17,6 +18,11 @@ describe("versions of charts", () => {
   const site = new TestSite(["shared", "luna", "sol"]).withoutBackups();
   const reloader = catalogue().find(({ name }) => name === "reloader")?.chart ?? assert.fail();
   const tested = String(reloader.version);
+  /** Changes the version of an add-on without an edit of a stack file, as a site's own add-on file or a fork can. */
+  const setVersionInCode = (version: string): void => {
+    reloader.version = version;
+    releasedVersions["v1.5"].charts.reloader = [version];
+  };
   const clocks: (() => void)[] = [];
   const passHours = (hours: number): unknown => clocks.unshift(setClock(Date.now() + hours * 3_600_000));
   const setAddons = (stack: string, addons: object): void =>
@@ -86,7 +92,7 @@ describe("versions of charts", () => {
     await render();
   });
   after(() => {
-    reloader.version = tested;
+    setVersionInCode(tested);
     for (const restore of clocks) restore();
     site.remove();
   });
@@ -122,8 +128,8 @@ describe("versions of charts", () => {
     assert.deepEqual(changesOf(await up("sol")), ["sol-cert-manager", "sol-gateway-api"]);
   });
 
-  it("a version that an update of Orrery brings does so too, also in rendered files", async () => {
-    reloader.version = "9.0.0";
+  it("a version in the code of an add-on does so too, also in rendered files", async () => {
+    setVersionInCode("9.0.0");
     assert.deepEqual(changesOf(await up("luna")), ["luna-reloader"]);
     const cause = "cluster luna must run 9.0.0 for 24h; 24 hours remaining";
     const setting = "addons.reloader.chart.version";
