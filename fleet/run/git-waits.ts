@@ -1,4 +1,4 @@
-/** The waits of `up --push`. */
+/** The waits of `up --push` and `recover`. */
 import { expectedAddon } from "../../catalogue/delivery/expected-addons.ts";
 import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { controlPlaneOf } from "../../components/downstream-clusters/misnamed-control-planes.ts";
@@ -10,6 +10,7 @@ import { type GitRollout, type Pool, withGitRollout } from "../../operations/dow
 import { pauseOf } from "../../operations/downstream/pause.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { foreignText } from "../../operations/picture/platform/foreign-text.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { addonOfFile } from "../render/push-order.ts";
 import type { RenderPlan } from "../render/render-stack.ts";
@@ -48,7 +49,7 @@ export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): 
 }
 
 /** Waits until each downstream cluster from Git has its machines, or needs `up` to continue. */
-export async function waitForClusters(run: StackRun, { downstream }: RenderPlan): Promise<void> {
+export async function waitForClusters(run: StackRun, { downstream }: ClusterPlan): Promise<void> {
   const clusters = downstream?.delivery === "git" ? downstream.clusters.filter(({ isByTenant }) => !isByTenant) : [];
   if (clusters.length === 0) return;
   await waitFor(run, "the downstream clusters", async (rollout) => {
@@ -77,7 +78,7 @@ function isRollingOut({ metadata, spec, status }: Pool): boolean {
 }
 
 /** Waits for the add-ons that only Git manages, as `up` does for the others. */
-export async function waitForAddons(run: StackRun, stack: EngineStack, plan: RenderPlan): Promise<void> {
+export async function waitForAddons(run: StackRun, stack: EngineStack, plan: ClusterPlan): Promise<void> {
   const addons = plan.addons.filter(({ fromGit }) => fromGit).map(expectedAddon);
   if (addons.length === 0) return;
   const stopped = run.outcome.conditions?.flatMap((each) => each.stopped ?? []) ?? [];
