@@ -1,4 +1,4 @@
-/** The browser for the tests of the report. conda-forge has no Chromium, so it comes from the system. */
+/** The browser for the tests of the report and the website. conda-forge has no Chromium, so it comes from the system. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";

@@ -1,11 +1,12 @@
 /** Copies the manual, and everything in the repository that it links to, into the folders that Starlight reads. */
-import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname, join, relative, resolve } from "node:path";
 import type { Image, Link, Nodes } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
+import { gitSync } from "../machines/tools/git.ts";
 import { addressOf, isImage, root, slugOf } from "./addresses.ts";
-import { hasMoved } from "./sidebar.ts";
+import { withSearchWeights } from "./search.ts";
+import { hasMoved, indexFile } from "./sidebar.ts";
 
 interface Page {
   title: string;
@@ -54,12 +55,13 @@ function pageOf(file: string, include: Include): Page {
   let text = withAddresses(source.replace(heading, ""), file, include);
   // GitHub shows the files of an example next to its README.
   if (file.startsWith("examples/")) text += `\n## All files\n\n${listOf(dirname(file), include)}`;
-  return { title: title.replaceAll("`", ""), text, pagefind: file !== "CHANGELOG.md" && !hasMoved(root, file) };
+  const pagefind = ![indexFile, "CHANGELOG.md"].includes(file) && !hasMoved(root, file);
+  return { title: title.replaceAll("`", ""), text: withSearchWeights(text, file), pagefind };
 }
 
 /** Only lists what Git tracks, so that the credentials and states of a deployed example are never published. */
 function listOf(folder: string, include: Include): string {
-  const files = execFileSync("git", ["ls-files", "-z", "--", folder], { cwd: root, encoding: "utf8" }).split("\0");
+  const files = gitSync(["-C", root, "ls-files", "-z", "--", folder]).toString().split("\0");
   return files
     .filter(Boolean)
     .map((file) => `- [\`${relative(folder, file)}\`](${include(file)})`)

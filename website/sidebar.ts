@@ -4,9 +4,16 @@ import { join } from "node:path";
 
 export const indexFile = "docs/README.md";
 
+export interface IndexEntry {
+  label: string;
+  file: string;
+  /** Text after the link. */
+  summary: string;
+}
+
 export interface SidebarGroup {
   label: string;
-  entries: { label: string; file: string }[];
+  entries: IndexEntry[];
   groups: SidebarGroup[];
 }
 
@@ -21,17 +28,18 @@ function groupsIn(markdown: string, level: number): SidebarGroup[] {
     const [list = ""] = section.split("\n#");
     return {
       label: section.slice(0, section.indexOf("\n")),
-      entries: [...list.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, label = "", link = ""]) => ({
+      entries: [...list.matchAll(/^- \[(.+?)\]\((.+?)\): (.+)/gm)].map(([, label = "", link = "", summary = ""]) => ({
         label,
         file: join("docs", link),
+        summary,
       })),
       groups: groupsIn(section, level + 1),
     };
   });
 }
 
-export function filesIn({ entries, groups }: SidebarGroup): string[] {
-  return [...entries.map(({ file }) => file), ...groups.flatMap(filesIn)];
+export function entriesIn({ entries, groups }: SidebarGroup): IndexEntry[] {
+  return [...entries, ...groups.flatMap(entriesIn)];
 }
 
 /** Whether a page only forwards readers who follow a link of an earlier release. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { filesIn, hasMoved, sidebarOf } from "../../../website/sidebar.ts";
+import { entriesIn, hasMoved, sidebarOf } from "../../../website/sidebar.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
@@ -66,7 +66,9 @@ describe("README.md and docs", () => {
   }
 
   it("docs/README.md, which is the sidebar of the website, lists each page once", () => {
-    const listed = sidebarOf(root).flatMap(filesIn);
+    const listed = sidebarOf(root)
+      .flatMap(entriesIn)
+      .map(({ file }) => file);
     const wanted = pages.filter((page) => !page.endsWith("README.md") && !hasMoved(root, page));
     assert.deepEqual(listed.filter((file) => file.startsWith("docs/")).sort(), wanted.sort());
   });
@@ -77,7 +79,7 @@ describe("README.md and docs", () => {
       parts.map(({ label }) => label),
       ["Get started", "Guides", "Reference", "Development"],
     );
-    assert.match(readFileSync(join(root, filesIn(parts[0])[0]), "utf8"), /npm install --prefix/);
+    assert.match(readFileSync(join(root, parts[0].entries[0].file), "utf8"), /npm install --prefix/);
   });
 
   it("keeps the pages and headings that messages and files of earlier releases name", () => {

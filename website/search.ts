@@ -1,0 +1,25 @@
+/** Ranks the pages for the search by their entries in the index of the manual. */
+import { root } from "./addresses.ts";
+import { entriesIn, sidebarOf } from "./sidebar.ts";
+
+/** Pagefind's default is 1. These parts mention nearly every term, and would otherwise come before the guides. */
+const partWeights: Record<string, number> = { Reference: 0.5, Development: 0.25 };
+/** That of a page's title. */
+const summaryWeight = 7;
+
+const entries = sidebarOf(root).flatMap((part) => entriesIn(part).map((entry) => ({ ...entry, part: part.label })));
+
+/** Returns the Markdown of a page with its summary from the index as a subtitle, and with the weight of its part. */
+export function withSearchWeights(markdown: string, file: string): string {
+  const entry = entries.find((each) => each.file === file);
+  if (!entry) return markdown;
+  const weight = partWeights[entry.part];
+  const subtitle = entry.summary.replace(/^[a-z]/, (letter) => letter.toUpperCase());
+  return (
+    weighted(subtitle, summaryWeight * (weight ?? 1), "subtitle") + (weight ? weighted(markdown, weight) : markdown)
+  );
+}
+
+function weighted(markdown: string, weight: number, className = ""): string {
+  return `<div class="${className}" data-pagefind-weight="${weight}">\n\n${markdown}\n\n</div>\n\n`;
+}
