@@ -17,6 +17,7 @@ const environments = {
   etcd: ["etcd=3.4.16"],
   helm: ["kubernetes-helm=3.19.0"],
   rclone: ["rclone=1.73.3"],
+  ssh: ["asyncssh=2.24.0", "openssh=10.5p1"],
 };
 
 /** Folders with the tests that `npm test` does not run. */
@@ -34,6 +35,7 @@ const users = {
     "test/lab/long/parts/s3/access-policy.test.ts",
     "test/lab/long/parts/s3/backup-ping.test.ts",
   ],
+  ssh: ["test/lab/long/parts/fleet/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
   chromium: ["test/lab/long/report.test.ts"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
   "older talosctl": otherTests,
@@ -108,7 +110,7 @@ export function basicTools(stackFolders, env) {
 
 /**
  * Returns the path of a program from conda-forge.
- * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "helm" | "rclone"} name
+ * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "helm" | "rclone" | "ssh"} name
  * @throws {Error} if it is not installed, so that a test fails and is not skipped
  */
 export function testTool(name) {
@@ -167,7 +169,7 @@ function install(environment) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problems = installTestTools(["conda", "etcd", "helm", "rclone", "chromium"]);
+  const problems = installTestTools(["conda", "etcd", "helm", "rclone", "ssh", "chromium"]);
   for (const problem of problems) console.error(`set-up: ${problem}`);
   process.exitCode = problems.length > 0 ? 1 : 0;
 }

@@ -1,4 +1,5 @@
 /** Reads answers from the terminal. Questions go to standard error, so that standard output can be JSON. */
+import { spawnSync } from "node:child_process";
 import { createInterface } from "node:readline";
 import { printable } from "../../config/printable.ts";
 import { UsageError } from "./arguments.ts";
@@ -23,6 +24,19 @@ export async function askToContinue(lines: string[], signal: AbortSignal): Promi
   if (signal.aborted) return false;
   for (const line of lines) tell(line);
   return agrees({ ask: (text) => readLine(text, signal), tell }, "Continue?", "no");
+}
+
+/** Asks a question of another program during a run. Returns an empty line if the run is stopped. */
+export async function askForText(question: string, isSecret: boolean, signal: AbortSignal): Promise<string> {
+  if (signal.aborted) return "";
+  if (!isSecret) return readLine(printable(question), signal);
+  // Node.js can only hide the input in raw mode.
+  const stty = (mode: string): boolean => spawnSync("stty", [mode], { stdio: ["inherit"] }).status === 0;
+  if (!stty("-echo")) return "";
+  return readLine(printable(question), signal).finally(() => {
+    stty("echo");
+    tell("");
+  });
 }
 
 export function tell(line: string): void {

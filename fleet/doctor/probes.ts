@@ -64,7 +64,7 @@ function certificate(url: string, authority: string | undefined): Promise<string
 
 async function files({ url, revision, username }: Repository): Promise<string[]> {
   const cwd = mkdtempSync(join(tmpdir(), "orrery-doctor-"));
-  const env: NodeJS.ProcessEnv = { GIT_TERMINAL_PROMPT: "0" };
+  const env: NodeJS.ProcessEnv = {};
   const git = async (...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await gitInClone(cwd, args, { env });
     if (code === 0) return stdout;

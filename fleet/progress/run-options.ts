@@ -1,3 +1,4 @@
+import type { Ask } from "../../machines/tools/askpass.ts";
 import type { RecoveryRun } from "../../stacks/options.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
 import type { Display } from "./display.ts";
@@ -16,7 +17,9 @@ export interface RunOptions extends LabSettings {
   confirmRestore?: (consequence: string, name: string) => Promise<boolean>;
   /** Shows reboots and deletions in a site with the setting `confirm`; false stops them. @default always yes */
   ask?: (lines: string[]) => Promise<boolean>;
-  /** Prints the steps that cannot be undone, in a run without questions. @default nothing is printed */
+  /** Asks for a password or a passphrase that Git needs. @default Git fails instead */
+  askForGit?: Ask;
+  /** Prints warnings that must come before their step, such as one that cannot be undone. @default nothing is printed */
   announce?: (lines: string[]) => void;
   /** Folder with the stack files to use instead of those of the project. @default the project's folder */
   stackFiles?: string;

@@ -1,5 +1,5 @@
 import { printable } from "../../config/printable.ts";
-import { askToContinue, confirm, tell } from "../command-line/prompts.ts";
+import { askForText, askToContinue, confirm, tell } from "../command-line/prompts.ts";
 import { forScreen } from "../command-line/screen-text.ts";
 import { plainDisplay, terminalDisplay } from "./display.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -34,6 +34,7 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
     // Scripts have never needed --yes for a replacement.
     confirmReplace: canAsk ? confirmReplace : undefined,
     announce: (lines) => lines.forEach(log),
+    askForGit: canAsk ? (question, isSecret) => askForText(question, isSecret, options.stop.run) : undefined,
     ask: canAsk ? (lines) => askToContinue(lines, options.stop.run) : undefined,
   };
   return { options, log };

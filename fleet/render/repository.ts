@@ -3,9 +3,15 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { messageOf } from "../../facts/message.ts";
 import { repositoryName } from "../../facts/repository-name.ts";
-import { configOptions, gitInClone, keepLineEndings } from "../../machines/tools/git.ts";
+import type { Askpass } from "../../machines/tools/askpass.ts";
+import { configOptions, keepLineEndings } from "../../machines/tools/git.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { ToolTimeout } from "../../machines/tools/run-tool.ts";
+import { callGit, withoutLogins } from "./clone-git.ts";
+import { type Route, type Routes, routesTo, tokenVariable } from "./routes.ts";
+import { readSiteGit, type SiteGit } from "./site-git.ts";
 
 export interface Remote {
   url: string;
@@ -16,7 +22,14 @@ export interface Remote {
 /** New texts by path in the repository. Undefined deletes a file. */
 export type FileChanges = ReadonlyMap<string, string | undefined>;
 
-const tokenVariable = "ORRERY_GIT_TOKEN";
+export interface GitUser {
+  /** Folder of the site, whose remotes and settings apply. @default only the global settings apply */
+  folder?: string;
+  /** @default Git cannot ask questions */
+  askpass?: Askpass;
+  /** Frees the terminal for another program. @default nothing else uses it */
+  pause?: <T>(work: () => Promise<T>) => Promise<T>;
+}
 
 /** The clusters of a site can push to one branch at the same time. */
 const pushAttempts = 10;
@@ -48,29 +61,39 @@ export function remoteIn({ spec }: KubernetesObject): Remote | undefined {
 }
 
 /** Runs `work` with a clone, and deletes that afterwards. @throws Error if the repository cannot be read */
-export function withClone<T>(remote: Remote, work: (clone: Clone) => Promise<T>): Promise<T> {
-  return withPrivateFolder(async (_, folder) => work(await Clone.open(remote, folder)));
+export function withClone<T>(remote: Remote, work: (clone: Clone) => Promise<T>, user: GitUser = {}): Promise<T> {
+  return withPrivateFolder(async (_, folder) => work(await Clone.open(remote, folder, user)));
 }
 
 export class Clone {
   readonly folder: string;
   readonly name: string;
   readonly remote: Remote;
-  private readonly address: string;
+  readonly site?: SiteGit;
+  /** The repository that replaces the real one in the lab. */
+  readonly labFolder?: string;
+  private readonly user: GitUser;
+  private readonly routes: Routes;
   /** Undefined if the cluster follows a tag or a commit. */
-  private ref?: string;
+  branch?: string;
+  /** Undefined in an empty repository. */
+  defaultBranch?: string;
   /** The commit that the cluster should apply. Undefined while the branch does not exist. */
   head?: string;
 
-  private constructor(remote: Remote, folder: string, address: string) {
+  private constructor(remote: Remote, folder: string, user: GitUser, site: SiteGit | undefined, routes: Routes) {
     this.remote = remote;
     this.folder = folder;
-    this.address = address;
+    this.user = user;
+    this.site = site;
+    this.routes = routes;
+    this.labFolder = routes.push.find(({ isLocal }) => isLocal)?.url;
     this.name = repositoryName(remote.url);
   }
 
-  static async open(remote: Remote, folder: string): Promise<Clone> {
-    const clone = new Clone(remote, folder, await addressOf(remote.url));
+  static async open(remote: Remote, folder: string, user: GitUser): Promise<Clone> {
+    const site = user.folder === undefined ? undefined : await readSiteGit(user.folder);
+    const clone = new Clone(remote, folder, user, site, await routesTo(remote.url, site));
     await clone.git("init", "--quiet");
     keepLineEndings(folder);
     clone.head = await clone.fetchNewest();
@@ -78,13 +101,14 @@ export class Clone {
     return clone;
   }
 
-  /** Checks with a dry run that the credentials may push. Branch protection can still reject the real push. */
-  async requireWritable(): Promise<void> {
-    if (!this.ref)
+  /** Checks the signature, the credentials and the user's hooks with a dry run. The server can still reject the push. */
+  async requireWritable(changes: FileChanges = new Map(), message = "Render"): Promise<void> {
+    if (!this.branch)
       throw new Error(
         `cannot push to ${this.name}: the cluster follows ${this.remote.branch}, which is not a branch; name a branch, or run \`up\` without --push`,
       );
-    if (this.head) await this.git("push", "--dry-run", "--force", this.address, `${this.head}:${this.ref}`);
+    const commit = await this.commit(changes, message);
+    await this.connect("push", ["push", "--dry-run", "--force"], `${commit}:refs/heads/${this.branch}`);
   }
 
   /**
@@ -95,7 +119,7 @@ export class Clone {
     for (let attempt = 1; ; attempt += 1) {
       const commit = await this.commit(changes, message);
       try {
-        await this.git("push", "--quiet", this.address, `${commit}:${this.ref}`);
+        await this.connect("push", ["push", "--quiet"], `${commit}:refs/heads/${this.branch}`);
         this.head = commit;
         return commit;
       } catch (error) {
@@ -129,69 +153,89 @@ export class Clone {
       else writeFileSync(file, text);
     }
     await this.git("update-index", "--add", "--remove", "--", ...changes.keys());
-    const isKnown = await this.git("-c", "user.useConfigOnly=true", "var", "GIT_COMMITTER_IDENT").catch(() => "");
-    const author = isKnown ? [] : ["-c", "user.name=Orrery", "-c", "user.email=orrery@localhost"];
-    const signs = await this.git("config", "--type=bool", "--default=false", "commit.gpgSign");
-    const options = [...(this.head ? ["-p", this.head] : []), ...(signs === "true" ? ["-S"] : [])];
-    return this.git(...author, "commit-tree", ...options, "-m", message, await this.git("write-tree"));
+    const tree = await this.git("write-tree");
+    return this.commitAsUser([...(this.head ? ["-p", this.head] : []), "-m", message, tree]);
+  }
+
+  private async commitAsUser(args: string[]): Promise<string> {
+    const git = (words: string[], asks = false): Promise<string> =>
+      callGit(this.folder, words, { site: this.site, asks }, this.user.askpass);
+    const isKnown = await git(["-c", "user.useConfigOnly=true", "var", "GIT_COMMITTER_IDENT"]).catch(() => "");
+    const author = isKnown ? [] : configOptions("user.name=Orrery", "user.email=orrery@localhost");
+    const signs = await git(["config", "--type=bool", "--default=false", "commit.gpgSign"]);
+    if (signs !== "true") return git([...author, "commit-tree", ...args]);
+    const isSsh = (await git(["config", "--default=", "gpg.format"])) === "ssh";
+    const sign = (): Promise<string> => git([...author, "commit-tree", "-S", ...args], isSsh);
+    // The agent of GnuPG draws its own dialog in the terminal.
+    return (isSsh || !this.user.pause ? sign() : this.user.pause(sign)).catch((error: unknown) => {
+      throw new Error(
+        `cannot sign the commit for ${this.name}: ${messageOf(error)}; check user.signingKey, and unlock that key in its agent: docs/gitops.md#credentials`,
+      );
+    });
   }
 
   private async fetchNewest(): Promise<string | undefined> {
     const branch = this.remote.branch.replace(/^refs\/(heads|tags)\//, "");
     if (isCommitId(branch)) return this.fetch(branch);
     const [ref, tag] = [branch === "HEAD" ? branch : `refs/heads/${branch}`, `refs/tags/${branch}`];
-    const listed = await this.git("ls-remote", "--symref", this.address, ref, tag);
-    const has = (name: string): boolean => listed.split(/\s/).includes(name);
+    const listed = await this.connect("read", ["ls-remote", "--symref"], "HEAD", ref, tag);
+    const has = (name: string): boolean => listed.split("\n").some((line) => line.endsWith(`\t${name}`));
     if (!has(ref) && has(tag)) return this.fetch(tag);
-    // An empty repository does not name its default branch.
-    this.ref = ref === "HEAD" ? (/^ref: (\S+)\tHEAD$/m.exec(listed)?.[1] ?? "refs/heads/main") : ref;
+    this.defaultBranch = /^ref: refs\/heads\/(\S+)\tHEAD$/m.exec(listed)?.[1];
+    this.branch = branch === "HEAD" ? (this.defaultBranch ?? "main") : branch;
     return has(ref) ? this.fetch(ref) : undefined;
   }
 
   private async fetch(revision: string): Promise<string> {
-    await this.git("fetch", "--quiet", "--depth=1", this.address, revision);
+    await this.connect("read", ["fetch", "--quiet", "--depth=1"], revision);
     return this.git("rev-parse", "FETCH_HEAD^{commit}");
   }
 
-  private async git(...args: string[]): Promise<string> {
-    // The token stays out of arguments and files.
-    const token = tokenVariableFor(this.name);
-    const helper = `!f() { echo username=x-access-token; echo "password=$${token}"; }; f`;
-    const login = token ? ["credential.helper=", `credential.helper=${helper}`] : [];
-    const timeoutSeconds = args[0] === "ls-remote" ? 30 : 300;
-    const { code, stdout, stderr } = await gitInClone(this.folder, [...configOptions(...login), ...args], {
-      timeoutSeconds,
+  /** Tries a command with each route, and keeps the first one that works for all later commands. */
+  private async connect(access: keyof Routes, command: string[], ...refs: string[]): Promise<string> {
+    const reasons = new Map<string, string>();
+    const silent = new Set<string>();
+    for (const route of this.routes[access]) {
+      if (silent.has(route.url) && !route.site?.settings.some(({ key }) => /proxy$|sshcommand$/.test(key))) continue;
+      try {
+        const output = await callGit(this.folder, [...command, "--", route.url, ...refs], route, this.user.askpass);
+        this.routes[access] = [route];
+        return output;
+      } catch (error) {
+        // Only another proxy is worth a second wait for the same URL.
+        if (error instanceof ToolTimeout) silent.add(route.url);
+        const url = withoutLogins(route.url);
+        if (route.asks || !reasons.has(url)) reasons.set(url, messageOf(error));
+        // Git has logged in, and another route must not evade the hook that refuses the push.
+        if (isRefusal(messageOf(error))) break;
+      }
+    }
+    const reason = [...reasons].map(([url, text]) => (reasons.size > 1 ? `with ${url}: ${text}` : text)).join("; ");
+    const remedy = remedyFor(access, reason, this.routes[access]);
+    throw new Error(`cannot ${access === "push" ? "push to" : "read"} ${this.name}: ${reason}; ${remedy}`);
+  }
+
+  private git(...args: string[]): Promise<string> {
+    return callGit(this.folder, args).catch((error: unknown) => {
+      throw new Error(`git ${args[0]} failed in a temporary clone of ${this.name}: ${messageOf(error)}`);
     });
-    if (code === 0) return stdout.trim();
-    const reason = stderr
-      .replace(/\/\/[^/\s]*@/g, "//")
-      .replace(/\s+/g, " ")
-      .trim();
-    const [action, access] = args[0] === "push" ? ["push to", "push to this branch"] : ["read", "read it"];
-    throw new Error(
-      `cannot ${action} ${this.name}: ${reason}; give Git or ${tokenVariable} credentials that may ${access}: docs/ci.md#let-the-workflow-push`,
-    );
   }
 }
 
-/**
- * Returns the name of the environment variable with the token for a repository. `GITHUB_TOKEN` is only used for the
- * job's own repository, so that it is never sent to another server.
- */
-export function tokenVariableFor(repository: string, env: NodeJS.ProcessEnv = process.env): string | undefined {
-  if (env[tokenVariable]) return tokenVariable;
-  const isOwn = repository === repositoryName(`${env.GITHUB_SERVER_URL}/${env.GITHUB_REPOSITORY}`);
-  return isOwn && env.GITHUB_TOKEN ? "GITHUB_TOKEN" : undefined;
+function isRefusal(reason: string): boolean {
+  return reason.includes("failed to push some refs");
+}
+
+function remedyFor(access: keyof Routes, reason: string, routes: Route[]): string {
+  if (reason.includes("[remote rejected]"))
+    return `allow this account to push to the branch, or set ${tokenVariable} to the token of one that may: docs/ci.md#let-the-workflow-push`;
+  if (isRefusal(reason)) return "check your hook pre-push, if you have one";
+  if (process.env.GITHUB_ACTIONS || routes.some((route) => route.tokenVariable))
+    return `set ${tokenVariable} to a token that may ${access === "push" ? "push to this branch" : "read it"}: docs/ci.md#let-the-workflow-push`;
+  const rewrite = access === "push" ? "pushInsteadOf" : "insteadOf";
+  return `if Git cannot log in, add your key to the SSH agent, name your own URL with Git's ${rewrite}, or set ${tokenVariable}: docs/gitops.md#credentials`;
 }
 
 function isCommitId(text: string): boolean {
   return /^[0-9a-f]{40,64}$/.test(text);
-}
-
-/** A run in the lab must never reach the real repository. */
-async function addressOf(url: string): Promise<string> {
-  const lab = process.env.ORRERY_LAB_REPOSITORIES;
-  if (lab) return new (await import("../../lab/git/repositories.ts")).Repositories(lab).create(url);
-  // SSH cannot use a token.
-  return tokenVariableFor(repositoryName(url)) && /^(ssh:|git@)/.test(url) ? `https://${repositoryName(url)}.git` : url;
 }

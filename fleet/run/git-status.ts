@@ -43,6 +43,11 @@ export async function planClone(
   return { request, ...(await planStaged(request, engine.folders.project, states)) };
 }
 
+export async function outdatedFiles(run: StackRun, clone: Clone): Promise<string[]> {
+  const { part } = (await planClone(run, clone)).plan;
+  return [...changesIn(clone.folder, part).keys()];
+}
+
 /** Adds to the outcome which files Git lacks, and returns the warning. */
 export async function reportGit(run: StackRun): Promise<string | undefined> {
   const { plan, outcome, stack } = run;
@@ -50,10 +55,12 @@ export async function reportGit(run: StackRun): Promise<string | undefined> {
   const seen = await observe(async () => {
     const remote = remoteOf(plan.addons);
     if (!remote) return undefined;
-    return withClone(remote, async (clone) => {
-      const { part } = (await planClone(run, clone)).plan;
-      return { repository: clone.name, pushed: [], outdated: [...changesIn(clone.folder, part).keys()] };
+    const compare = async (clone: Clone) => ({
+      repository: clone.name,
+      pushed: [],
+      outdated: await outdatedFiles(run, clone),
     });
+    return withClone(remote, compare, { folder: run.fleet.engine.folders.project });
   });
   if (seen.isKnown) outcome.git = seen.value;
   const files = outcome.git?.outdated ?? [];

@@ -9,10 +9,12 @@ import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
 import { irreversibleInFiles } from "../render/harmful-commits.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
-import { changesBeforeUp, leavingObjects } from "../render/push-order.ts";
+import { changesBeforeUp } from "../render/push-order.ts";
+import { type PushPlan, type PushStep, pushSteps } from "../render/push-steps.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../render/push-target.ts";
 import { checkCharts, type RenderPlan, renderStack } from "../render/render-stack.ts";
-import { type Clone, type FileChanges, remoteOf, withClone } from "../render/repository.ts";
+import type { Clone, FileChanges } from "../render/repository.ts";
+import { pullWarning, trialWarning } from "../render/single-repository.ts";
 import { readerOf } from "../render/staged-render.ts";
 import { keptFilesVerdict } from "../render/taken-back.ts";
 import { changesIn, renderedAgain } from "../render/write.ts";
@@ -22,20 +24,11 @@ import { dependsOnGit, planClone } from "./git-status.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { awaitsGit, waitsOf } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
+import { withRepository } from "./push-access.ts";
 import type { StackRun } from "./stack-run.ts";
 import { stopIfRefused } from "./verdicts.ts";
 
 type Deploy = (stack: EngineStack) => Promise<void>;
-
-interface PushPlan {
-  plan: RenderPlan;
-  before: FileChanges;
-  after: FileChanges;
-  kept: string[];
-  isMove: boolean;
-  /** Releases that only Git manages, and whose old and new charts could not be compared. */
-  unchecked: UncheckedRelease[];
-}
 
 export async function deployWithGit(run: StackRun, stack: EngineStack, deploy: Deploy): Promise<void> {
   run.begin("rendering");
@@ -51,70 +44,87 @@ export async function previewPush(run: StackRun): Promise<void> {
     const { before, after } = await render(run, await run.fleet.engine.openOrCreate(run.stack), clone);
     if (before.size + after.size === 0) return;
     outcome.result = "planned";
+    await warnOfTrial(run, clone);
     outcome.warnings.push(...run.irreversibleInGit.filter((text) => !run.warnings.includes(text)));
     delete outcome.upToDate;
     if (before.size > 0) dropWaitingRefusals(tracker);
   });
 }
 
-/** Runs `work` with a clone, if the cluster has a repository. */
-async function withRepository({ plan, outcome }: StackRun, work: (clone: Clone) => Promise<void>): Promise<void> {
-  if (!plan) return;
-  const remote = remoteOf(plan.addons);
-  if (!remote) {
-    if (dependsOnGit(plan))
-      outcome.warnings.push(
-        "nothing is pushed, because neither the add-on argocd nor flux has a repository; run `render`, and push",
-      );
-    return;
-  }
-  try {
-    await withClone(remote, (clone) => {
-      outcome.git = { repository: clone.name, pushed: [], outdated: [] };
-      return work(clone);
-    });
-  } catch (error) {
-    // Only warn if the clone fails and no add-on needs it. A repository with only the user's applications must not
-    // require credentials.
-    if (outcome.git || dependsOnGit(plan) || plan.addons.some(({ delivery }) => delivery !== "direct")) throw error;
-    outcome.warnings.push(`nothing is pushed: ${messageOf(error)}`);
-  }
-}
-
 function dropWaitingRefusals(tracker: Tracker): void {
   for (const { text } of verdictsIn(tracker.reported).filter(waitsForGit)) tracker.dropWarning(text);
 }
 
+interface Push {
+  run: StackRun;
+  stack: EngineStack;
+  clone: Clone;
+  plan: RenderPlan;
+  deploy: Deploy;
+}
+
 async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, deploy: Deploy): Promise<void> {
+  const { outcome } = run;
+  const planned = await render(run, stack, clone);
+  try {
+    for (const step of pushSteps(planned)) {
+      await take(step, { run, stack, clone, deploy, plan: planned.plan });
+      if (step.kind !== "deploy" || !outcome.conditions?.some(({ kind }) => kind === "shutdown")) continue;
+      if (planned.after.size > 0)
+        outcome.warnings.push("Git is behind the stack file; run this command again when the cluster is on");
+      return;
+    }
+  } catch (error) {
+    // The summary has the versions of the stack file, which the cluster has not received.
+    if (outcome.git?.outdated.length) delete outcome.summary;
+    throw error;
+  }
+  if (!outcome.git?.pushed.length) return;
+  outcome.result = "changed";
+  delete outcome.upToDate;
+}
+
+async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): Promise<void> {
+  switch (step.kind) {
+    case "check-access":
+      return checkAccess(run, clone, step.changes);
+    case "check-guards":
+      return preparePush(run, stack, plan);
+    case "push":
+      return push(run, clone, step.changes, plan.part.folders);
+    case "sync":
+      return waitForSync(run, clone, step.goal);
+    case "deploy":
+      return deploy(stack);
+    case "check-adoption":
+      enforce(await keptFilesVerdict(run.stack, step.files, await readerOf(run.fleet.engine)(run.stack)));
+      return;
+    case "protect-claims":
+      return protectAfterUp(run, plan, step.releases);
+    case "finish":
+      return finish(run, clone, plan, deploy);
+  }
+}
+
+async function checkAccess(run: StackRun, clone: Clone, changes: FileChanges): Promise<void> {
+  const { display, options } = run.fleet;
+  await clone.requireWritable(changes, await commitMessage(run));
+  const warning = await warnOfTrial(run, clone);
+  if (!warning) return;
+  const print = async (): Promise<void> => options.announce?.([`${run.stack}: warning: ${warning}`]);
+  await (display.pause?.(print) ?? print());
+}
+
+async function warnOfTrial({ fleet, stack, outcome }: StackRun, clone: Clone): Promise<string | undefined> {
+  const warning = await trialWarning(fleet.engine.folders.project, stack, clone);
+  if (warning) outcome.warnings.push(warning);
+  return warning;
+}
+
+/** Waits until the cluster runs what Git has, and deploys what had to wait for that. */
+async function finish(run: StackRun, clone: Clone, plan: RenderPlan, deploy: Deploy): Promise<void> {
   const { outcome, fleet } = run;
-  const { plan, before, after, kept, isMove, unchecked } = await render(run, stack, clone);
-  const { folders } = plan.part;
-  if (before.size + after.size > 0) await clone.requireWritable();
-  if (before.size > 0) {
-    await preparePush(run, stack, plan);
-    await push(run, clone, before, folders);
-    const leaving = leavingObjects(plan.earlier, before);
-    const read = [...before.keys()].filter((path) => path in plan.earlier && !path.startsWith(`${plan.part.charts}/`));
-    // Files of downstream clusters must be applied, not only fetched, because `up` reads their live objects.
-    const applied = [...kept, ...read.filter((path) => path.includes("/downstream/") && before.get(path))];
-    if (hasEngine(stack) && !isMove) await waitForSync(run, clone, { folders, read, applied, leaving });
-  }
-  await deploy(stack);
-  if (outcome.conditions?.some(({ kind }) => kind === "shutdown")) {
-    if (after.size > 0)
-      outcome.warnings.push("Git is behind the stack file; run this command again when the cluster is on");
-    return;
-  }
-  if (kept.length > 0) {
-    const files = kept.map((path) => plan.earlier[path] ?? "");
-    enforce(await keptFilesVerdict(run.stack, files, await readerOf(fleet.engine)(run.stack)));
-  }
-  if (after.size > 0) {
-    await protectAfterUp(run, plan, unchecked);
-    await push(run, clone, after, folders);
-  }
-  // Wait even if nothing was pushed, because an earlier run may have been interrupted after its push.
-  await waitForSync(run, clone, { folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
+  await waitForSync(run, clone, { folders: plan.part.folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
   await waitForClusters(run, plan);
   const current = await fleet.engine.openOrCreate(run.stack);
   if (await hasWorkFromGit(run, current)) {
@@ -126,9 +136,6 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
     await waitForClusters(run, plan);
   }
   await waitForAddons(run, current, plan);
-  if (!outcome.git?.pushed.length) return;
-  outcome.result = "changed";
-  delete outcome.upToDate;
 }
 
 /** Returns the changes to push before and after `up`. @throws Error if a guard of `render` refuses them */
@@ -138,12 +145,13 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const { engine, selection } = run.fleet;
   const deployed = await readerOf(engine)(run.stack);
   const isMove = changesSource(plan, deployed);
+  const isRead = hasEngine(stack) && !isMove;
   const kubeconfig = hasEngine(stack) ? deployed.kubeconfig?.() : undefined;
   const misplaced =
     sharedFolderProblem(run.stack, selection.files.clusters, clone.remote, [...wanted.keys()]) ??
     (kubeconfig && (await missingFilesProblem(plan, clone.folder, kubeconfig, isMove)));
   if (misplaced) throw new Error(misplaced);
-  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isMove, unchecked: [] };
+  if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isRead, unchecked: [] };
   const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
   const charts = await checkCharts(request, engine.folders.project, guarded);
   const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
@@ -160,7 +168,7 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   // The files of clusters that return to Pulumi can be deleted once `up` has adopted them.
   const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
   if (run.outcome.git) run.outcome.git.outdated = [...wanted.keys()];
-  return { plan, before, after, kept, isMove, unchecked: charts.unchecked.filter(({ source }) => source === "git") };
+  return { plan, before, after, kept, isRead, unchecked: charts.unchecked.filter(({ source }) => source === "git") };
 }
 
 function hasEngine({ deployed }: EngineStack): boolean {
@@ -204,16 +212,21 @@ function stopWithoutAnswer(reason: string): never {
   throw new Error(`${reason}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
 }
 
+async function commitMessage({ fleet, stack }: StackRun): Promise<string> {
+  const { code, stdout } = await gitInSite(fleet.engine.folders.project, ["rev-parse", "HEAD"]);
+  // The repository can be the site itself, whose workflow must not start again.
+  return `Render ${stack} [skip ci]${code === 0 ? `\n\nOrrery-Source: ${stdout.trim()}` : ""}`;
+}
+
 async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: string[]): Promise<void> {
   run.begin("pushing");
-  const { code, stdout } = await gitInSite(run.fleet.engine.folders.project, ["rev-parse", "HEAD"]);
-  // The repository can be the site itself, whose workflow must not start again.
-  const message = `Render ${run.stack} [skip ci]${code === 0 ? `\n\nOrrery-Source: ${stdout.trim()}` : ""}`;
-  const commit = await clone.push(changes, message, folders);
+  const commit = await clone.push(changes, await commitMessage(run), folders);
   const { git } = run.outcome;
   if (!git) return;
   git.pushed.push({ commit, files: [...changes.keys()] });
   git.outdated = git.outdated.filter((path) => !changes.has(path));
+  const warning = git.pushed.length === 1 && (await pullWarning(run.fleet.engine.folders.project, clone));
+  if (warning) run.outcome.warnings.push(warning);
 }
 
 /**

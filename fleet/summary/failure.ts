@@ -210,7 +210,8 @@ function readable(message: string): string {
     );
 }
 
-function stateOf({ tracker, isDestroy }: FailureContext): string {
+function stateOf({ tracker, isDestroy, during }: FailureContext): string {
+  if (during === "pushing") return "Git is behind the stack file; the state is saved";
   const failed = [...tracker.failed].map(nameOf);
   // The program can refuse to destroy a stack.
   if (isDestroy && failed.length === 0 && tracker.changes.length === 0) return untouched;

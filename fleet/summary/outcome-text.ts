@@ -40,8 +40,10 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
   for (const { commit, files } of stack.git?.pushed ?? [])
     lines.push(`  pushed ${commit.slice(0, 7)} to ${stack.git?.repository}:`, ...files.map((file) => `    ${file}`));
-  if (hasPlan(stack) && stack.git?.outdated.length)
-    lines.push(`  to push to ${stack.git.repository}:`, ...stack.git.outdated.map((file) => `    ${file}`));
+  if (stack.git?.outdated.length && (hasPlan(stack) || (outcome.verb === "up" && stack.failure))) {
+    const heading = `  ${hasPlan(stack) ? "to push" : "not pushed"} to ${stack.git.repository}:`;
+    lines.push(heading, ...stack.git.outdated.map((file) => `    ${file}`));
+  }
   for (const text of stack.restores ?? [])
     lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
   lines.push(...planLines(stack, hasPlan(stack), outcome.verb === "preview" ? "--verbose" : undefined, outcome.stacks));

@@ -2,10 +2,9 @@
  * Git repositories of the lab. They are bare repositories in a folder, found by the URL in a stack file. Users can
  * clone and push to them, and simulated engines read them with `git`.
  */
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { configOptions, ownRepositoryEnvironment, ownRepositoryOptions } from "../../machines/tools/git.ts";
+import { configOptions, gitSync } from "../../machines/tools/git.ts";
 import { publishedFiles } from "../charts/manifests.ts";
 
 export class GitError extends Error {}
@@ -37,7 +36,7 @@ export class Repositories {
     const folder = join(this.folder, repositoryPath(url));
     if (existsSync(folder)) return folder;
     try {
-      runGit(["init", "--quiet", "--bare", "--initial-branch", "main", folder]);
+      gitSync(["init", "--quiet", "--bare", "--initial-branch", "main", folder]);
       if (content !== undefined && existsSync(content)) commitFolder(folder, content);
     } catch (error) {
       // Without Git, there is no repository. Engines report that, and the rest of the lab works.
@@ -105,17 +104,8 @@ export class Repositories {
   private git(url: string, args: string[], input = ""): Buffer {
     const folder = join(this.folder, repositoryPath(url));
     if (!existsSync(folder)) throw new GitError("repository not found");
-    return runGit(["--git-dir", folder, ...args], input);
+    return gitSync(["--git-dir", folder, ...args], input);
   }
-}
-
-function runGit(args: string[], input = ""): Buffer {
-  return execFileSync("git", [...ownRepositoryOptions, ...configOptions("core.hooksPath=/dev/null"), ...args], {
-    input,
-    env: ownRepositoryEnvironment(),
-    stdio: ["pipe", "pipe", "ignore"],
-    maxBuffer: 64 * 1024 * 1024,
-  });
 }
 
 /**
@@ -136,7 +126,7 @@ function looseBranch(repository: string, revision: string): string | undefined {
 function commitFolder(repository: string, folder: string): void {
   const options = ["--git-dir", repository, "--work-tree", folder];
   const settings = configOptions("user.name=lab", "user.email=lab@example.net", "commit.gpgSign=false");
-  const git = (...args: string[]) => runGit([...options, ...settings, ...args]);
+  const git = (...args: string[]) => gitSync([...options, ...settings, ...args]);
   git("add", "--all");
   git("commit", "--allow-empty", "--message", "first commit");
 }

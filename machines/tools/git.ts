@@ -2,8 +2,9 @@
  * Runs Git with the user's credentials, proxies, URL rewrites, hooks and signing, but without the settings that change
  * which repository it uses, or the content of files and output.
  */
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { type RunOptions, run, type ToolResult, toolEnvironment } from "./run-tool.ts";
 
 /**
@@ -17,7 +18,7 @@ const locations =
 const preferences = /^GIT_(\w+_PATHSPECS|ATTR_SOURCE|CONFIG)$/;
 
 /** Options for a repository that Orrery has created. */
-export const ownRepositoryOptions: readonly string[] = configOptions(
+const ownRepositoryOptions: readonly string[] = configOptions(
   "core.autocrlf=false",
   "core.attributesFile=/dev/null",
   "core.excludesFile=/dev/null",
@@ -27,17 +28,47 @@ export function configOptions(...settings: string[]): string[] {
   return settings.flatMap((setting) => ["-c", setting]);
 }
 
+/** Returns variables that replace the user's and the system's settings. Git ignores them before version 2.31. */
+export function configVariables(settings: readonly { key: string; value: string }[]): NodeJS.ProcessEnv {
+  const pairs = settings.flatMap(({ key, value }, index) => [
+    [`GIT_CONFIG_KEY_${index}`, key],
+    [`GIT_CONFIG_VALUE_${index}`, value],
+  ]);
+  const others = { GIT_CONFIG_GLOBAL: "/dev/null", GIT_CONFIG_SYSTEM: "/dev/null", GIT_CONFIG_PARAMETERS: undefined };
+  return { ...others, GIT_CONFIG_COUNT: String(settings.length), ...Object.fromEntries(pairs) };
+}
+
 /** Returns the environment for a repository that Orrery has created. */
-export function ownRepositoryEnvironment(): NodeJS.ProcessEnv {
+function ownRepositoryEnvironment(): NodeJS.ProcessEnv {
   return { ...environmentWithout(locations, preferences), GIT_ATTR_NOSYSTEM: "1" };
 }
 
-/** Runs Git in a temporary clone. @param options `env` has additional variables */
+/** Runs Git in a temporary clone, without a terminal. @param options `env` has additional variables */
 export function gitInClone(folder: string, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  const place = [`--git-dir=${resolve(folder, ".git")}`, `--work-tree=${resolve(folder)}`];
   // Links become plain files, so that no write leaves the clone.
-  const place = ["--git-dir=.git", "--work-tree=.", ...configOptions("core.symlinks=false")];
-  const env = { ...ownRepositoryEnvironment(), ...options.env };
-  return run("git", [...place, ...ownRepositoryOptions, ...args], { ...options, cwd: folder, env });
+  const settings = [...configOptions("core.symlinks=false"), ...ownRepositoryOptions];
+  // Callers read the messages.
+  const env = { ...ownRepositoryEnvironment(), LANGUAGE: "en", GIT_TERMINAL_PROMPT: "0", ...options.env };
+  return run("git", [...place, ...settings, ...args], {
+    ...options,
+    cwd: options.cwd ?? folder,
+    env,
+    isDetached: true,
+  });
+}
+
+/**
+ * Runs a local command without hooks, for callers that cannot await it. The arguments name the repository.
+ * @throws Error if Git fails
+ */
+export function gitSync(args: string[], input = ""): Buffer {
+  return execFileSync("git", [...ownRepositoryOptions, ...configOptions("core.hooksPath=/dev/null"), ...args], {
+    input,
+    env: ownRepositoryEnvironment(),
+    stdio: "pipe",
+    maxBuffer: 64 * 1024 * 1024,
+  });
 }
 
 /** Keeps the line endings of the commits in a clone, whatever `core.eol` and the files `.gitattributes` set. */

@@ -42,6 +42,8 @@ export interface RunOptions {
   onOutput?: (text: string) => void;
   /** Terminates the program early. @default the signal of {@link stoppedBy} */
   signal?: AbortSignal;
+  /** Whether the program must not be able to open a terminal. @default true if this process uses one */
+  isDetached?: boolean;
   /** Working directory. @default that of this process */
   cwd?: string;
   /** @default {@link toolEnvironment} */
@@ -110,7 +112,7 @@ function runNow(program: string, args: string[], options: RunOptions): Promise<T
   return new Promise((resolve, reject) => {
     // Ctrl-C in a terminal must not interrupt a drain or an upgrade. In a program that Pulumi starts, the tools stay in
     // its process group, which Pulumi terminates.
-    const detached = process.stdin.isTTY || process.stderr.isTTY;
+    const detached = options.isDetached ?? (process.stdin.isTTY || process.stderr.isTTY);
     const child = spawn(program, args, { detached, cwd: options.cwd, env, signal, stdio: ["ignore", "pipe", "pipe"] });
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
     const terminateAfter = (seconds: number, problem: string) =>

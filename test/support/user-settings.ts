@@ -6,6 +6,8 @@ export interface UserSettings {
   folder: string;
   /** Sets variables until the test ends. */
   set(variables: Record<string, string>): void;
+  /** Removes variables until the test ends. */
+  unset(names: RegExp): void;
   /** Writes an executable file into the folder, and returns its path. */
   write(name: string, text: string): string;
 }
@@ -18,6 +20,12 @@ export function userSettings(): UserSettings {
     set(variables) {
       for (const name of Object.keys(variables)) earlier.unshift([name, process.env[name]]);
       Object.assign(process.env, variables);
+    },
+    unset(names) {
+      for (const name of Object.keys(process.env).filter((each) => names.test(each))) {
+        earlier.unshift([name, process.env[name]]);
+        delete process.env[name];
+      }
     },
     write(name, text) {
       const file = join(user.folder, name);

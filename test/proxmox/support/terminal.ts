@@ -25,7 +25,8 @@ export async function inTerminal(
     if (answer && question && isNew) {
       answeredLine = screen.split("\n").length;
       child.stdin.write(`${answer(`${question} `)}\r`);
-    } else if (answer && text !== "" && /^Continue\?.*: $/.test(last)) child.stdin.write(`${answer(last)}\r`);
+    } else if (answer && text !== "" && /^(Continue\?|Username for|Password for|Enter passphrase).*: $/.test(last))
+      child.stdin.write(`${answer(last)}\r`);
   });
   const [code] = await once(child, "close");
   return { code, screen };

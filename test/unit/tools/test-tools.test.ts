@@ -36,7 +36,10 @@ describe("tools while tests run", () => {
     assert.deepEqual(needs("test:unit"), []);
     assert.deepEqual(needs("test"), []);
     const long = ["conda", "etcd", "helm", "Crossplane's functions", "older talosctl"];
-    assert.deepEqual(needs("test:long").sort(), [...long, "chromium", "rclone", "talosctl for real nodes"].sort());
+    assert.deepEqual(
+      needs("test:long").sort(),
+      [...long, "chromium", "rclone", "ssh", "talosctl for real nodes"].sort(),
+    );
     assert.deepEqual(needs("test:lab"), needs("test:long"));
     assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), long);
   });

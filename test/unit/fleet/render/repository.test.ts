@@ -6,7 +6,8 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { repositoryName } from "../../../../facts/repository-name.ts";
-import { type Clone, tokenVariableFor, withClone } from "../../../../fleet/render/repository.ts";
+import { type Clone, withClone } from "../../../../fleet/render/repository.ts";
+import { tokenVariableFor } from "../../../../fleet/render/routes.ts";
 
 describe("the clone of a cluster's repository", function () {
   this.timeout(120_000);

@@ -1,15 +1,30 @@
 import assert from "node:assert/strict";
 import { createCipheriv } from "node:crypto";
-import { readFileSync, renameSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { realProbes } from "../../../../fleet/doctor/probes.ts";
 import { hasEarlierPassphrase } from "../../../../fleet/recovery-file/earlier-passphrase.ts";
 import { derivedKey } from "../../../../fleet/recovery-file/passphrase.ts";
 import { withClone } from "../../../../fleet/render/repository.ts";
 import { Repositories } from "../../../../lab/git/repositories.ts";
+import { projectFolder } from "../../../../setup/places.js";
 import { GitHistory } from "../../../../stacks/read/git-history.ts";
 import { git } from "../../../support/dated-git.ts";
 import { userSettings } from "../../../support/user-settings.ts";
+
+describe("Git", () => {
+  it("is only started in one file", () => {
+    const cwd = projectFolder;
+    const folders = readdirSync(cwd).filter((name) => !/^(test|node_modules|dist)$|\./.test(name));
+    const exclude = (path: string) => /(^|\/)(node_modules|dist)$/.test(path);
+    const start = /\b(run|spawn|exec)\w*\)?\(\s*\[?\s*["'`]git["'` ]/;
+    const files = globSync(`{${folders}}/**/*.{ts,js,mjs}`, { cwd, exclude });
+    assert.deepEqual(
+      files.filter((file) => start.test(readFileSync(join(cwd, file), "utf8"))),
+      ["machines/tools/git.ts"],
+    );
+  });
+});
 
 describe("the user's settings of Git", function () {
   this.timeout(120_000);
