@@ -1,4 +1,4 @@
-/** The version of Orrery and the commit of the site from which a stack was deployed. */
+/** The version of Orrery, the commit and the files of the site from which a stack was deployed. */
 import { types } from "./resource-types.ts";
 
 export interface Commit {
@@ -15,16 +15,56 @@ export interface Commit {
 export interface SiteCommit extends Commit {
   /** Newest commit that it shares with the default branch. @default the clone has no default branch */
   base?: string;
-  /** Files that its branch has changed since `base`, and a hash of their content. @default none, or too many */
+  /** Files that its branch has changed since `base`, and a hash of their content. Only Orrery 1.4 stores them. */
   changes?: { files: string[]; hash: string };
   /** Whether tracked files of the site had changes that were not committed. */
   isDirty: boolean;
+}
+
+/** The settings of a stack file that have changed since the default branch. They survive a rebase or a squash. */
+export interface SettingEdits {
+  /** Last commit of the default branch that has changed the file. */
+  base: string;
+  paths: string[][];
+  /** Hash of their values and of the whole file in `base`, so that a single value cannot be guessed from it. */
+  hash: string;
+  /** Versions of the file since `base` that the deployed one has replaced. */
+  replaced: string[];
+}
+
+export interface DeployedFile {
+  /** Start of the ID of its Git blob, `absent`, or `untracked`. */
+  version: string;
+  /**
+   * Set if the file has returned to this version, which older checkouts then have in their history too: how often the
+   * file has got it, and the versions that have followed it before.
+   */
+  revert?: { count: number; undone: string[] };
+  /** @default it is not a stack file, or the default branch has this version */
+  edits?: SettingEdits;
+}
+
+/** By path, relative to the site. */
+export type DeployedFiles = Record<string, DeployedFile>;
+
+export interface DeployedContent {
+  /** Path of the site in its repository. */
+  folder: string;
+  files: DeployedFiles;
+  /** Short IDs of the newest commits. A shallow clone with one of them has enough history for a comparison. */
+  recent: string[];
+  /** First commit of the repository. @default the clone was shallow */
+  root?: string;
+  /** The clone that has deployed, and the files that another one had deployed before it. @default a CI job */
+  clone?: { id: string; inherited: DeployedFiles };
 }
 
 export interface Checkout {
   version: string;
   /** @default the site is not in Git */
   commit?: SiteCommit;
+  /** @default the site is not in Git, or Orrery 1.4 has deployed it */
+  content?: DeployedContent;
 }
 
 /** Names the commit or the version to which the user goes back on purpose, or both with a comma between them. */

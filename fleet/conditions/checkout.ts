@@ -2,19 +2,27 @@
 import { storedCheckout } from "../../facts/checkout.ts";
 import { reasonsIn } from "../../facts/guards.ts";
 import type { Verdict } from "../../facts/verdict.ts";
-import { compareCheckout } from "../../stacks/checks/older-checkout.ts";
+import { type CheckoutComparison, compareCheckout } from "../../stacks/checks/older-checkout.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
 import { RefusedError } from "./condition-reader.ts";
 
 type OpenedStack = Pick<EngineStack, "name" | "engine" | "opened">;
 
-export async function checkoutVerdicts({ name, engine, opened }: OpenedStack, isRecovery = false): Promise<Verdict[]> {
+/** Returns undefined if the state records no checkout. */
+export async function compareWithState(
+  { name, engine, opened }: OpenedStack,
+  isRecovery = false,
+): Promise<CheckoutComparison | undefined> {
   const stored = storedCheckout(resourcesOf(opened));
-  return stored ? (await compareCheckout(name, engine.folders.project, stored, { isRecovery })).verdicts : [];
+  return stored && compareCheckout(name, engine.folders.project, stored, { isRecovery });
 }
 
-/** @throws RefusedError if the stack was deployed with a newer Orrery or, except in a recovery, from a newer commit */
+export async function checkoutVerdicts(stack: OpenedStack, isRecovery = false): Promise<Verdict[]> {
+  return (await compareWithState(stack, isRecovery))?.verdicts ?? [];
+}
+
+/** @throws RefusedError if the stack was deployed with a newer Orrery or, except in a recovery, from newer files */
 export async function requireCurrent(stack: OpenedStack | undefined, isRecovery = false): Promise<void> {
   const problems = stack && reasonsIn(await checkoutVerdicts(stack, isRecovery));
   if (problems) throw new RefusedError(problems);

@@ -62,7 +62,9 @@ export async function status(run: StackRun): Promise<void> {
   warnings.push(...conditions.map(describeCondition));
   const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
   if (marks) warnings.push(marks);
-  run.outcome.deployedFrom = stack && storedCheckout(resourcesOf(stack.opened));
+  const stored = stack && storedCheckout(resourcesOf(stack.opened));
+  // The hashes of the files stay in the state.
+  run.outcome.deployedFrom = stored && { version: stored.version, ...(stored.commit && { commit: stored.commit }) };
   // An older checkout lacks the changes of colleagues. Warn about that instead of advising an `up` that would undo
   // them.
   const behind = stack ? (await checkoutVerdicts(stack)).filter(stopsRun) : [];

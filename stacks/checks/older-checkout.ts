@@ -1,18 +1,11 @@
-/** Refuses a run that would undo a newer commit of the site, or the work of a newer Orrery. */
+/** Refuses a run that would undo deployed changes of the site, or the work of a newer Orrery. */
 import { readFileSync } from "node:fs";
 import semver from "semver";
 import { printable } from "../../config/printable.ts";
-import {
-  type Checkout,
-  describeCommit,
-  rollBackTargets,
-  rollBackVariable,
-  type SiteCommit,
-  shortId,
-} from "../../facts/checkout.ts";
+import { type Checkout, describeCommit, rollBackTargets, rollBackVariable, shortId } from "../../facts/checkout.ts";
 import { decided } from "../../facts/guards.ts";
 import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
-import { GitHistory, type Inclusion } from "../read/git-history.ts";
+import { compareSite } from "./checkout/compare-site.ts";
 
 export const ownVersion: string = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
@@ -22,12 +15,14 @@ export interface CheckoutComparison {
   own: Checkout;
   verdicts: Verdict[];
   warnings: string[];
+  /** Whether other clones can be refused with these files until an `up` records them. */
+  needsRecord: boolean;
 }
 
 interface ComparisonOptions {
   /**
-   * Whether the run is a recovery. A checkout that lacks the deployed commit then only causes a warning, because that
-   * commit may have been lost too.
+   * Whether the run is a recovery. A checkout that lacks deployed changes then only causes a warning, because they
+   * may have been lost too.
    * @default false
    */
   isRecovery?: boolean;
@@ -42,11 +37,10 @@ export async function compareCheckout(
   stored: Checkout | undefined,
   { isRecovery = false, env = process.env }: ComparisonOptions = {},
 ): Promise<CheckoutComparison> {
-  const history = new GitHistory(site);
-  const head = await history.head();
-  const inclusion = head && stored?.commit && (await history.includes(head, stored.commit));
+  const { record, lacking = [], doubt, needsRecord = false } = await compareSite(stack, site, stored, env);
+  const head = record.commit;
   const isDowngrade = stored !== undefined && semver.lt(ownVersion, stored.version);
-  const isBehind = head !== undefined && inclusion === "no" && !isRecovery;
+  const isBehind = head !== undefined && lacking.length > 0 && !isRecovery;
 
   const targets = rollBackTargets(env);
   const needed = [isBehind && shortId(head), isDowngrade && ownVersion].filter(Boolean).join(",");
@@ -55,10 +49,12 @@ export async function compareCheckout(
       ? { kind: "overridden", setting: rollBackVariable, text: `${problem}; ${rollBackVariable} allows that` }
       : refused(`${problem}; ${remedy}. To go back on purpose, set ${rollBackVariable}=${needed}`);
   const origin = stored?.commit && printable(`stack ${stack} was deployed from ${describeCommit(stored.commit)}`);
+  const uncommitted = stored?.commit?.isDirty ? " with uncommitted changes" : "";
+  const files = printable(lacking.slice(0, 3).join(", ")) + (lacking.length > 3 ? " and other files" : "");
   const ofCommit = isBehind
     ? verdictOn(
-        `${origin}, and this checkout is behind it`,
-        "run `git pull`, or merge the branch with that commit",
+        `${origin}${uncommitted}, and this checkout is behind it`,
+        `run \`git pull\` to get the deployed changes of ${files}, or have them committed and merged first`,
         targets.some((target) => target.length >= 7 && head.id.startsWith(target)),
       )
     : allowed;
@@ -70,31 +66,11 @@ export async function compareCheckout(
       )
     : allowed;
 
-  const gitProblem = !head && stored?.commit ? await history.problem() : undefined;
-  // If Git fails, keep the stored commit. Otherwise, later runs would have nothing to compare their checkout with.
-  const commit = gitProblem && stored?.commit ? { ...stored.commit, isDirty: true } : head;
-  const doubt = stored?.commit && !isBehind && doubtAbout(stored.commit, head, inclusion, gitProblem);
+  const warning = lacking.length > 0 ? `and this checkout undoes the deployed changes of ${files}` : doubt;
   return {
-    own: { version: ownVersion, ...(commit && { commit }) },
+    own: { version: ownVersion, ...record },
     verdicts: [decided("older-commit", ofCommit), decided("older-orrery", ofVersion)],
-    warnings: doubt ? [`${origin}, ${printable(doubt)}`] : [],
+    warnings: origin && warning && !isBehind ? [`${origin}${uncommitted}, ${printable(warning)}`] : [],
+    needsRecord,
   };
-}
-
-/** Returns why a checkout that is not refused can still undo deployed work. */
-function doubtAbout(
-  deployed: SiteCommit,
-  head?: SiteCommit,
-  inclusion?: Inclusion,
-  gitProblem?: string,
-): string | undefined {
-  const unknown = "so Orrery cannot tell whether these files are older";
-  if (gitProblem) return `but Git cannot read this repository, ${unknown}: ${gitProblem}`;
-  if (!head) return `but Git finds no commit of the site in this folder, ${unknown}`;
-  if (inclusion !== "yes")
-    return "which is not in the history of this checkout; unless a squashed commit has its changes, a deployment undoes them";
-  const lacksChanges = deployed.isDirty && !head.isDirty && head.tree === deployed.tree;
-  return lacksChanges
-    ? "with uncommitted changes that this checkout does not have; a deployment undoes them"
-    : undefined;
 }

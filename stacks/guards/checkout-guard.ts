@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type Checkout, describeCheckout, rollBackVariable, storedCheckout } from "../../facts/checkout.ts";
 import { reasonsIn } from "../../facts/guards.ts";
@@ -30,8 +31,11 @@ export async function guardCheckout(
   if (problems && !correctsState && !importing) watchRefusals();
   for (const verdict of verdicts) verdictLog()(verdict);
   for (const warning of warnings) hookLog("warn")(warning);
-  // Record a new commit even if no resource changes, because it can change the files that Argo CD or Flux reads.
-  const isSame = stored !== undefined && describeCheckout(own) === describeCheckout(stored);
+  // Record new content even if no resource changes, because it can change the files that Argo CD or Flux reads.
+  const isSame =
+    stored !== undefined &&
+    describeCheckout(own) === describeCheckout(stored) &&
+    isDeepStrictEqual(own.content?.files, stored.content?.files);
   if (!isSame || process.env[rollBackVariable]) sendReport({ kind: "outdated-records" });
   return afterUp(own);
 }

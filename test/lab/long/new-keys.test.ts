@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Decrypter } from "age-encryption";
 import { planLines, type Recovery, resultLines } from "../../../fleet/recover/outcome.ts";
@@ -45,17 +45,12 @@ describe("recover --new-keys", function () {
   after(() => site.remove());
 
   it("does not deploy an older checkout, unless it only recovers", async () => {
-    for (const line of [
-      "init",
-      "add Pulumi.shared.yaml",
-      "commit -m first",
-      "add Pulumi.luna.yaml",
-      "commit -m second",
-    ])
-      git(site.folder, line);
+    for (const line of ["init -b main", "add Pulumi.*.yaml", "commit -m first"]) git(site.folder, line);
+    appendFileSync(join(site.folder, "Pulumi.shared.yaml"), "# a change\n");
+    git(site.folder, "commit -am second");
     try {
       await site.succeed("up shared");
-      git(site.folder, "reset HEAD~1");
+      git(site.folder, "checkout HEAD~1");
       await assert.rejects(run({ discard }), /stack shared was deployed from .* behind it/);
       assert.ok((await run({ newKeys: false })).ok);
     } finally {

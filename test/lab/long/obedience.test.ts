@@ -92,7 +92,7 @@ describe("commands obey the verdicts of guards", () => {
     },
     {
       verdict: "a refusal of the checkout",
-      edit: () => git(site.folder, "reset --soft HEAD~1"),
+      edit: () => git(site.folder, "update-ref --no-deref HEAD HEAD~1"),
       error: /behind it; run `git pull`/,
     },
     {

@@ -5,6 +5,7 @@ import { storedCheckout } from "../../../facts/checkout.ts";
 import { resourcesOf } from "../../../fleet/state/format.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { git } from "../../support/dated-git.ts";
+import { userSettings } from "../../support/user-settings.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runCommand } from "../support/command-line.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
@@ -105,6 +106,38 @@ describe("a site that a team deploys from Git", () => {
       await stack.up({ ...options, plan, expectNoChanges: true });
     });
     assert.deepEqual(errors, []);
+  });
+
+  describe("on a laptop", () => {
+    const user = userSettings();
+    beforeEach(() => user.set({ GITHUB_ACTIONS: "" }));
+
+    it("keeps a change that was committed after its deployment, and does not block `shared` with it", async () => {
+      inGit("switch -c try");
+      set({ workers: { wk: { count: 1, cores: 6 } } });
+      await site.succeed("up luna");
+      inGit("commit -am cores");
+      inGit("-c user.name=Colleague switch main");
+      assert.match((await run("up luna --only")).refusals.join(), /uncommitted changes, .* of Pulumi\.luna\.yaml/);
+      assert.equal(cores(), 6);
+      await site.succeed("up --only --exclusive --push shared");
+      inGit("merge try");
+    });
+
+    it("does not skip a stack whose recorded files will never be committed", async () => {
+      const isSkipped = async (patch: string): Promise<boolean> => {
+        writeFileSync(join(site.folder, "patch.yaml"), `machine: { nodeLabels: { a: b } } # ${patch}\n`);
+        inGit("add patch.yaml");
+        const { upToDate, failure } = await run("up luna --only", { skipUpToDate: true });
+        assert.equal(failure, undefined);
+        return upToDate === true;
+      };
+      set({ machine: { patches: [{ file: "patch.yaml" }] } });
+      assert.deepEqual(
+        [await isSkipped("draft"), await isSkipped("final"), await isSkipped("final")],
+        [false, false, true],
+      );
+    });
   });
 
   it("refuses an older Orrery, until the user has gone back on purpose", async () => {

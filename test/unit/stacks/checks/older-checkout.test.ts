@@ -28,7 +28,7 @@ describe("a checkout, compared with the deployed one", () => {
     return join(root, name);
   }
   async function deploy(folder: string): Promise<void> {
-    stored = (await compareCheckout("x", folder, undefined)).own;
+    stored = (await compareCheckout("x", folder, undefined, { env: {} })).own;
   }
   async function result(folder: string, options = {}): Promise<string> {
     const { verdicts, warnings } = await compareCheckout("x", folder, stored, options);
@@ -71,87 +71,6 @@ describe("a checkout, compared with the deployed one", () => {
     assert.equal(await result(join(root, "link")), "refused");
   });
 
-  it("can revert, but not undo a revert", async () => {
-    git(stale, "pull");
-    git(site, "revert --no-edit HEAD");
-    assert.equal(await result(site), "allowed");
-    await deploy(site);
-    assert.equal(await result(stale), "refused");
-  });
-
-  it("can rebase and amend the deployed commit", async () => {
-    commit(stale, "other");
-    await deploy(stale);
-    git(stale, "pull --rebase");
-    git(stale, "commit --amend -m better");
-    assert.equal(await result(stale), "allowed");
-  });
-
-  for (const hasMoved of [false, true]) {
-    it(`follows a deployed branch once it is squashed${hasMoved ? " onto other commits" : ""}`, async () => {
-      git(site, "checkout -b topic");
-      commit(site);
-      commit(site);
-      await deploy(site);
-      git(site, "checkout -b second main");
-      commit(site, "second");
-      assert.equal(await result(site), "refused");
-      git(site, "checkout main");
-      assert.equal(await result(site), "refused");
-      if (hasMoved) commit(site, "other");
-      for (const line of ["merge --squash topic", "commit -m squashed", "branch -D topic"]) git(site, line);
-      commit(site);
-      assert.equal(await result(clone("runner")), "allowed");
-      commit(stale, "other");
-      assert.equal(await result(stale), "refused");
-    });
-  }
-
-  describe("after a branch of a site in a subfolder was deployed", () => {
-    let inner: string;
-    beforeEach(async () => {
-      inner = join(site, "infra [ä]");
-      mkdirSync(inner);
-      commit(inner);
-      git(stale, "pull");
-      git(site, "checkout -b topic");
-      commit(inner);
-      commit(inner);
-      await deploy(inner);
-      git(site, "checkout main");
-    });
-
-    it("is refused with unrelated commits, and warned if one can be the squashed branch", async () => {
-      commit(inner, "rendered");
-      assert.equal(await result(inner), "refused");
-      commit(inner);
-      assert.equal(await result(inner), "warned");
-    });
-
-    it("is refused if it has only fetched the merge", async () => {
-      git(site, "merge topic");
-      commit(inner.replace(site, stale));
-      git(stale, "fetch");
-      assert.equal(await result(inner.replace(site, stale)), "refused");
-    });
-
-    it("can squash it into another branch than the default", async () => {
-      git(site, "checkout -b develop");
-      commit(inner, "other");
-      for (const line of ["merge --squash topic", "commit --allow-empty-message --message="]) git(site, line);
-      assert.equal(await result(inner), "allowed");
-    });
-
-    it("can be the detached merge commit of its pull request", async () => {
-      commit(inner, "other");
-      for (const line of ["checkout --detach", "merge --no-edit topic"]) git(site, line);
-      assert.equal(await result(inner), "allowed");
-      await deploy(inner);
-      for (const line of ["checkout main", "merge --no-edit topic"]) git(site, line);
-      assert.equal(await result(inner), "allowed");
-    });
-  });
-
   it("is refused after it has merged a younger repository", async () => {
     git(stale, "switch --orphan subtree");
     commit(stale, "other");
@@ -167,10 +86,10 @@ describe("a checkout, compared with the deployed one", () => {
     assert.equal(await result(stale), "refused");
   });
 
-  it("compares dates in a shallow clone", async () => {
+  it("is only refused in a shallow clone if that is known to be behind", async () => {
     commit(site);
     const shallow = clone("shallow", "--depth 1 ");
-    assert.equal(await result(shallow), "allowed");
+    assert.equal(await result(shallow), "warned");
     commit(site);
     await deploy(site);
     commit(shallow, "other");
@@ -183,7 +102,7 @@ describe("a checkout, compared with the deployed one", () => {
     assert.equal(await result(stale), "warned");
     git(stale, "init");
     commit(stale, "other");
-    assert.equal(await result(stale), "allowed");
+    assert.equal(await result(stale), "warned");
   });
 
   it("ignores a repository that does not track the site", async () => {
@@ -204,11 +123,11 @@ describe("a checkout, compared with the deployed one", () => {
   });
 
   it("records that files were not committed", async () => {
-    appendFileSync(join(site, "Pulumi.x.yaml"), "# more\n");
+    appendFileSync(join(site, "Pulumi.x.yaml"), "config: { a: b }\n");
     await deploy(site);
     assert.match(describeCheckout(stored), /, commit \w{8} \("change", Test, 2026-.*\) with uncommitted changes$/);
     git(stale, "pull");
-    assert.deepEqual([await result(site), await result(stale)], ["allowed", "warned"]);
+    assert.deepEqual([await result(site), await result(stale)], ["allowed", "refused"]);
   });
 
   it("stores the settings of guards so that Orrery 1.3 stops, unless the user returns to it", () => {

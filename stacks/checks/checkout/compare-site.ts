@@ -1,0 +1,152 @@
+/** Compares the files of a stack in this checkout with the deployed ones. */
+import type { Checkout, DeployedContent, DeployedFiles, SiteCommit } from "../../../facts/checkout.ts";
+import { GitError, GitHistory } from "../../read/git-history.ts";
+import { countOf, lackingFiles, recordFiles } from "./deployed-files.ts";
+import { FileVersions, isWithin, type Selection } from "./file-versions.ts";
+import { ownPaths } from "./own-files.ts";
+import { compareCommit, filesOfCommit } from "./stored-commit.compat.ts";
+
+interface Difference {
+  /** Files whose deployed changes this checkout must not undo. @default none */
+  lacking?: string[];
+  /** Why a checkout that is allowed can still undo deployed work. */
+  doubt?: string;
+}
+
+interface SiteComparison extends Difference {
+  /** What an `up` from this checkout stores. */
+  record: Omit<Checkout, "version">;
+  needsRecord?: boolean;
+}
+
+/** Variables that identify a CI job. People also set `CI`, to disable the questions of tools. */
+const jobVariables = ["GITHUB_ACTIONS", "GITLAB_CI", "JENKINS_URL"];
+
+const recentCommits = 20;
+const unknown = "so Orrery cannot tell whether these files are older";
+
+export async function compareSite(
+  stack: string,
+  site: string,
+  stored: Checkout | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<SiteComparison> {
+  const git = new GitHistory(site);
+  const head = await git.head();
+  let problem = head ? undefined : await git.problem();
+  try {
+    const isJob = jobVariables.some((name) => env[name]);
+    if (head) return await compareFiles(git, head, ownPaths(stack, site), stored ?? {}, isJob);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    problem = error.message;
+  }
+  if (problem === undefined)
+    return { record: {}, doubt: `but Git finds no commit of the site in this folder, ${unknown}` };
+  // Keep the record. Otherwise, later runs would have nothing to compare their checkout with.
+  const { commit = head, content } = stored ?? {};
+  return {
+    record: { ...(commit && { commit: { ...commit, isDirty: true } }), ...(content && { content }) },
+    doubt: `but Git cannot read this repository, ${unknown}: ${problem}`,
+  };
+}
+
+async function compareFiles(
+  git: GitHistory,
+  head: SiteCommit,
+  own: string[],
+  { commit, content }: Partial<Checkout>,
+  isJob: boolean,
+): Promise<SiteComparison> {
+  const clone = await git.clone();
+  const former = Object.keys({ ...content?.files, ...content?.clone?.inherited }).filter(
+    (path) => !isWithin(path, own),
+  );
+  const folders: Selection["folders"] = [clone.folder, content?.folder ?? clone.folder];
+  const files = await FileVersions.read(git, {
+    commit: head.id,
+    paths: [...own, ...former],
+    folders,
+    withWorkingTree: true,
+  });
+  const deployed = content?.files ?? (commit && (await filesOfCommit(files, commit))) ?? {};
+  const lacking = await lackingFiles(files, deployed);
+  const inherited = !isJob && content?.clone?.id === clone.id ? content.clone.inherited : undefined;
+
+  let difference: Difference = {};
+  if (commit && !content) difference = await compareCommit(files, head, commit);
+  else if (commit && content && lacking.length > 0) {
+    // A detached commit is an old one, or belongs to a runner that reuses its clone.
+    const isOwn = inherited && (!clone.isDetached || head.id === commit.id);
+    difference = isOwn
+      ? await ownDifference(files, lacking, commit, content)
+      : await otherDifference(files, lacking, content);
+  }
+
+  // The edits of a job, such as `pulumi config set`, never reach a commit that the next job could have.
+  const recorded = await recordFiles(isJob ? await files.at(head.id) : files, own, head.base);
+  const line = await git.ids("--first-parent", head.id, "--");
+  const next: DeployedContent = {
+    folder: clone.folder,
+    files: withKnownReverts(recorded, deployed),
+    recent: line.slice(0, recentCommits).map((id) => id.slice(0, 12)),
+    ...(!clone.isShallow && { root: line.at(-1) }),
+    ...(!isJob && { clone: { id: clone.id, inherited: await includedFiles(files, inherited ?? deployed) } }),
+  };
+  const isDirty = head.isDirty || Object.keys(recorded).some((path) => files.of(path).isUncommitted);
+  const needsRecord = lacking.length > 0 && !difference.lacking;
+  return { ...difference, record: { commit: { ...head, isDirty }, content: next }, needsRecord };
+}
+
+/** The clone that has deployed can replace its own changes, but not those of another clone or of the default branch. */
+async function ownDifference(
+  files: FileVersions,
+  lacking: string[],
+  commit: SiteCommit,
+  content: DeployedContent,
+): Promise<Difference> {
+  const { git } = files;
+  const others = await lackingFiles(files, content.clone?.inherited ?? {});
+  const base = await git.baseOf(commit.id);
+  if (base) others.push(...(await lackingFiles(files, await recordFiles(await files.at(base), lacking))));
+  for (const branch of await git.defaultBranches()) {
+    const unmerged = await lackingFiles(await files.at(branch), content.files);
+    others.push(...lacking.filter((path) => !unmerged.includes(path)));
+  }
+  const refused = lacking.filter((path) => others.includes(path));
+  if (refused.length > 0) return otherDifference(files, refused, content);
+  if (await git.isAncestor(commit.id, files.selection.commit)) return {};
+  return { doubt: `and this checkout replaces the changes of ${lacking.join(", ")} that the same clone has deployed` };
+}
+
+/** Missing content only proves that a checkout is older if its history reaches back to the deployment. */
+async function otherDifference(files: FileVersions, lacking: string[], content: DeployedContent): Promise<Difference> {
+  const { root, recent } = content;
+  const ids = await files.git.ids(files.selection.commit, "--");
+  const isRelated = ids.some((id) => id === root || recent.some((start) => id.startsWith(start)));
+  if (!(await files.git.clone()).isShallow)
+    return isRelated || !root ? { lacking } : { doubt: `but this repository has another history, ${unknown}` };
+  // A shallow clone cannot count reverts, and can lack the base of edits.
+  const neverHad = lacking.filter((path) => {
+    const { version = "", edits } = content.files[path] ?? {};
+    return edits ? edits.replaced.includes(files.of(path).current) : countOf(files.of(path), version) === 0;
+  });
+  if (isRelated && neverHad.length > 0) return { lacking: neverHad };
+  return {
+    doubt: `but this clone is shallow, ${unknown}; run \`git fetch --unshallow\`, or set \`fetch-depth: 0\` in CI`,
+  };
+}
+
+async function includedFiles(files: FileVersions, deployed: DeployedFiles): Promise<DeployedFiles> {
+  const lacking = await lackingFiles(files, deployed);
+  return Object.fromEntries(Object.entries(deployed).filter(([path]) => !lacking.includes(path)));
+}
+
+/** A checkout from before a change and its revert has the deployed content, but its history shows no revert. */
+function withKnownReverts(recorded: DeployedFiles, deployed: DeployedFiles): DeployedFiles {
+  const known = Object.entries(deployed).filter(
+    ([path, { version, revert }]) =>
+      recorded[path]?.version === version && (revert?.count ?? 0) > (recorded[path].revert?.count ?? 0),
+  );
+  return { ...recorded, ...Object.fromEntries(known) };
+}

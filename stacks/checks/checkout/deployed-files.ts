@@ -1,0 +1,48 @@
+/** Records the content of files, and finds it again in the history of another checkout. */
+import type { DeployedFile, DeployedFiles } from "../../../facts/checkout.ts";
+import { absent, type FileHistory, type FileVersions, isStackFile, isWithin, untracked } from "./file-versions.ts";
+import { editsOf, hasEdits } from "./setting-edits.ts";
+
+/** @param base newest commit that the files share with the default branch. @default their own commit */
+export async function recordFiles(
+  files: FileVersions,
+  paths: string[],
+  base = files.selection.commit,
+): Promise<DeployedFiles> {
+  const record: DeployedFiles = {};
+  for (const [path, history] of files.files) {
+    if (!isWithin(path, paths)) continue;
+    const { current: version, changes } = history;
+    const undone = [...new Set(changes.filter(({ from }) => from.includes(version)).map(({ to }) => to))];
+    const edits = isStackFile(path) ? await editsOf(files, path, base) : undefined;
+    record[path] = {
+      version,
+      ...(undone.length > 0 && { revert: { count: countOf(history, version), undone } }),
+      ...(edits && { edits }),
+    };
+  }
+  return record;
+}
+
+/** Returns the paths of the deployed files whose content a checkout has neither now nor in its history. */
+export async function lackingFiles(files: FileVersions, deployed: DeployedFiles): Promise<string[]> {
+  const lacking: string[] = [];
+  for (const [path, file] of Object.entries(deployed)) {
+    const isIncluded = hasVersion(files.of(path), file) || (file.edits && (await hasEdits(files, path, file.edits)));
+    if (!isIncluded) lacking.push(path);
+  }
+  return lacking;
+}
+
+function hasVersion(history: FileHistory, { version, revert }: DeployedFile): boolean {
+  if (history.current === version) return true;
+  if (version === untracked) return history.changes.length > 0;
+  const count = countOf(history, version);
+  if (revert?.undone.some((undone) => countOf(history, undone) > 0)) return count >= revert.count;
+  return count > 0 || version === absent;
+}
+
+/** Returns how often a file has got a version. */
+export function countOf({ changes }: FileHistory, version: string): number {
+  return changes.filter(({ to }) => to === version).length;
+}

@@ -1,0 +1,155 @@
+/** Reads the versions that files of a site have had in Git. */
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join, posix } from "node:path";
+import type { GitHistory } from "../../read/git-history.ts";
+
+export const absent = "absent";
+/** Version of a file that was never added to Git. It can contain a secret, so it gets no hash. */
+export const untracked = "untracked";
+
+export interface Change {
+  /** A merge has several. */
+  from: string[];
+  to: string;
+}
+
+export interface FileHistory {
+  current: string;
+  /** The newest is first. */
+  changes: Change[];
+  isUncommitted?: boolean;
+}
+
+export interface Selection {
+  commit: string;
+  /** Files and folders, relative to the site. */
+  paths: string[];
+  /** Path of the site in the repository, and then the path that it had before a move. */
+  folders: [string, ...string[]];
+  /** Whether uncommitted changes count. @default false */
+  withWorkingTree?: boolean;
+}
+
+export function isStackFile(path: string): boolean {
+  return /(^|\/)Pulumi\.([^/]+\.)?yaml$/.test(path);
+}
+
+export class FileVersions {
+  readonly git: GitHistory;
+  readonly selection: Selection;
+  readonly files = new Map<string, FileHistory>();
+
+  private constructor(git: GitHistory, selection: Selection) {
+    this.git = git;
+    this.selection = selection;
+  }
+
+  /** Omits files that Git ignores, and those outside of the repository. */
+  static async read(git: GitHistory, selection: Selection): Promise<FileVersions> {
+    const versions = new FileVersions(git, selection);
+    if (versions.pathspecs(selection.paths).length === 0) return versions;
+    await versions.addCommitted();
+    if (selection.withWorkingTree) await versions.addUncommitted();
+    return versions;
+  }
+
+  /** Returns the same files in another commit. */
+  at(commit: string): Promise<FileVersions> {
+    return FileVersions.read(this.git, { ...this.selection, commit, withWorkingTree: false });
+  }
+
+  of(path: string): FileHistory {
+    return this.files.get(path) ?? { current: absent, changes: [] };
+  }
+
+  /** Returns the last commit up to `commit` that has changed a file. */
+  async lastChange(path: string, commit: string): Promise<string | undefined> {
+    return (await this.git.ids("-1", commit, "--", ...this.pathspecs([path])))[0];
+  }
+
+  /** Returns the versions of a file from the current one back to that of an ancestor. */
+  async since(path: string, base: string): Promise<string[]> {
+    const later = await this.changes([path], "--ancestry-path", `${base}..${this.selection.commit}`);
+    return [this.of(path).current, ...later.map(([, { to }]) => to), (await this.tree(base)).get(path) ?? absent];
+  }
+
+  async text(path: string, version: string): Promise<string> {
+    if (version === absent) return "";
+    const { current, isUncommitted } = this.of(path);
+    if (isUncommitted && version === current) return readFileSync(join(this.git.folder, path), "utf8");
+    return this.git.read("cat-file", "--filters", `--path=${posix.join(this.selection.folders[0], path)}`, version);
+  }
+
+  private async addCommitted(): Promise<void> {
+    const { commit, paths } = this.selection;
+    const [tree, changes] = await Promise.all([this.tree(commit), this.changes(paths, commit)]);
+    for (const [path, current] of tree) this.files.set(path, { current, changes: [] });
+    for (const [path, change] of changes) {
+      this.files.set(path, this.of(path));
+      this.of(path).changes.push(change);
+    }
+  }
+
+  /** Git decides what has changed, and computes the IDs, so that its line endings and filters apply. */
+  private async addUncommitted(): Promise<void> {
+    const options = ["--porcelain", "-z", "--no-renames", "--untracked-files=all"];
+    const status = await this.git.read("status", ...options, "--", ...this.pathspecs(this.selection.paths));
+    for (const line of status.match(/[^\0]+/g) ?? []) {
+      const path = this.sitePath(line.slice(3));
+      const file = join(this.git.folder, path);
+      const isNew = line.startsWith("??") && !isStackFile(path);
+      // Editors and file managers leave hidden files in the folders of charts.
+      if (isNew && posix.basename(path).startsWith(".")) continue;
+      if (existsSync(file) && !statSync(file).isFile()) continue;
+      let to = existsSync(file) ? untracked : absent;
+      if (to !== absent && !isNew) to = versionOf(await this.git.read("hash-object", "--", path));
+      const { current, changes } = this.of(path);
+      if (to !== current)
+        this.files.set(path, { current: to, changes: [{ from: [current], to }, ...changes], isUncommitted: true });
+    }
+  }
+
+  private async tree(commit: string): Promise<Map<string, string>> {
+    const paths = this.pathspecs(this.selection.paths);
+    const text = await this.git.read("ls-tree", "-r", "-z", "--full-tree", commit, "--", ...paths);
+    const entries = [...text.matchAll(/(\w+)\t([^\0]+)/g)];
+    return new Map(entries.map(([, id = "", name = ""]) => [this.sitePath(name), versionOf(id)]));
+  }
+
+  private async changes(paths: string[], ...range: string[]): Promise<[string, Change][]> {
+    const walk = ["--full-history", "--topo-order", "--no-follow", ...range];
+    const format = ["--format=%x01", "--raw", "-c", "-z", "--no-abbrev", "--no-renames", "--no-relative", "--no-color"];
+    const text = await this.git.read("log", ...format, ...walk, "--", ...this.pathspecs(paths));
+    return text.split("\x01").flatMap((commit) => {
+      const changes = new Map<string, Change>();
+      for (const [, ids = "", name = ""] of commit.matchAll(/:(?:\d{6} )+([\da-f ]+) [A-Z]+\0([^\0]+)/g)) {
+        const [to = absent, ...from] = ids.split(" ").map(versionOf).reverse();
+        const path = this.sitePath(name);
+        // A move of the site deletes the file and adds it.
+        const other = changes.get(path) ?? { from, to };
+        changes.set(path, to === absent ? { from, to: other.to } : { from: other.from, to });
+      }
+      return [...changes].filter(([, { from, to }]) => !from.includes(to));
+    });
+  }
+
+  private pathspecs(paths: string[]): string[] {
+    const names = new Set(this.selection.folders.flatMap((folder) => paths.map((path) => posix.join(folder, path))));
+    return [...names].filter((name) => !name.startsWith("../")).map((name) => `:(top,literal)${name}`);
+  }
+
+  private sitePath(name: string): string {
+    const { folders, paths } = this.selection;
+    const candidates = folders.map((folder) => posix.relative(`/${folder}`, `/${name}`));
+    return candidates.find((path) => isWithin(path, paths)) ?? name;
+  }
+}
+
+/** Returns whether a path is one of these files, or in one of these folders. */
+export function isWithin(path: string, paths: string[]): boolean {
+  return paths.some((each) => path === each || path.startsWith(`${each}/`));
+}
+
+function versionOf(id: string): string {
+  return /^0+$/.test(id) ? absent : id.slice(0, 16);
+}

@@ -1,0 +1,68 @@
+/** Recognizes the deployed settings in a stack file that was formatted, rebased or squashed with other changes since. */
+import { isDeepStrictEqual } from "node:util";
+import { isObject } from "../../../config/is-object.ts";
+import { parseStackYaml } from "../../../config/stack-yaml.ts";
+import type { SettingEdits } from "../../../facts/checkout.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
+import type { FileVersions } from "./file-versions.ts";
+
+/** Omits the keys that Pulumi adds by itself, such as `encryptionsalt`. An invalid file has no settings. */
+export function settingsIn(text: string): Record<string, unknown> {
+  try {
+    const { config, environment, main } = parseStackYaml(text) as Record<string, unknown>;
+    // The copy fails for an alias that contains itself.
+    return JSON.parse(JSON.stringify({ config, environment, main }));
+  } catch {
+    return {};
+  }
+}
+
+/** @param shared newest commit that the checkout shares with the default branch */
+export async function editsOf(files: FileVersions, path: string, shared: string): Promise<SettingEdits | undefined> {
+  if (shared === files.selection.commit && !files.of(path).isUncommitted) return undefined;
+  const base = await files.lastChange(path, shared);
+  const versions = base ? await files.since(path, base) : [];
+  if (!base || new Set(versions).size === 1) return undefined;
+  const texts = await Promise.all(versions.map((version) => files.text(path, version)));
+  const settings = texts.map(settingsIn);
+  const paths = differingPaths(settings);
+  const firstOther = settings.findIndex((each) => !isDeepStrictEqual(each, settings[0]));
+  const replaced = firstOther < 0 ? [] : [...new Set(versions.slice(firstOther))];
+  return { base, paths, hash: hashOf(settings[0], paths, texts.at(-1)), replaced };
+}
+
+/** Returns whether a file has all edits together, or has had them in a version that the deployment did not replace. */
+export async function hasEdits(files: FileVersions, path: string, edits: SettingEdits): Promise<boolean> {
+  const { base, paths, hash, replaced } = edits;
+  if (!(await files.git.isAncestor(base, files.selection.commit))) return false;
+  const versions = await files.since(path, base);
+  const baseText = await files.text(path, versions.at(-1) ?? "");
+  for (const version of versions.filter((each, index) => index === 0 || !replaced.includes(each)))
+    if (hashOf(settingsIn(await files.text(path, version)), paths, baseText) === hash) return true;
+  return false;
+}
+
+/** A list counts as one value. */
+function differingPaths(values: unknown[], path: string[] = []): string[][] {
+  if (values.every((value) => isDeepStrictEqual(value, values[0]))) return [];
+  const keys = new Set(values.filter(isObject).flatMap((value) => Object.keys(value)));
+  const below = [...keys].flatMap((key) =>
+    differingPaths(
+      values.map((value) => childOf(value, key)),
+      [...path, key],
+    ),
+  );
+  return values.every(isObject) ? below : [path, ...below];
+}
+
+function childOf(value: unknown, key: string): unknown {
+  return isObject(value) ? value[key] : undefined;
+}
+
+function hashOf(settings: unknown, paths: string[][], baseText = ""): string {
+  // The keys of an object have their own paths, so another commit can add more.
+  const values = paths
+    .map((path) => path.reduce(childOf, settings))
+    .map((value) => ({ value: isObject(value) ? {} : value }));
+  return sha256(JSON.stringify([baseText.replaceAll("\r\n", "\n"), values])).slice(0, 16);
+}
