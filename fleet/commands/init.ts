@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { inTests } from "../../setup/in-tests.js";
@@ -13,6 +13,7 @@ import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject }
 import { nextSteps } from "../init/next-steps.ts";
 import { hasUntestedSdk, installTestedSdk, missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
 import { entryText, projectText } from "../init/templates.ts";
+import { placeNotes, workflowPlace } from "../init/workflow-place.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
 import { localPackageProblem } from "../project/local-package.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
@@ -95,6 +96,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (hasProject && ofProject) throw new UsageError(`--${ofProject} has no effect, because Pulumi.yaml exists`);
     if (backend === "local") requireLocalState(folder, ci !== undefined);
     const project = projectName(folder, name, existing !== undefined);
+    const repository = ci && (await workflowPlace(folder));
     const manifest = withPinnedSdk(folder, moduleManifest(folder));
     const replacesSdk = !hasProject && hasUntestedSdk(folder);
     const asks = process.stdin.isTTY && !yes;
@@ -112,7 +114,11 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (url) createLocalBackend(url);
     const shared = join(folder, "Pulumi.shared.yaml");
     const sharedText = site?.files["Pulumi.shared.yaml"] ?? (existsSync(shared) ? readFileSync(shared, "utf8") : "");
-    const workflows = ci ? withHostTokens(githubWorkflows(), sharedText) : {};
+    const generated = repository ? withHostTokens(githubWorkflows(undefined, repository), sharedText) : {};
+    const root = repository ? repository.root : folder;
+    const workflows = Object.fromEntries(
+      Object.entries(generated).map(([file, text]) => [relative(folder, join(root, file)), text]),
+    );
     const files = {
       "Pulumi.yaml": projectText(project, url),
       "index.ts": entryText,
@@ -151,6 +157,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (ci && localBackendOf(folder)) {
       lines.push("They cannot reach the state on this machine, so move it first: node_modules/orrery/docs/state.md");
     }
+    if (repository) lines.push(...placeNotes(repository, folder));
     if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
       lines.push(
         "The kept workflows differ from those of this version: node_modules/orrery/docs/update-orrery.md#update-the-workflows",

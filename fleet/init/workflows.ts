@@ -7,16 +7,16 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
 import type { Files } from "./new-site.ts";
+import { atRoot, type WorkflowPlace } from "./workflow-place.ts";
 
 const read = (name: string) => readFileSync(join(import.meta.dirname, "github", name), "utf8");
 
 /**
- * Returns the workflows for GitHub Actions.
+ * Returns the workflows for GitHub Actions, by their paths in the repository.
  * @param command that starts the fleet program. A cancel only signals the process of the step, and npm would not pass that on
  */
-export function githubWorkflows(
-  command = isInstalled ? "node_modules/.bin/orrery" : "node tools/run.js fleet/main.ts",
-): Files {
+export function githubWorkflows(command?: string, place: WorkflowPlace = atRoot): Files {
+  const program = command ?? (isInstalled ? place.program : "node tools/run.js fleet/main.ts");
   const parts = new Map(
     [...read("parts.yml").matchAll(/^# <(\w+)>\n((?:[^#\n].*\n)+)/gm)].map(([, name, text]) => [name, text]),
   );
@@ -26,8 +26,27 @@ export function githubWorkflows(
       .replace(/^( +)# <(\w+)>\n/gm, (_, indent: string, part: string) =>
         (parts.get(part) ?? "").replace(/^(?=.)/gm, indent),
       )
-      .replaceAll("npx orrery", command);
-  return Object.fromEntries(names.map((name) => [`.github/workflows/${name}`, textOf(name)]));
+      .replaceAll("npx orrery", program);
+  return Object.fromEntries(
+    names.map((name) => [
+      `.github/workflows/${name.replace(".yml", `${place.suffix}.yml`)}`,
+      inFolder(withSuffix(textOf(name), place.suffix), place.folder),
+    ]),
+  );
+}
+
+/** Steps that can run before the checkout stay at the root, because the folder may not exist then. */
+function inFolder(text: string, folder: string): string {
+  if (!folder) return text.replace(/^ *#sub .*\n/gm, "").replaceAll("<folder>/", "");
+  return text
+    .replaceAll("#sub ", "")
+    .replaceAll("<folder>", folder)
+    .replace(/^permissions:/m, `defaults:\n  run:\n    working-directory: "${folder}"\n\n$&`);
+}
+
+/** Gives a further site its own names, environments, concurrency groups and comment. */
+function withSuffix(text: string, suffix: string): string {
+  return text.replace(/^name: .+|^ +environment: \w+|\borrery-(stack|review|preview)\b/gm, `$&${suffix}`);
 }
 
 /**

@@ -4,6 +4,14 @@ on:
   push:
     branches: [main, master]
   workflow_dispatch:
+    inputs:
+      production:
+        description: Also deploy production
+        type: boolean
+        default: true
+      roll_back_to:
+        description: Value of ORRERY_ROLL_BACK_TO from a refusal, to undo deployed changes that this branch lacks
+        type: string
 
 permissions:
   contents: read
@@ -64,7 +72,7 @@ jobs:
     needs: [shared, staging]
     if: >-
       !cancelled() && needs.shared.result == 'success'
-      && (github.event_name == 'workflow_dispatch' || vars.ORRERY_PRODUCTION == 'push')
+      && (inputs.production || (github.event_name == 'push' && vars.ORRERY_PRODUCTION == 'push'))
       && (needs.staging.result == 'success' || needs.staging.result == 'skipped')
       && fromJSON(needs.shared.outputs.stages).production[0] != null
     strategy:

@@ -1,4 +1,5 @@
 # Parts that several jobs have. Each replaces the comments with its name.
+# Only a site in a subfolder gets the lines that start with `#sub`, and a path in place of `<folder>/`.
 # <credentials>
 env:
   PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
@@ -17,24 +18,29 @@ env:
 # <snapshots>
 - name: Move the snapshots of etcd out of the workspace
   if: always()
+  #sub working-directory: .
   run: |
     # A checkout deletes ignored files. The snapshots are encrypted, and can be the only copy.
-    if [ -d .orrery/snapshots ]; then
-      kept="$HOME/.orrery/snapshots/$GITHUB_REPOSITORY"
+    # All sites of a repository share the workspace.
+    find . \( -name .git -o -name node_modules \) -prune -o -type d -name .orrery -prune -print | while IFS= read -r folder; do
+      [ -d "$folder/snapshots" ] || continue
+      kept="$HOME/.orrery/snapshots/$GITHUB_REPOSITORY/${folder%.orrery}"
       mkdir -p "$kept"
-      cp -pR .orrery/snapshots/. "$kept"
-      rm -r .orrery/snapshots
-    fi
+      cp -pR "$folder/snapshots/." "$kept"
+      rm -r "$folder/snapshots"
+    done
 # <checkout>
 - uses: actions/checkout@v5
   with:
+    # Orrery searches the history for the deployed files.
+    fetch-depth: 0
     persist-credentials: false
 # <commit>
 - uses: actions/checkout@v5
   with:
     # With a ref, the action gets the newest commit of the branch instead of the commit of this run.
     ref: ${{ github.ref }}
-    # Orrery needs the history to refuse a commit that is older than the deployed one.
+    # Orrery searches the history for the deployed files.
     fetch-depth: 0
     persist-credentials: false
 - name: Check out the commit of this run, unless its stack files are outdated
@@ -48,14 +54,18 @@ env:
 - uses: actions/setup-node@v5
   with:
     node-version: 24
+    #sub package-manager-cache: false
 - run: npm ci
 # <check>
 - name: Check the credentials
+  #sub working-directory: .
   run: |
     # Pulumi would encrypt a new stack with an empty passphrase.
     : "${PULUMI_ACCESS_TOKEN:-${PULUMI_CONFIG_PASSPHRASE:?set this secret, or PULUMI_ACCESS_TOKEN for Pulumi Cloud}}"
 # <deploy>
 - name: Deploy
+  env:
+    ORRERY_ROLL_BACK_TO: ${{ inputs.roll_back_to }}
   run: exec npx orrery up --only --exclusive --push -- "$STACK"
 - name: Keep the snapshots of etcd, and new checksums and charts
   if: always()
@@ -65,15 +75,17 @@ env:
   with:
     name: orrery-${{ env.STACK }}-${{ github.run_attempt }}
     path: |
-      .orrery/snapshots
-      vendor
-      !vendor/orrery-*.tgz
+      <folder>/.orrery/snapshots
+      <folder>/vendor
+      !<folder>/vendor/orrery-*.tgz
     retention-days: 30
     include-hidden-files: true
     if-no-files-found: ignore
 # <clean>
 - name: Delete the credentials from the runner
   if: always()
+  #sub working-directory: .
   run: |
+    #sub cd "./<folder>/" || exit 0
     # Snapshots are only left if they could not be moved.
     if [ -d .orrery ]; then find .orrery -mindepth 1 -maxdepth 1 ! -name snapshots -exec rm -rf -- {} +; fi

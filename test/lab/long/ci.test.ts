@@ -91,7 +91,11 @@ describe("the workflows for GitHub", function () {
   });
 
   it("pass actionlint and shellcheck", () => {
-    const files = githubWorkflows("node_modules/.bin/orrery");
+    const program = "node_modules/.bin/orrery";
+    const files = {
+      ...githubWorkflows(program),
+      ...githubWorkflows(program, { folder: "my sites/b", suffix: "-b", program }),
+    };
     for (const [name, text] of Object.entries(files)) writeAtomically(join(root, name), text);
     const paths = [...Object.keys(files), ...globSync(join(projectFolder, ".github/workflows/*.yml"))];
     const args = ["-shellcheck", testTool("shellcheck"), ...paths];

@@ -13,9 +13,11 @@ const [deploy, nightly, review] = ["deploy", "nightly", "review"].map((name) =>
 
 describe("the settings of the workflows", () => {
   /** The condition only uses operators that JavaScript has too. */
-  function deploysProduction(event: string, vars = {}, staging = "success"): boolean {
+  function deploysProduction(event: string, vars = {}, staging = "success", given = {}): boolean {
+    const inputs =
+      event === "push" ? {} : { production: deploy.on.workflow_dispatch.inputs.production.default, ...given };
     const shared = { result: "success", outputs: { stages: '{"production":["sol"]}' } };
-    const context = { github: { event_name: event }, vars, needs: { shared, staging: { result: staging } } };
+    const context = { github: { event_name: event }, inputs, vars, needs: { shared, staging: { result: staging } } };
     return runInNewContext(deploy.jobs.production.if, { ...context, cancelled: () => false, fromJSON: JSON.parse });
   }
 
@@ -39,6 +41,16 @@ describe("the settings of the workflows", () => {
     assert.equal(deploysProduction("push", { ORRERY_PRODUCTION: "push" }), true);
     assert.equal(deploysProduction("workflow_dispatch"), true);
     assert.equal(deploysProduction("workflow_dispatch", {}, "failure"), false);
+  });
+
+  it("can go back on purpose, without deploying production", () => {
+    assert.ok(deploy.on.workflow_dispatch.inputs.roll_back_to);
+    for (const { steps } of Object.values(deploy.jobs))
+      assert.match(steps.find(({ name }) => name === "Deploy").env.ORRERY_ROLL_BACK_TO, /\{ inputs\.roll_back_to \}/);
+    assert.equal(
+      deploysProduction("workflow_dispatch", { ORRERY_PRODUCTION: "push" }, "success", { production: false }),
+      false,
+    );
   });
 
   it("let only jobs of the same stack wait for each other, and give them more than six hours", () => {

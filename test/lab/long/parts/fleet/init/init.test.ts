@@ -233,6 +233,21 @@ describe("fleet/init", function () {
     assert.equal(existsSync(env.ORRERY_TOOLS), false);
   });
 
+  it("writes the workflows of a site in a subfolder to the root, and keeps all files of the user", () => {
+    spawnSync("git", ["init", folder]);
+    const kept = ["infra/.github/workflows/orrery-deploy.yml", ".github/workflows/orrery-review.yml"];
+    for (const file of kept) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true });
+      writeFileSync(join(folder, file), "name: own\n");
+    }
+    const args = [join(projectFolder, "fleet/main.ts"), "init", "--ci", "github", "--folder", join(folder, "infra")];
+    const { stdout } = spawnSync(process.execPath, args, { env: offline, encoding: "utf8" });
+    const read = (file: string): string => readFileSync(join(folder, file), "utf8");
+    assert.equal(parse(read(".github/workflows/orrery-deploy.yml")).defaults.run["working-directory"], "infra");
+    assert.deepEqual(kept.map(read), ["name: own\n", "name: own\n"]);
+    assert.match(stdout, /GitHub never runs .*orrery-deploy\.yml\nThe kept workflows differ/);
+  });
+
   it("reports workflows that differ from those of this version", () => {
     const args = [join(projectFolder, "fleet/main.ts"), "init", "--ci", "github", "--folder", folder];
     const init = () => spawnSync(process.execPath, args, { env: offline, encoding: "utf8" }).stdout;
