@@ -215,6 +215,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     vm.volumes = volumes;
     vm.config = config;
     world.record("vm.config", key);
+    if (vm.status === "running") power.changeDisks?.(detectedHardware(dataCenter, vm));
     if (vm.status === "running" && isIsolated(dataCenter, vm)) world.record("vm.cut-off", key);
     if (!isCut) return;
     power.disconnect(key);

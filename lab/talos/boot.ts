@@ -4,7 +4,9 @@
  * internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go.
  */
 import { posix } from "node:path";
-import type { MachineHardware, Yaml } from "./interface.ts";
+import { selects } from "../../operations/picture/install-disk.ts";
+import { specOf } from "./disks.ts";
+import type { LabDisk, MachineHardware, Yaml } from "./interface.ts";
 import type { ConfigurationFacts } from "./state.ts";
 
 const containerdFile = "/etc/cri/conf.d/20-customization.part";
@@ -26,18 +28,17 @@ export function filesError(files: Yaml[] = []): string | undefined {
   return undefined;
 }
 
-/** Returns the disk to install to, if the machine boots from it. Of a selector, only the bus path counts. */
-export function installDiskOf({ disks }: MachineHardware, facts: ConfigurationFacts): string | undefined {
-  const { installSelector, installBusPath = "*", installDisk } = facts;
-  const pattern = new RegExp(`^${installBusPath.split("*").map(escaped).join(".*")}$`);
-  const disk = disks
+/** Returns the disk to install to, whatever it contains. A disk without a bus path has any. */
+export function installDiskOf({ disks }: MachineHardware, facts: ConfigurationFacts): LabDisk | undefined {
+  const { installSelector, installBusPath, installConditions, installDisk = "" } = facts;
+  return disks
     .toSorted((one, other) => one.name.localeCompare(other.name))
-    .find(({ name, busPath }) =>
-      installSelector ? busPath === undefined || pattern.test(busPath) : `/dev/${name}` === installDisk,
-    );
-  return disk?.isData ? undefined : disk?.name;
-}
-
-function escaped(text: string): string {
-  return text.replace(/[^\w]/g, "\\$&");
+    .find((disk) => {
+      const spec = specOf(disk);
+      if (spec.readonly || spec.cdrom) return false;
+      return selects(
+        installSelector ? { ...installConditions, busPath: spec.bus_path && installBusPath } : installDisk,
+        spec,
+      );
+    });
 }

@@ -4,6 +4,7 @@ import { sha256 } from "../../machines/tools/checksums.ts";
 import { filesError } from "./boot.ts";
 import type { Yaml } from "./interface.ts";
 import type { ConfigurationFacts } from "./state.ts";
+import { wantedVolumes } from "./user-volumes.ts";
 
 /**
  * Reads the facts from a machine configuration that determine the behavior of a machine.
@@ -48,6 +49,8 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     installDisk: install.disk || undefined,
     installSelector: install.diskSelector !== undefined,
     installBusPath: install.diskSelector?.busPath,
+    installConditions: install.diskSelector && { ...install.diskSelector, busPath: undefined },
+    userVolumes: wantedVolumes(documents),
     filesError: filesError(machine.files),
     installImage: install.image,
     kubeletVersion: imageTag(machine.kubelet?.image) ?? "",

@@ -3,10 +3,8 @@
 import type { InstallDisk } from "../../operations/clients/cluster-nodes.ts";
 import type { Disk } from "../../operations/clients/talosctl.ts";
 import { bytesIn, selects } from "../../operations/picture/install-disk.ts";
-import type { MachineHardware } from "./interface.ts";
+import type { LabDisk, Partition } from "./interface.ts";
 import type { Machine } from "./state.ts";
-
-type LabDisk = MachineHardware["disks"][number];
 
 const gibibyte = 1024 ** 3;
 
@@ -17,12 +15,16 @@ export function specOf({ name, sizeGiB, busPath, properties }: LabDisk): Disk {
 
 /** Returns the name of the disk that has Talos. */
 export function systemDiskOf({ installed, systemDisk, hardware }: Machine): string | undefined {
-  return installed && (systemDisk ?? hardware.disks.find(({ isData }) => !isData)?.name);
+  const first = hardware.disks.find(({ isData }) => !isData);
+  // The disks of a VM can get other names.
+  return installed && (first?.busPath ? first.name : (systemDisk ?? first?.name));
 }
 
 /** Returns a disk that `installDisk` selects. A pattern matches its own text. */
 export function diskFor(wanted: InstallDisk): LabDisk {
   const usual = { name: "nvme0n1", sizeGiB: 960 };
+  if (typeof wanted === "string" && wanted.startsWith("/dev/disk/"))
+    return { ...usual, properties: { symlinks: [wanted] } };
   if (typeof wanted === "string") return { ...usual, name: wanted.replace(/^\/dev\//, "") };
   const { model, serial, wwid, busPath, type, size = "0" } = wanted;
   const kind = { transport: type === "sd" ? "mmc" : "nvme", rotational: type === "hdd" };
@@ -31,4 +33,70 @@ export function diskFor(wanted: InstallDisk): LabDisk {
   return (
     sizes.map((sizeGiB) => ({ ...usual, sizeGiB, properties })).find((disk) => selects(wanted, specOf(disk))) ?? usual
   );
+}
+
+export function keyOf({ busPath, name }: LabDisk): string {
+  return busPath ?? name;
+}
+
+/** Of the system disk, the lab only lists one partition. */
+export function contentsOf(
+  machine: Machine,
+  disk: LabDisk,
+): { format: string; label?: string; partitions: Partition[] } {
+  const { name, sizeGiB, isData, busPath, contents } = disk;
+  const filled = (format: string, label: string) => ({ format: "gpt", partitions: [{ format, label, sizeGiB }] });
+  if (name === systemDiskOf(machine)) return filled("talosmeta", "META");
+  if (isData && !busPath && !contents) return filled("xfs", "u-data");
+  const partitions = [...(contents?.partitions ?? []), ...(machine.partitions?.[keyOf(disk)] ?? [])];
+  return { format: partitions.length > 0 ? "gpt" : "", ...contents, partitions };
+}
+
+/** Returns whether the disk had any contents. */
+export function erase(machine: Machine, disk: LabDisk): boolean {
+  const { format } = contentsOf(machine, disk);
+  delete disk.contents;
+  delete machine.partitions?.[keyOf(disk)];
+  if (!disk.busPath) delete disk.isData;
+  return format !== "";
+}
+
+/** Returns the disks and partitions that the kernel knows, by their names. */
+export function blockDevices(machine: Machine): Record<string, object> {
+  return Object.fromEntries(
+    machine.hardware.disks.flatMap((disk): [string, object][] => [
+      [disk.name, { type: "disk" }],
+      ...contentsOf(machine, disk).partitions.map((_, index): [string, object] => [
+        partitionName(disk, index),
+        { type: "partition", parent: disk.name },
+      ]),
+    ]),
+  );
+}
+
+/** Talos only reads GPT, so a disk with a DOS table looks empty. Source: v1.14.1, controllers/block/discovery.go. */
+export function discoveredVolumes(machine: Machine): Record<string, object> {
+  return Object.fromEntries(
+    machine.hardware.disks.flatMap((disk): [string, object][] => {
+      const { format, label, partitions } = contentsOf(machine, disk);
+      const { dev_path, size } = specOf(disk);
+      const nested = partitions.map((each, index): [string, object] => [
+        partitionName(disk, index),
+        {
+          dev_path: `/dev/${partitionName(disk, index)}`,
+          parent_dev_path: dev_path,
+          size: each.sizeGiB * gibibyte,
+          name: each.format,
+          partition_label: each.label,
+          partition_index: index + 1,
+        },
+      ]);
+      const name = format === "dos" ? "" : format;
+      return [[disk.name, { dev_path, size, name, label }], ...(format === "gpt" ? nested : [])];
+    }),
+  );
+}
+
+function partitionName({ name }: LabDisk, index: number): string {
+  return `${name}${/\d$/.test(name) ? "p" : ""}${index + 1}`;
 }

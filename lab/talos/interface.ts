@@ -11,8 +11,7 @@ export interface MachineHardware {
   key: string;
   cores: number;
   memoryMiB: number;
-  /** Device names and sizes: `sda`, 40. The firmware does not boot from a data disk. */
-  disks: { name: string; sizeGiB: number; busPath?: string; isData?: boolean; properties?: object }[];
+  disks: LabDisk[];
   /** IDs of PCI devices, such as `10de:2504`, and names of ports to the hypervisor. @default none */
   devices?: string[];
   /** Of a VM outside the lab. @default that of the lab's VM, or the one in the key */
@@ -27,11 +26,33 @@ export interface MachineHardware {
   bootImage?: { talosVersion: string; schematic: string; platform: "nocloud" | "metal" };
 }
 
+export interface LabDisk {
+  /** `sda` */
+  name: string;
+  sizeGiB: number;
+  /** Only the disks of VMs have one. */
+  busPath?: string;
+  /** A VM does not boot from such a disk. On bare metal, one partition with data fills it. @default false */
+  isData?: boolean;
+  /** Further fields of Talos' resource `Disk`. @default none */
+  properties?: object;
+  /** What another system has left: a partition table (`gpt`, `dos`) or a file system. @default nothing */
+  contents?: { format: string; label?: string; partitions?: Partition[] };
+}
+
+export interface Partition {
+  format: string;
+  label?: string;
+  sizeGiB: number;
+}
+
 /** Functions for the hypervisor. */
 export interface MachinePower {
   /** Starts a machine. It boots from its disk if Talos is installed, otherwise into maintenance mode. */
   powerOn(hardware: MachineHardware): void;
   powerOff(key: string): void;
+  /** Adds or enlarges disks while the machine runs. @default it detects them at its next start */
+  changeDisks?(hardware: MachineHardware): void;
   /** Returns whether a machine runs no system, because its firmware has found none. @default it runs one */
   isIdle?(key: string): boolean;
   /**

@@ -4,12 +4,14 @@ import { shortName } from "../../facts/node-names.ts";
 import type { World } from "../world/world.ts";
 import { installDiskOf } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
+import { erase } from "./disks.ts";
 import { parseDuration } from "./duration.ts";
 import type { Etcd } from "./etcd.ts";
 import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { registryError, timeError } from "./uplink.ts";
+import { growVolumes, provision } from "./user-volumes.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
@@ -25,6 +27,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     at,
     powerOn,
     powerOff,
+    changeDisks,
     isIdle,
     disconnect,
     destroyed,
@@ -92,6 +95,11 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     enter(machine, "off");
   }
 
+  function changeDisks({ key, disks }: MachineHardware): void {
+    const machine = part.machines[key];
+    if (machine) machine.hardware.disks = disks;
+  }
+
   function isIdle(key: string): boolean {
     const machine = part.machines[key];
     return !machine?.installed && !machine?.hardware.bootImage;
@@ -140,6 +148,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     stopTrialTimer(machine);
     machine.persisted = facts;
     if (when === "now") machine.active = facts;
+    provision(machine);
     const { clusterName: cluster, hash, kubeletVersion: kubelet } = facts;
     world.record("node.configure", facts.nodeName, { cluster, when, hash, kubelet });
     machines.onChange(machine.hardware.key);
@@ -239,14 +248,17 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishInstall(machine: Machine): void {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
-    const canInstall = facts && image && installDiskOf(hardware, facts);
+    const disk = facts && installDiskOf(hardware, facts);
+    const canInstall = image && disk;
     const canPull = !registryError(part, machine, image ?? "");
     if (canInstall && !canPull && world.clock.nowMs < machine.phaseSinceMs + durationsMs.pull) {
       world.clock.schedule(durationsMs.install, "talos.phase", hardware.key);
       return;
     }
-    if (canInstall && canPull) {
-      machine.systemDisk = installDiskOf(hardware, facts);
+    if (canInstall && canPull && erase(machine, disk))
+      world.record("disk.overwritten", nameOf(machine), { disk: disk.name });
+    if (canInstall && canPull && !disk.isData) {
+      machine.systemDisk = disk.name;
       machine.installed = {
         talosVersion: talosVersionOfImage(image) ?? hardware.bootImage?.talosVersion ?? "",
         image,
@@ -297,6 +309,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       enter(machine, "booting");
       return;
     }
+    growVolumes(machine);
+    provision(machine);
     machine.bootFinished = false;
     etcd.readFlags(machine);
     // A member publishes its name when it starts. Source: github.com/etcd-io/etcd, server/etcdserver/server.go (`publishV3`).

@@ -1,4 +1,4 @@
-import type { MachineHardware, RunningNode } from "./interface.ts";
+import type { MachineHardware, Partition, RunningNode } from "./interface.ts";
 
 export type MachinePhase = "off" | "booting" | "maintenance" | "installing" | "rebooting" | "running";
 
@@ -40,6 +40,10 @@ export interface ConfigurationFacts
   installSelector: boolean;
   /** Pattern for the bus path in the selector. @default any */
   installBusPath?: string;
+  /** Its other conditions. @default none */
+  installConditions?: object;
+  /** User volumes that are partitions. @default none */
+  userVolumes?: WantedVolume[];
   /** Why Talos cannot write `machine.files`. @default none */
   filesError?: string;
   installImage?: string;
@@ -84,6 +88,15 @@ export interface PodRun {
   previous?: { version: string; boots: number };
 }
 
+export interface WantedVolume {
+  label: string;
+  match: string;
+  minGiB: number;
+  /** @default no limit */
+  maxGiB?: number;
+  grows: boolean;
+}
+
 /** System on a machine's disk. */
 export interface Installation {
   talosVersion: string;
@@ -108,6 +121,8 @@ export interface Machine {
   installed?: Installation;
   /** Name of the disk with the installed system. @default the first one without data */
   systemDisk?: string;
+  /** Partitions of user volumes in their order, by the bus path or name of their data disk. @default none */
+  partitions?: Record<string, Partition[]>;
   /** System that an installer has written for the next boot. @default none */
   written?: Installation;
   /** Files of storages in EPHEMERAL, by path. @default none */

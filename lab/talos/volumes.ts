@@ -28,7 +28,7 @@ export function backingError({ active }: Machine, text: string): string | undefi
   );
 }
 
-/** Returns STATE and the user volumes by their IDs. Only a selector that asks for the system disk gets it. */
+/** Returns STATE and the user volumes by their IDs, if all disks fit. Only a selector that asks for the system disk gets it. */
 export function volumeStatuses(text: string, systemDisk = "sda"): Record<string, object> {
   const on = (disk: string) => ({ phase: "ready", type: "partition", parentLocation: `/dev/${disk}` });
   const volumes = documentsOf(text).flatMap(({ kind, name, provisioning = {} }) => {

@@ -1,3 +1,4 @@
+import { contentsOf, erase } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
 import { kubeletServiceOf } from "../../talos/kubelets.ts";
@@ -90,6 +91,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         talos.power.onHalt?.(key);
         return "";
       }
+      case "wipe":
+        return explain("error wiping", () => wipeDisk(session(), words));
       case "image":
         return pull(world, talos, words, session("error pulling image"));
       case "upgrade":
@@ -117,6 +120,20 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       ["NODE", "NTP-SERVER", "NODE-TIME", "NTP-SERVER-TIME"],
       [node, server, now, now],
     ]);
+  }
+
+  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`). */
+  function wipeDisk({ machine }: Session, [kind, name, ...others]: string[]): string {
+    if (kind !== "disk" || others.length > 0)
+      throw new ToolFailure('the lab only supports "talosctl wipe disk <disk>"');
+    const disk = machine.hardware.disks.find((each) => each.name === name);
+    if (!disk) throw new TalosError("NotFound", `blockdevice "${name}" not found`);
+    const open = ["META", ...(machine.active?.userVolumes ?? []).map(({ label }) => label)];
+    const used = contentsOf(machine, disk).partitions.find(({ label = "" }) => open.includes(label));
+    if (used) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by volume "${used.label}"`);
+    erase(machine, disk);
+    world.record("disk.wiped", machine.hardware.key, { disk: disk.name });
+    return "";
   }
 
   function service({ node, machine }: Session, [id, action]: string[]): string {

@@ -2,11 +2,12 @@ import { parse } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
-import { specOf, systemDiskOf } from "../../talos/disks.ts";
+import { blockDevices, discoveredVolumes, specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
 import { addressesOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timeError, timeServersOf } from "../../talos/uplink.ts";
+import { provision } from "../../talos/user-volumes.ts";
 import { volumeStatuses } from "../../talos/volumes.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
@@ -103,24 +104,20 @@ const kinds: Record<string, Kind> = {
   volumestatus: {
     type: "VolumeStatuses.block.talos.dev",
     namespace: "runtime",
-    items: (api, machine) => volumeStatuses(api.activeConfiguration(machine) ?? "", systemDiskOf(machine)),
+    items: (api, machine) => ({
+      ...volumeStatuses(api.activeConfiguration(machine) ?? "", systemDiskOf(machine)),
+      ...provision(machine),
+    }),
   },
   discoveredvolumes: {
     type: "DiscoveredVolumes.block.talos.dev",
     namespace: "runtime",
-    // The lab lists one partition of each disk that is not empty.
-    items: (_api, { installed, hardware }) =>
-      Object.fromEntries(
-        hardware.disks.flatMap(({ name: id, isData }): [string, object][] => {
-          const path = `/dev/${id}`;
-          if (!isData && !installed) return [[id, { dev_path: path, name: "" }]];
-          const [name, label] = isData ? ["xfs", "u-data"] : ["talosmeta", "META"];
-          return [
-            [id, { dev_path: path, name: "gpt" }],
-            [`${id}1`, { dev_path: `${path}1`, parent_dev_path: path, name, partition_label: label }],
-          ];
-        }),
-      ),
+    items: (_api, machine) => discoveredVolumes(machine),
+  },
+  blockdevices: {
+    type: "BlockDevices.block.talos.dev",
+    namespace: "runtime",
+    items: (_api, machine) => blockDevices(machine),
   },
   platformmetadata: {
     type: "PlatformMetadatas.talos.dev",

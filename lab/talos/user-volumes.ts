@@ -1,0 +1,85 @@
+/**
+ * Creates and enlarges the partitions of user volumes on data disks.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block/internal/volumes (locate.go,
+ * disk.go, grow.go, and `CompareVolumeConfigs`).
+ */
+import { bytesIn, selects } from "../../operations/picture/install-disk.ts";
+import { contentsOf, keyOf, specOf, systemDiskOf } from "./disks.ts";
+import type { LabDisk, Yaml } from "./interface.ts";
+import type { Machine, WantedVolume } from "./state.ts";
+
+/** Returns the volumes outside the system disk, in the order of their creation; undefined if there is none. */
+export function wantedVolumes(documents: Yaml[]): WantedVolume[] | undefined {
+  const gibOf = (size: unknown): number | undefined =>
+    /^\d[^%]*$/.test(String(size)) ? bytesIn(String(size)) / 2 ** 30 : undefined;
+  const volumes = documents.flatMap(({ kind, name, volumeType = "partition", provisioning = {} }): WantedVolume[] => {
+    const { diskSelector: { match = "" } = {}, minSize, maxSize, grow = false } = provisioning;
+    if (kind !== "UserVolumeConfig" || volumeType !== "partition" || /(?<!!)system_disk/.test(match)) return [];
+    return [{ label: `u-${name}`, match, minGiB: gibOf(minSize) ?? 0.1, maxGiB: gibOf(maxSize), grows: grow }];
+  });
+  const limitOf = ({ maxGiB = Number.MAX_VALUE }: WantedVolume): number => maxGiB;
+  volumes.sort(
+    (a, b) => Number(a.grows) - Number(b.grows) || limitOf(a) - limitOf(b) || a.label.localeCompare(b.label),
+  );
+  return volumes.length > 0 ? volumes : undefined;
+}
+
+/**
+ * Creates the missing volumes, which Talos tries again and again, and returns their statuses by ID. Returns none for
+ * bare metal with a single disk: the lab only knows `installDisk`, and assumes that the other disks fit.
+ */
+export function provision(machine: Machine): Record<string, object> {
+  const { disks } = machine.hardware;
+  if (disks.length === 1 && !disks[0]?.busPath) return {};
+  return Object.fromEntries((machine.active?.userVolumes ?? []).map((each) => [each.label, locate(machine, each)]));
+}
+
+/** Only a boot enlarges a partition, and only into the space directly behind it. */
+export function growVolumes(machine: Machine): void {
+  for (const disk of machine.hardware.disks) {
+    const last = machine.partitions?.[keyOf(disk)]?.at(-1);
+    const wanted = machine.active?.userVolumes?.find(({ label }) => label === last?.label);
+    if (!last || !wanted?.grows) continue;
+    const possible = last.sizeGiB + freeGiB(machine, disk);
+    last.sizeGiB = Math.max(last.sizeGiB, Math.min(possible, wanted.maxGiB ?? possible));
+  }
+}
+
+function locate(machine: Machine, volume: WantedVolume): object {
+  const { label, match, minGiB, maxGiB = Number.MAX_VALUE } = volume;
+  const disks = machine.hardware.disks.toSorted((a, b) => a.name.localeCompare(b.name));
+  for (const disk of disks) {
+    const found = contentsOf(machine, disk).partitions.find((each) => each.label === label);
+    if (found)
+      return { phase: "ready", type: "partition", parentLocation: `/dev/${disk.name}`, size: found.sizeGiB * 2 ** 30 };
+  }
+  const matching = disks.filter((disk) => match.split("&&").every((term) => holds(term.trim(), disk, machine)));
+  const usable = matching.filter((disk) => ["", "gpt"].includes(contentsOf(machine, disk).format));
+  const disk = usable.find((each) => freeGiB(machine, each) > minGiB);
+  if (!disk) {
+    const counts = `${usable.length} have not enough space, ${matching.length - usable.length} have wrong format, 0 have other issues`;
+    const errorMessage =
+      matching.length === 0
+        ? "no disks matched selector for volume"
+        : `no disks matched for volume (${matching.length} matched selector): ${counts}`;
+    return { phase: "failed", type: "partition", errorMessage };
+  }
+  const partition = { format: "xfs", label, sizeGiB: Math.min(maxGiB, freeGiB(machine, disk)) };
+  machine.partitions ??= {};
+  machine.partitions[keyOf(disk)] = [...(machine.partitions[keyOf(disk)] ?? []), partition];
+  return locate(machine, volume);
+}
+
+function freeGiB(machine: Machine, disk: LabDisk): number {
+  return contentsOf(machine, disk).partitions.reduce((free, { sizeGiB }) => free - sizeGiB, disk.sizeGiB);
+}
+
+/** Evaluates one condition of a CEL expression. One that the lab cannot decide is true. */
+function holds(term: string, disk: LabDisk, machine: Machine): boolean {
+  if (term === "!system_disk") return disk.name !== systemDiskOf(machine);
+  const [, comparison, unit] = /^disk\.size *([<>]=? *\d+)u *\* *(\w+)$/.exec(term) ?? [];
+  if (comparison) return selects({ size: `${comparison}${unit}` }, specOf(disk));
+  const [, key = "", value] = /^disk\.(\w+) *== *["']([^"']*)["']$/.exec(term) ?? [];
+  const known: Yaml = disk.busPath ? {} : { dev_path: `/dev/${disk.name}`, ...disk.properties };
+  return !(key in known) || known[key] === value;
+}
