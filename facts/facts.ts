@@ -279,6 +279,8 @@ export interface DeployedNode {
   nextAddress?: string;
   /** Whether it gets Talos' own time server if the stack file names none. @default only if it has no configuration yet */
   allowsDefaultTime?: true;
+  /** Whether an `up` has started to enlarge a disk while it had a volume with `maxSizeGiB`. @default false */
+  growsVolumes?: true;
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
   /** SHA-256 of the machine configuration that was last applied. */

@@ -84,6 +84,10 @@ export const guardGroups = {
     hazards: fails(strict, "a change that would break running pods or downstream control planes"),
     storage: inWholeUpdates(fails(strict, "nodes that cannot hold the copies of Longhorn or Ceph")),
     disks: inWholeUpdates(fails(strict, "the deletion of a VM with a disk that was attached by hand")),
+    "install-disks": inWholeUpdates(
+      warns(atStep, "an installation on a disk that is not empty, or on another machine"),
+    ),
+    "user-volumes": inWholeUpdates(fails(strict, "a new storage add-on on a user volume that has failed")),
     "running-nodes": ends(strict, "VMs of the cluster that the state does not have"),
     charts: ends(strict, "a chart that is not available"),
     "chart-changes": inWholeUpdates(

@@ -13,11 +13,12 @@ import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../..
 import { revealed } from "../../facts/secret-marks.ts";
 import { bootTimeoutWarning } from "../../machines/config/boot-timeout.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
-import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
+import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
 import { clusterPatches } from "../../machines/config/patches.ts";
 import { SimilarNodes } from "../../machines/config/similar-nodes.ts";
+import { hasLimitedVolume } from "../../machines/config/volume-growth.compat.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
@@ -52,26 +53,29 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
   const shared = deployed
     ? args.shared
     : { ...args.shared, ntpServers: namedTimeServers(args.shared) ?? [defaultTimeServer] };
-  const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, shared, requirements, ...form }));
+  const forms = [{}, fixedVolumesForm, ...earlierForms].map((form) =>
+    clusterPatches({ ...args, shared, requirements, ...form }),
+  );
   const similar = new SimilarNodes();
   const configurations = facts.nodes.map((node) => {
     const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
     const installer = pulumi.output(own ?? image.installer);
-    const [current, third, second, first] = forms.map(
+    const [current, fourth, third, second, first] = forms.map(
       (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
-    ) as [() => Patches, () => Patches, () => Patches, () => Patches];
+    ) as [() => Patches, () => Patches, () => Patches, () => Patches, () => Patches];
+    const latest = hasLimitedVolume(node) ? [fourth, third] : [third];
     const before = deployed?.nodes.get(node.name);
     // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
     if (!hasDocuments(facts.release.talos)) {
       const generate = (patches: Patches) => withProvider(facts, node, patches, cluster);
-      const earlier = [third, second, first].map((patches) => () => generate(patches()));
+      const earlier = [...latest, second, first].map((patches) => () => generate(patches()));
       return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
     }
     const ofProvider = (facts.configurationVersion ? [second, first] : []).map(
       (patches) => () => formerText(facts, node, patches(), cluster),
     );
     const generate = (patches: Patches) => withTalosctl(facts, node, patches, cluster, similar);
-    const earlier = [() => generate(third()), () => generate(second()), ...ofProvider];
+    const earlier = [...[...latest, second].map((patches) => () => generate(patches())), ...ofProvider];
     return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
   });
   // Only the finished text shows whether a node keeps an earlier form.

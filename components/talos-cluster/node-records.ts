@@ -1,6 +1,7 @@
 import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { splitOffline } from "../../facts/offline.ts";
 import { keepsTimeServer } from "../../machines/config/time-servers.ts";
+import { mustGrowVolumes } from "../../machines/config/volume-growth.compat.ts";
 
 type NodeRecord = Pick<
   DeployedNode,
@@ -10,6 +11,7 @@ type NodeRecord = Pick<
   | "hostName"
   | "dnsDomain"
   | "allowsDefaultTime"
+  | "growsVolumes"
   | "publicValues"
   | "nextAddress"
   | "isOffline"
@@ -32,15 +34,27 @@ export function nodeRecords(
   ]);
   const { nodes, offline = [] } = splitOffline(all);
   const kept = offline.map(({ name }) => {
-    const { publicValues, netbootMac, nextAddress } = deployed?.nodes.get(name) ?? {};
-    return [name, { ...Object.fromEntries(before)[name], publicValues, netbootMac, nextAddress, isOffline: true }];
+    const { publicValues, netbootMac, nextAddress, growsVolumes } = deployed?.nodes.get(name) ?? {};
+    return [
+      name,
+      {
+        ...Object.fromEntries(before)[name],
+        publicValues,
+        netbootMac,
+        nextAddress,
+        ...(growsVolumes && { growsVolumes }),
+        isOffline: true,
+      },
+    ];
   });
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
+  const growing = nodes.map((node) => mustGrowVolumes(node, deployed?.nodes.get(node.name)));
   const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName, addresses: [address] }, index) => [
     name,
     {
       ...(values[index] ? { publicValues: values[index] } : {}),
+      ...(growing[index] ? { growsVolumes: true } : {}),
       image,
       number: { clusterId, suffix },
       ...((deployed?.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),

@@ -1,6 +1,7 @@
 import type { NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { parseDocuments } from "../../machines/config/configuration-diff.ts";
+import { fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
 import { finalPatches, placedClusterPatches } from "../../machines/config/patches.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
@@ -11,10 +12,13 @@ import { sendReport } from "../../operations/hooks/hooks.ts";
 export class PublicRecords {
   private readonly context: PatchContext;
   private readonly placedPatches: ReturnType<typeof placedClusterPatches>;
+  private readonly recordedPatches: ReturnType<typeof placedClusterPatches>;
 
   constructor(context: PatchContext) {
     this.context = context;
     this.placedPatches = placedClusterPatches(context);
+    // A record with `grow` would change for nodes that keep their configuration.
+    this.recordedPatches = placedClusterPatches({ ...context, ...fixedVolumesForm });
   }
 
   /** Returns the record for the state, and reports one that differs from the stored one. */
@@ -27,7 +31,7 @@ export class PublicRecords {
   private planned(node: NodePlan): string {
     const generation = generationOf(this.context.facts, node);
     const endpoint = { cluster: { controlPlane: { endpoint: generation.endpoint } } };
-    return publicRecord(inForm(generation, [endpoint, ...this.patchesOf(node)]));
+    return publicRecord(inForm(generation, [endpoint, ...this.patchesOf(node, this.recordedPatches)]));
   }
 
   /** Adds Talos' defaults and its own spelling of values, from configurations with keys that no cluster uses. */
@@ -43,7 +47,7 @@ export class PublicRecords {
     };
   }
 
-  private patchesOf(node: NodePlan): Plain[] {
-    return finalPatches(this.placedPatches(node, "installer"), this.context, node).map(({ content }) => content);
+  private patchesOf(node: NodePlan, placed = this.placedPatches): Plain[] {
+    return finalPatches(placed(node, "installer"), this.context, node).map(({ content }) => content);
   }
 }

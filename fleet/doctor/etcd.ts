@@ -2,7 +2,9 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { aboutStack } from "../../config/hint-context.ts";
+import type { ClusterFacts } from "../../facts/facts.ts";
 import { splitOffline } from "../../facts/offline.ts";
+import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
@@ -11,23 +13,24 @@ import { type CheckResult, type Diagnosis, error, type Planned, resultOf, warnin
 /** Returns no result without a finding, because a cluster can be off or not deployed. */
 export async function checkEtcd(plans: Planned["plans"], folders: Folders): Promise<CheckResult[]> {
   const reading = Object.entries(plans).map(async ([name, { facts }]): Promise<Diagnosis[]> => {
-    const file = clusterFiles(folders, name).talosconfig;
-    if (!existsSync(file)) return [];
-    const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({
-      name,
-      role,
-      address,
-      isOffline,
-    }));
-    const cluster = {
-      name,
-      talos: facts.release.talos,
-      ...splitOffline(nodes),
-      talosconfig: () => readFile(file, "utf8"),
-    };
+    const cluster = savedCluster(name, facts, folders);
+    if (!cluster) return [];
     const { advice, alarms = [] } = (await aboutStack({ name }, () => readEtcdSummary(cluster))) ?? {};
     return advice ? [(alarms.length > 0 ? error : warning)(`${name}: ${advice.problem}`, advice.remedy)] : [];
   });
   const findings = (await Promise.all(reading)).flat();
   return findings.length > 0 ? [resultOf("etcd", findings)] : [];
+}
+
+/** Returns undefined if this machine has no talosconfig of the stack. */
+export function savedCluster(stack: string, facts: ClusterFacts, folders: Folders): RunningCluster | undefined {
+  const file = clusterFiles(folders, stack).talosconfig;
+  if (!existsSync(file)) return undefined;
+  const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({
+    name,
+    role,
+    address,
+    isOffline,
+  }));
+  return { name: stack, talos: facts.release.talos, ...splitOffline(nodes), talosconfig: () => readFile(file, "utf8") };
 }

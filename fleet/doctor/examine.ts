@@ -21,6 +21,7 @@ import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from 
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
+import { checkUserVolumes } from "./user-volumes.ts";
 import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstation.ts";
 
 /** @throws UsageError or ConfigError if the command line or a stack file is invalid */
@@ -66,6 +67,7 @@ async function runChecks(
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
     ...(await checkClusters(selection, { probes, api, secretOf: secretReader(texts, folder) })),
     ...(await checkEtcd(plans, folders)),
+    ...(await checkUserVolumes(plans, folders)),
   ];
   return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
 }

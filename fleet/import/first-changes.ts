@@ -1,7 +1,7 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 import { messageOf } from "../../facts/message.ts";
 import { parseDocuments } from "../../machines/config/configuration-diff.ts";
-import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
+import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
@@ -40,7 +40,7 @@ function changesOf(plan: ClusterPlan, node: RunningNode): string[] {
   try {
     const { planned, differences } = compare({});
     // A node keeps an earlier form of Orrery's patches as long as nothing else changes.
-    const forms = plan.config.kept ? [] : earlierForms;
+    const forms = [fixedVolumesForm, ...(plan.config.kept ? [] : earlierForms)];
     const isUnchanged = differences.length === 0 || forms.some((form) => compare(form).differences.length === 0);
     const wanted = versionsIn(planned);
     const system = `Talos ${talos} ${schematic ? `with the schematic ${schematic}` : "without a schematic"}`;

@@ -5,15 +5,18 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { nodesWithVolumes } from "../../machines/config/planned-volumes.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { quickManagement, readDownstreamCluster } from "../../operations/downstream/running-cluster.ts";
 import { checkCauses } from "../../operations/health/check-causes.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { stateOf } from "../../operations/picture/platform/causes.ts";
 import { observePlatformAt, unknownPlatform } from "../../operations/picture/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import { readVolumeCauses } from "../../operations/picture/platform/volume-causes.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { expectedPlatform } from "../../stacks/read/expected-platform.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -41,11 +44,14 @@ export async function addPlatform(
     summary.platform = unknownPlatform(expected, silent);
     return;
   }
-  const [platform, failed] = await Promise.all([
+  const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
+  const [platform, failed, ofVolumes] = await Promise.all([
     observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
+    readVolumeCauses(clusterInState(deployed), withVolumes.filter(readyAmong(summary.nodes))),
   ]);
-  summary.platform = withFailed(platform, failed);
+  // Without a plan, a silent node may have no volume at all.
+  summary.platform = withFailed(platform, [...ofVolumes.filter(({ state }) => plan || state !== "unknown"), ...failed]);
 }
 
 function withFailed(platform: PlatformHealth, failed: PlatformHealth["causes"]): PlatformHealth {
@@ -63,6 +69,8 @@ export async function addDownstreamPlatforms(
   summary: ClusterSummary,
 ): Promise<void> {
   const { downstream, config } = run.plan ?? {};
+  // Downstream machines only get volumes from patches.
+  const hasVolumes = /"(User|Existing)VolumeConfig"/.test(JSON.stringify(config ?? {}));
   const read = async ({
     name,
     nodes = [],
@@ -78,14 +86,15 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
-      const [platform, ofTalos, failed, expiring] = await Promise.all([
+      const [platform, ofTalos, ofVolumes, failed, expiring] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
+        readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
         expiringCertificates(file, downstream?.addons[name] ?? []),
       ]);
       run.outcome.warnings.push(...expiring.map((text) => `downstream cluster ${name}: ${text}`));
-      return withTalosCauses(withFailed(platform, failed), ofTalos);
+      return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed]), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };
   const readings = summary.downstream

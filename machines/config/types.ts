@@ -100,9 +100,14 @@ export interface PatchContext {
   acceptsAdvertisements?: boolean;
   /** Whether a boot waits for a time server without a limit, as up to Orrery 1.3. @default false */
   waitsForTime?: boolean;
+  /** Whether volumes with `maxSizeGiB` keep their first size, as up to Orrery 1.4. @default false */
+  hasFixedVolumes?: boolean;
 }
 
-export type PatchForm = Pick<PatchContext, "isFirstForm" | "acceptsAdvertisements" | "waitsForTime">;
+export type PatchForm = Pick<
+  PatchContext,
+  "isFirstForm" | "acceptsAdvertisements" | "waitsForTime" | "hasFixedVolumes"
+>;
 
 /** Facts for the configuration of a BGP daemon. */
 export interface SpeakerFacts {

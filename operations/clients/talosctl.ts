@@ -53,6 +53,18 @@ export interface Disk extends Partial<Record<"model" | "serial" | "wwid" | "bus_
   symlinks?: string[];
 }
 
+/** A disk or a partition. Format and label can be empty. */
+export interface Volume {
+  /** Path of its disk. */
+  disk: string;
+  format: string;
+  label: string;
+  /** In bytes. */
+  size: number;
+  /** Number in the GPT. @default it is in none */
+  index?: number;
+}
+
 export interface ServiceStatus {
   /** `Preparing`, `Waiting`, `Running`, `Finished`, ... */
   state: string;
@@ -256,13 +268,25 @@ export class Talosctl {
       );
   }
 
-  /** Returns the disks and partitions of a machine, each with the path of its disk. Format and label can be empty. */
-  async volumes(node: NodeAddress): Promise<{ disk: string; format: string; label: string }[]> {
+  /** Returns the disks and partitions that Talos has read. */
+  async volumes(node: NodeAddress): Promise<Volume[]> {
     return objectsIn(await this.getFromAny(node, "discoveredvolumes")).map(({ spec }) => ({
       disk: spec.parent_dev_path || spec.dev_path,
-      format: spec.name,
-      label: spec.partition_label ?? "",
+      format: spec.name ?? "",
+      label: spec.partition_label || spec.label || "",
+      size: spec.size,
+      index: spec.partition_index,
     }));
+  }
+
+  /** Returns the paths of the disks on which the kernel has found partitions. Talos itself only reads GPT, not MBR. */
+  async partitionedDisks(node: NodeAddress): Promise<string[]> {
+    const devices = objectsIn(await this.getFromAny(node, "blockdevices"));
+    return devices.flatMap(({ spec }) => (spec.type === "partition" ? `/dev/${spec.parent}` : []));
+  }
+
+  async isContainer(node: NodeAddress): Promise<boolean> {
+    return objectsIn(await this.getFromAny(node, "platformmetadata"))[0]?.spec.platform === "container";
   }
 
   async disks(node: NodeAddress): Promise<Disk[]> {

@@ -12,6 +12,7 @@ import { advertisementProblem } from "./advertisement-problem.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
 import { hostNameProblem } from "./host-name.ts";
+import { growthProblem } from "./volume-growth.ts";
 
 /** Returns why a running node cannot get a configuration; undefined if it can. */
 export async function configurationProblem(
@@ -30,6 +31,7 @@ export async function configurationProblem(
     partitionProblem(running, next) ??
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
+    (await growthProblem(node, running, next, talosctl)) ??
     (await endpointNameProblem(node, running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
     (isNew ? undefined : await smallerQuotaProblem(node, running, next, talosctl)) ??

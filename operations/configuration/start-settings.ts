@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { minorNumber } from "../../config/compatibility.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { encryptionsIn } from "./encryption-keys.ts";
+import { enlargedVolumes } from "./volume-growth.ts";
 
 /** Documents of a configuration, with older keys for all settings that have one. */
 type Documents = readonly Plain[];
@@ -21,6 +22,7 @@ export function changesStartSettings(running: Documents, next: Documents, talos:
     // From 1.14 on, controllers/cri/service.go restarts containerd.
     (minorNumber(talos) < 14 && differs(registryCredentialsOf)) ||
     changesModules(running, next) ||
+    enlargedVolumes(running, next).some(({ grows }) => grows) ||
     changesOpenVolumes(running, next)
   );
 }

@@ -11,7 +11,8 @@ import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients
 import { alarmTypes } from "../clients/etcd-status.ts";
 import { reporting } from "../clients/progress.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
-import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
+import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { requireInstallable } from "../configuration/first-configuration.ts";
 import { changedUplinkKeys } from "../configuration/uplink-settings.ts";
 import { Lock } from "../guards/lock.ts";
 import { refusal } from "../health/gate-errors.ts";
@@ -136,14 +137,13 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     }
   }
 
-  /** Runs before a bare-metal machine gets a configuration. @throws Error if it could not be reached afterwards */
+  /** Runs before a bare-metal machine gets a configuration. @throws Error if it would lose data or its network */
   async beforeInstall(name: string): Promise<void> {
-    const configuration = await this.options.machineConfiguration(name);
-    const problem = await this.tools
-      .use(({ talosctl }) => linkProblem(nodeOf(this.options.cluster, name), "", configuration, talosctl))
-      // The provider waits for the machine.
-      .catch(() => undefined);
-    if (problem) throw new Error(`${name} was not installed: ${problem}`);
+    const { cluster, machineConfiguration, progress } = this.options;
+    const configuration = await machineConfiguration(name);
+    await this.tools.use(({ talosctl }) =>
+      requireInstallable(nodeOf(cluster, name), configuration, talosctl, progress),
+    );
   }
 
   /** Runs before a node joins with a new Kubernetes version: its kubelet must not be newer than the API server. */
@@ -171,8 +171,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   private async beforeSecondInstall(node: GateNode): Promise<void> {
     const problem = await this.tools.use((tools) => movedProblem(node, tools));
     refuseIf(node.name, problem && `${problem}, then run \`up\` again`);
-    await this.beforeInstall(node.name);
     if (this.options.isUpgrade) await this.beforeJoin();
+    await this.beforeInstall(node.name);
   }
 
   private runningConfiguration(node: GateNode, tools: Tools): Promise<string> {

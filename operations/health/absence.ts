@@ -39,6 +39,8 @@ export interface Absence {
   remedy: Remedy;
   /** Why `up` refuses the remedy. @default it does not */
   problem?: string;
+  /** A clause about the disk that will have Talos. @default unknown */
+  disk?: string;
 }
 
 /** Resources that this run has created, by node name. */
@@ -168,12 +170,12 @@ export function meaningOfAbsence(absence: Absence, cluster: string): Meaning {
 }
 
 /** Describes the problem of a node, and what `up` does about it. */
-export function describeAbsence({ node: { name, address }, remedy, problem }: Absence, cluster: string): string {
+export function describeAbsence({ node: { name, address }, remedy, problem, disk }: Absence, cluster: string): string {
   if (problem) return `\`up\` cannot install ${name}: ${problem}`;
   if (remedy === "boot")
     return `the VM of ${name} runs no system: \`up\` restarts it with the boot image, and installs Talos if its disk is empty`;
   if (remedy === "configure")
-    return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
+    return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again${disk ? `; ${disk}` : ""}`;
   if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
   if (remedy === "wipe" || remedy === "wipe-etcd") {
     const [label, more] = remedy === "wipe" ? ["EPHEMERAL", ", and all volumes on its system disk"] : ["ETCD", ""];

@@ -15,6 +15,7 @@ import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import { changesBootSettings, rebootsOn } from "../configuration/boot-settings.ts";
 import { changedValues, patchedSettings } from "../configuration/changed-values.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import { readEtcdHealth } from "../health/health.ts";
 import { sameVersions, versionsIn } from "../picture/configured-versions.ts";
@@ -126,7 +127,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       if (problem) return this.refusal("its configuration", problem);
       const found = await findMachine(node, tools);
       return found?.status.stage === "maintenance"
-        ? { what: `installs Talos on the machine at ${found.at.address}`, impact: "none" }
+        ? previewInstallation({ ...node, maintenanceAddress: found.at.address }, this.options.cluster)
         : undefined;
     });
   }

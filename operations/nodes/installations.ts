@@ -8,6 +8,7 @@ import { describeUnmet, type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { isVerbose, reporting, summarize } from "../clients/progress.ts";
+import { install } from "../configuration/first-configuration.ts";
 import { startMs } from "../health/wait-causes.ts";
 import { findMachine, type Machine } from "../picture/find-machine.ts";
 import { describeCause, diagnoseNode, isFault, summarizeCause } from "../picture/node-causes.ts";
@@ -88,7 +89,6 @@ export class Installations {
   }
 
   private async configure(node: GateNode, { at, status }: Machine): Promise<string> {
-    const { talosctl, write } = this.tools;
     const { configuredIn, obstacles } = this.attempts.get(node.name) ?? {};
     if (configuredIn === status.bootedAt) return "it has got its configuration, but is still in maintenance mode";
     if (configuredIn !== undefined) {
@@ -97,7 +97,7 @@ export class Installations {
       return `its installation has failed, and it is in maintenance mode again: ${cause}`;
     }
     const configuration = await this.options.machineConfiguration(node.name);
-    await talosctl.configure(at, await write(`${node.name}.yaml`, configuration));
+    await install(node, at, configuration, this.tools);
     this.attempts.set(node.name, { configuredIn: status.bootedAt, obstacles });
     this.options.log(`${node.name} is in maintenance mode: it gets its configuration again, and installs Talos`);
     return "it has got its configuration";

@@ -69,7 +69,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     const erase = waiting ? "take that disk out or erase it" : eraseHint(node);
     return (
       `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
-      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again, which erases the new \`installDisk\``
+      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`
     );
   }
 

@@ -19,6 +19,7 @@ import { deletionLockProblem, requireDeletable } from "../../machines/proxmox/vm
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
+import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
@@ -263,13 +264,17 @@ export class NodeHooks {
     );
     const join = resourceHook(`${name}-join`, ({ name: node }) =>
       this.step(async ({ changes, isUpgrade }) => {
-        if (metal.has(node)) await changes.beforeInstall(node);
         if (isUpgrade) await changes.beforeJoin();
+        if (metal.has(node)) await changes.beforeInstall(node);
       }),
     );
     const renaming = async (node: string) => (await this.operations()).renaming(node);
     const rename = isPreview
-      ? previewHook(`${name}-what-is-renamed`, async (args) => (await renaming(args.name))?.describe(), resourceOf)
+      ? previewHook(
+          `${name}-what-is-renamed`,
+          async (args) => (await (await renaming(args.name))?.describe()) ?? this.describeInstallation(args.name),
+          resourceOf,
+        )
       : resourceHook(`${name}-rename`, (args) => this.step(async () => (await renaming(args.name))?.run()));
     const after = resourceHook(`${name}-healthy`, ({ name: node }) =>
       this.step(async ({ changes }) => changes.after(node)),
@@ -352,6 +357,14 @@ export class NodeHooks {
     return refused(`\`up\` will not remove ${node}: ${problem}`, {
       error: `${node} was not removed, because ${problem}`,
     });
+  }
+
+  private async describeInstallation(name: string): Promise<PlannedChange | undefined> {
+    const { cluster } = (await this.operations()).options;
+    const node = cluster.nodes.find((each) => each.name === name);
+    // The preview of a new cluster has no credentials, and maintenance mode needs none.
+    const talosconfig = async (): Promise<string> => (await this.args.state).talosconfig?.() ?? "";
+    return node?.installDisk ? previewInstallation(node, { ...cluster, talosconfig }) : undefined;
   }
 
   private async describeChange(node: string): Promise<PlannedChange | undefined> {

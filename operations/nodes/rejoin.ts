@@ -24,6 +24,7 @@ import {
 } from "../clients/cluster-tools.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
+import { install } from "../configuration/first-configuration.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
 import {
   type Absence,
@@ -53,6 +54,7 @@ import {
 } from "../picture/find-machine.ts";
 import { otherSystemDisk } from "../picture/install-disk.ts";
 import { answerOf } from "../picture/life-answer.ts";
+import { inspectMachine } from "../picture/unfit-machine.ts";
 import { Arrival } from "./arrival.ts";
 import type { BootImages } from "./boot-images.ts";
 import { Installations } from "./installations.ts";
@@ -148,13 +150,14 @@ export class Rejoin extends Operation<RejoinOptions> {
         (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
       if (!membership) {
         if (cluster.isNew) return [];
-        return (await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)])).flat();
+        const lost = await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)]);
+        return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
       }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
         const problem = await this.machineProblem(node, tools, true).catch(() => undefined);
         if (problem) return [{ node, remedy: "configure", problem }];
         const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
-        const absences = remedy ? [{ node, remedy }] : await idle(node);
+        const absences = remedy ? [await withDisk({ node, remedy }, tools)] : await idle(node);
         if (absences.length === 0) await this.reportBroken(node, membership, tools);
         return absences;
       });
@@ -391,11 +394,9 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (missing.length > 0) throw new Error(missing.join("; "));
   }
 
-  private async apply(node: GateNode, { talosctl, write }: Tools): Promise<void> {
-    await talosctl.configure(
-      (await findWaiting(node, { talosctl }))?.at ?? node,
-      await write(`${node.name}.yaml`, await this.options.machineConfiguration(node.name)),
-    );
+  private async apply(node: GateNode, tools: Tools): Promise<void> {
+    const at = (await findWaiting(node, tools))?.at ?? node;
+    await install(node, at, await this.options.machineConfiguration(node.name), tools);
   }
 
   /** A control plane that Kubernetes does not know can still be a member of etcd. */
@@ -423,6 +424,13 @@ export class Rejoin extends Operation<RejoinOptions> {
   private uncordon({ name }: GateNode, { kubectl }: Tools): Promise<void> {
     return requireWithin(this.options.healthTimeoutSeconds, async () => (await kubectl()).uncordon(name));
   }
+}
+
+/** Adds the disk on which bare metal will be installed, or why it will not. */
+async function withDisk(absence: Absence, tools: Tools): Promise<Absence> {
+  const { node, remedy } = absence;
+  const found = remedy === "configure" && node.installDisk && (await findMachine(node, tools));
+  return found ? { ...absence, ...(await inspectMachine(node, found.at, tools.talosctl).catch(() => ({}))) } : absence;
 }
 
 async function dataOf(node: GateNode, tools: Tools): Promise<"unconfigured" | "empty" | "has-cluster" | "not-ready"> {

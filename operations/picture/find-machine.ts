@@ -74,6 +74,12 @@ export async function unknownMachineProblem(node: GateNode, tools: Asking): Prom
   if (!at) return undefined;
   const links = await tools.talosctl.links(at);
   if (hasMacOf(node, links)) return unfitProblem(node, at, tools.talosctl);
+  return otherMachineProblem(node, at, links);
+}
+
+/** Describes an empty machine that has no MAC address of the node. */
+export function otherMachineProblem(node: GateNode, at: NodeAddress, links: string[][]): string {
+  const own = at.address === node.address;
   return (
     `the machine in maintenance mode at ${at.leasedAddress ?? at.address} is not known as ${node.name}; ` +
     `to erase and install it, set \`macAddress\` to that of its port (${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}); ` +

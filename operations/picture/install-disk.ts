@@ -1,3 +1,5 @@
+import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
+import { settingAt } from "../../machines/config/stack-patches.ts";
 import type { InstallDisk } from "../clients/cluster-nodes.ts";
 import type { Disk, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
@@ -11,16 +13,27 @@ export async function otherSystemDisk(
   return wanted && disk && !selects(wanted, disk) ? disk.dev_path : undefined;
 }
 
-/** Returns the path of the disk that Talos would install itself on: of several, the first by name. */
-export async function targetDisk(
-  at: NodeAddress,
-  wanted: InstallDisk,
-  talosctl: Pick<Talosctl, "disks">,
-): Promise<string | undefined> {
-  if (typeof wanted === "string" && !wanted.startsWith("/dev/disk/")) return wanted;
-  const isWritable = ({ transport, readonly, cdrom }: Disk): boolean => Boolean(transport) && !readonly && !cdrom;
-  const disks = (await talosctl.disks(at)).filter((disk) => typeof wanted === "string" || isWritable(disk));
-  return disks.flatMap((disk) => (selects(wanted, disk) ? disk.dev_path : [])).sort()[0];
+/** Returns the disks that `installDisk` selects. Talos installs itself on the first one. */
+export function selectedDisks<D extends Disk>(wanted: InstallDisk, disks: readonly D[]): D[] {
+  return disks
+    .filter(
+      (disk) =>
+        (typeof wanted === "string" ? !disk.readonly && !disk.cdrom : isWritable(disk)) && selects(wanted, disk),
+    )
+    .sort((a, b) => (a.dev_path < b.dev_path ? -1 : 1));
+}
+
+export function isWritable({ transport, readonly, cdrom }: Disk): boolean {
+  return Boolean(transport) && !readonly && !cdrom;
+}
+
+/** Returns the disk in a machine configuration; undefined if it has conditions that {@link selects} does not support. */
+export function configuredDisk(configuration: string): InstallDisk | undefined {
+  const install = settingAt(mainDocumentOf(configuration), "machine.install") ?? {};
+  const { disk, diskSelector } = install as { disk?: string; diskSelector?: Exclude<InstallDisk, string> };
+  if (!diskSelector) return disk;
+  const isSupported = Object.keys(diskSelector).every((key) => /^(model|serial|wwid|busPath|type|size)$/.test(key));
+  return isSupported ? diskSelector : undefined;
 }
 
 export function selects(wanted: InstallDisk, disk: Disk): boolean {

@@ -1,19 +1,41 @@
 /**
- * Checks the hardware of a machine that replaces another one, or has another disk. The names of its disks and ports can
- * differ from those in the stack file: without the failed disk, a data disk becomes `/dev/sda`.
+ * Checks the hardware of a machine before each installation. The names of its disks and ports can differ from those in
+ * the stack file: `/dev/sda` can be the boot stick or a data disk.
  * Source: github.com/siderolabs/talos, v1.14.1: cmd/installer/pkg/install/install.go (`Force`, which machined always sets,
  * wipes any disk) and pkg/machinery/resources/block/discovered_volume.go.
  */
 
 import { basename } from "node:path";
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { targetDisk } from "./install-disk.ts";
+import { describeDisk, listDisks, readDisks, type SeenDisk } from "./disk-contents.ts";
+import { configuredDisk, selectedDisks, selects } from "./install-disk.ts";
 
-/** Returns why an installation would erase data, or leave the machine without a network. @param at where it waits */
+export interface Inspection {
+  /** Why an installation would erase data, fail, or leave the machine without a network. @default it can begin */
+  problem?: string;
+  /** A clause about the disk that will have Talos. @default unknown */
+  disk?: string;
+}
+
+/**
+ * @param at where the machine waits
+ * @param configuration that it gets, which names the disk of a VM or a kept node. @default a kept node is refused
+ * @throws Error if the machine does not answer, or has not read its disk
+ */
+export async function inspectMachine(
+  node: GateNode,
+  at: NodeAddress,
+  talosctl: Talosctl,
+  configuration = "",
+): Promise<Inspection> {
+  const problem = await bondProblem(node, at, talosctl);
+  return problem ? { problem } : inspectDisk(node, at, talosctl, configuration);
+}
+
 export async function unfitProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
-  return (await bondProblem(node, at, talosctl)) ?? diskProblem(node, at, talosctl);
+  return (await inspectMachine(node, at, talosctl)).problem;
 }
 
 export function keptProblem(name: string): string {
@@ -28,19 +50,43 @@ async function bondProblem({ bondLinks }: GateNode, at: NodeAddress, talosctl: T
   return `its machine has no port of \`bond.links\`; available: ${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}`;
 }
 
-async function diskProblem({ name, installDisk, isKept }: GateNode, at: NodeAddress, talosctl: Talosctl) {
-  if (!installDisk && !isKept) return undefined;
-  const all = await talosctl.volumes(at);
-  // After a reset, Talos is still installed and erases nothing.
-  if (all.some(({ label }) => label === "META")) return undefined;
-  if (isKept || !installDisk) return keptProblem(name);
-  const target = await targetDisk(at, installDisk, talosctl);
-  const used = all.filter(({ disk, format, label }) => disk === target && format !== "gpt" && (format || label));
-  // The disk of another operating system has an EFI partition.
-  if (!target || used.length === 0 || used.some(({ format }) => format === "vfat")) return undefined;
-  const command = (words: string) => `\`${cli("talosctl")} -n ${at.leasedAddress ?? at.address} ${words} --insecure\``;
-  return (
-    `the installation would erase ${target}, which has data (${used.map(({ format, label }) => label || format).join(", ")}); ` +
-    `set \`installDisk\` to the empty disk in ${command("get discoveredvolumes")}, or erase this one with ${command(`wipe disk ${basename(target)}`)}`
-  );
+async function inspectDisk(
+  node: GateNode,
+  at: NodeAddress,
+  talosctl: Talosctl,
+  configuration: string,
+): Promise<Inspection> {
+  const { name, installDisk, isKept } = node;
+  const wanted = installDisk && !isKept ? installDisk : configuredDisk(configuration);
+  const isVm = !installDisk && !isKept;
+  // Orrery's selector for a VM only matches its system disk, even if other disks are passed through.
+  if (isVm && (!wanted || (typeof wanted === "object" && wanted.busPath))) return {};
+  const disks = await readDisks(at, talosctl);
+  // After a reset, or on a disk that was written from an image, Talos is installed and erases nothing.
+  const system = disks.find(({ hasTalos }) => hasTalos);
+  if (system) {
+    const other = wanted && !selects(wanted, system) ? ", which `installDisk` does not select" : "";
+    return { disk: `Talos stays on ${describeDisk(system)}${other}` };
+  }
+  if (disks.length === 0 && (await talosctl.isContainer(at))) return {};
+  if (!wanted) return { problem: keptProblem(name) };
+  const [target, ...others] = selectedDisks(wanted, disks);
+  if (!target)
+    return isVm ? {} : { problem: `\`installDisk\` selects no writable disk; ${otherDiskHint(node, disks)}` };
+  if (!target.contents) throw new Error(`Talos has not read ${target.dev_path}; if that lasts, check the disk`);
+  const several = others.length > 0 ? `, the first of ${others.length + 1} matching disks` : "";
+  if (target.contents.length === 0) return { disk: `installs Talos on ${describeDisk(target)}${several}` };
+  const wipe = `${cliWithoutStack("talosctl")} -n ${at.leasedAddress ?? at.address} wipe disk ${basename(target.dev_path)} --insecure`;
+  return {
+    problem:
+      `the installation would erase ${describeDisk(target)}${several}; ` +
+      `if you do not need its data, run \`${wipe}\` before the machine reboots; otherwise ${otherDiskHint(node, disks)}`,
+  };
+}
+
+function otherDiskHint({ name, installDisk, isKept }: GateNode, disks: readonly SeenDisk[]): string {
+  const remove = `remove ${name} from \`kept.nodes\``;
+  if (!installDisk && !isKept)
+    return `${remove} if it is there, and run \`replace\`, which selects the VM's system disk`;
+  return `${isKept ? `${remove}, and ` : ""}select one of the machine's disks:${listDisks(disks)}`;
 }

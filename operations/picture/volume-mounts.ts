@@ -13,7 +13,13 @@ export type Mounts = Record<string, "system" | "data">;
 
 interface VolumeStatus {
   metadata: { id: string };
-  spec: { phase?: string; location?: string; parentLocation?: string; mountSpec?: { targetPath?: string } };
+  spec: {
+    phase?: string;
+    errorMessage?: string;
+    location?: string;
+    parentLocation?: string;
+    mountSpec?: { targetPath?: string };
+  };
 }
 
 /**
@@ -28,18 +34,42 @@ export function lockedFolders(configuration: string): string[] {
 
 /** @throws Error if the node does not answer */
 export async function readMounts(node: NodeAddress, talosctl: Pick<Talosctl, "call">): Promise<Mounts> {
-  const { stdout } = await talosctl.call(node, ["get", "volumestatus", "-o", "json"], { timeoutSeconds: 10 });
-  const volumes: VolumeStatus[] = objectsIn(stdout);
+  const volumes = await readStatuses(node, talosctl);
   const system = volumes.find(({ metadata }) => metadata.id === "STATE")?.spec.parentLocation;
   if (!system) throw new Error(`${node.name} reports no system disk`);
   const mounts: Mounts = {};
   for (const { metadata, spec } of volumes) {
-    // User volumes and existing volumes have a prefix. Those of `machine.disks` are named after their device.
-    const [, name] = /^[ue]-(.+)/.exec(metadata.id) ?? [];
+    const name = nameOf(metadata.id);
+    // The volumes of `machine.disks` are named after their device.
     const target = metadata.id.startsWith("/dev/") && spec.mountSpec?.targetPath;
     const folder = name ? `/var/mnt/${name}` : target && posix.resolve("/var", target);
     const disk = spec.parentLocation ?? spec.location ?? system;
     if (folder && spec.phase === "ready") mounts[folder] = disk === system ? "system" : "data";
   }
   return mounts;
+}
+
+export interface UserVolume {
+  name: string;
+  /** `ready`, `failed`, `missing`, `waiting`, ... */
+  phase: string;
+  /** In the words of Talos. @default none */
+  error?: string;
+}
+
+/** @throws Error if the node does not answer */
+export async function readUserVolumes(node: NodeAddress, talosctl: Pick<Talosctl, "call">): Promise<UserVolume[]> {
+  return (await readStatuses(node, talosctl)).flatMap(({ metadata, spec }) => {
+    const name = nameOf(metadata.id);
+    return name ? { name, phase: spec.phase ?? "waiting", error: spec.errorMessage } : [];
+  });
+}
+
+async function readStatuses(node: NodeAddress, talosctl: Pick<Talosctl, "call">): Promise<VolumeStatus[]> {
+  return objectsIn((await talosctl.call(node, ["get", "volumestatus", "-o", "json"], { timeoutSeconds: 10 })).stdout);
+}
+
+/** User volumes and existing volumes have a prefix. */
+function nameOf(id: string): string | undefined {
+  return /^[ue]-(.+)/.exec(id)?.[1];
 }

@@ -20,6 +20,7 @@ import { netbootOrder } from "./netboot-order.ts";
 import { OwnDependencies } from "./own-dependencies.ts";
 import type { Placement } from "./placement.ts";
 import { areAddonsFirst, beforeAddons } from "./repair-order.ts";
+import { volumeWaits } from "./volume-order.ts";
 
 interface ComponentOf {
   TalosImage: TalosImage;
@@ -147,7 +148,12 @@ export class ComponentWiring {
     deleteCopiesAtExit(talos.kubeconfig);
     guardEmptyData(plan, talos.kubeconfig);
     return {
-      args: { ...platformArgs(plan, talos), ...this.cilium.forAddons(talos), configurations: talos.configurations },
+      args: {
+        ...platformArgs(plan, talos),
+        ...this.cilium.forAddons(talos),
+        configurations: talos.configurations,
+        waits: volumeWaits(plan, talos, this.netboot.forNodes.netboot?.nodes),
+      },
       opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...own]),
       created: (platform) => {
         this.cilium.resolve(platform);

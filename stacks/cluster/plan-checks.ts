@@ -12,6 +12,7 @@ import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compa
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
@@ -28,6 +29,7 @@ import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
 import { takeoverVerdict } from "../checks/foreign-objects.ts";
+import { installProblem } from "../checks/install-disks.ts";
 import { irreversibleSteps, versionsInState } from "../checks/irreversible-steps.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
@@ -43,6 +45,7 @@ import { newVmProblem, undeletableVmFindings } from "../checks/unavailable-hosts
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
 import { unpausedUpgradeVerdict } from "../checks/unpaused-canaries.ts";
 import { unstartedWarnings } from "../checks/unstarted-addons.ts";
+import { volumeVerdict } from "../checks/user-volumes.ts";
 import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
@@ -92,6 +95,10 @@ const planGuards = {
   hazards: checkHazards,
   storage: checkStorage,
   disks: async (context) => refusedIf(await diskProblem(context)),
+  // A preview reports the disk, or this refusal, with the step of each node.
+  "install-disks": async ({ plan, deployed, isPreview }) =>
+    isPreview || isMocked() ? allowed : refusedIf(await installProblem(plan.facts, deployed)),
+  "user-volumes": ({ plan, deployed }) => volumeVerdict(plan, deployed),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
   "chart-changes": ({ releases, run }, guard) =>

@@ -112,7 +112,7 @@ describe("nodes that come back into a cluster of the lab", () => {
       const plan = nodes.map((node) => ({ ...node, macAddresses: [], ...metal }));
       await (await rejoin(["node12"], plan)).run();
     };
-    await assert.rejects(run({ installDisk: "/dev/sdb" }), /would erase \/dev\/sdb, which has data \(u-data\)/);
+    await assert.rejects(run({ installDisk: "/dev/sdb" }), /would erase \/dev\/sdb \(966 GB, sata, contains u-data\)/);
     await assert.rejects(run({ bondLinks: ["eno1", "eno2"] }), /no port of `bond.links`; available: eth0/);
     await assert.rejects(run({ installDisk: "/dev/sda", isKept: true }), /remove node12 from `kept.nodes` first/);
     assert.equal(lab.records("node.install").length, 3);

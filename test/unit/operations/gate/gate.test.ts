@@ -616,7 +616,11 @@ describe("gate for changes to running nodes", () => {
       const machineConfiguration = async () => JSON.stringify({ machine: { network: { interfaces } } });
       return gate({ cluster: { ...cluster, nodes: metal }, machineConfiguration }).beforeInstall("solwk01");
     };
-    await install("eth0");
+    tools.answer(
+      "10.9.9.9",
+      "get machinestatus -o json --insecure",
+      JSON.stringify({ spec: { stage: "maintenance" } }),
+    );
     const spec = { type: "ether", kind: "", hardwareAddr: "a0:36:9f:00:00:21" };
     const links = JSON.stringify({ metadata: { id: "enp1s0" }, spec }, undefined, 4);
     tools.answer("10.9.9.9", "get links -o json --insecure", links);

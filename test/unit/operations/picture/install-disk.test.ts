@@ -27,15 +27,24 @@ describe("installDisk", () => {
   it("must not select a disk with data, in any form", async () => {
     const empty = { dev_path: "/dev/sda", size: 120e9, transport: "sata" };
     const drive = { dev_path: "/dev/loop0", size: 900e9, readonly: true };
-    const volumes = [{ disk: disk.dev_path, format: "ceph_bluestore", label: "" }];
-    const talosctl = { disks: async () => [empty, drive, disk], volumes: async () => volumes } as never;
+    const volumes = [
+      { disk: disk.dev_path, format: "ceph_bluestore", label: "" },
+      { disk: empty.dev_path, format: "", label: "" },
+    ];
+    const talosctl = {
+      disks: async () => [empty, drive, disk],
+      volumes: async () => volumes,
+      partitionedDisks: async () => [],
+    } as never;
     const node = { name: "one", role: "worker", address: "10.0.0.21" } as const;
     const problemOf = async (installDisk: InstallDisk) =>
       (await unfitProblem({ ...node, installDisk }, node, talosctl)) ?? "";
     for (const wanted of [...pairs.slice(0, 7).map(([same]) => same), { size: "> 100GB" }])
-      assert.match(await problemOf(wanted), /would erase \/dev\/nvme0n1, .*wipe disk nvme0n1/);
-    for (const wanted of ["/dev/sda", { size: "< 200GB" }, { serial: "none" }])
-      assert.equal(await problemOf(wanted), "");
+      assert.match(await problemOf(wanted), /would erase \/dev\/nvme0n1 .*wipe disk nvme0n1/);
+    for (const wanted of ["/dev/sda", { size: "< 200GB" }]) assert.equal(await problemOf(wanted), "");
+    assert.match(await problemOf({ serial: "none" }), /selects no writable disk/);
+    volumes.pop();
+    await assert.rejects(problemOf("/dev/sda"), /Talos has not read \/dev\/sda/);
   });
 
   for (const [same, other] of pairs) {

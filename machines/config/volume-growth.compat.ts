@@ -1,0 +1,14 @@
+/** Up to Orrery 1.4, a volume with `maxSizeGiB` could not grow. Its node keeps that configuration until it changes. */
+import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
+
+export function hasLimitedVolume({ settings }: NodePlan): boolean {
+  return settings.userVolumes?.some(({ maxSizeGiB }) => maxSizeGiB) ?? false;
+}
+
+/** A larger disk is not part of the configuration, but is such a change. The node's record keeps it for later runs. */
+export function mustGrowVolumes(node: NodePlan, before: DeployedNode | undefined): boolean {
+  const hasLargerDisk = node.vm?.disks.some((disk) =>
+    before?.disks?.some((old) => old.interface === disk.interface && old.sizeGiB < disk.sizeGiB),
+  );
+  return hasLimitedVolume(node) && Boolean(before?.growsVolumes || hasLargerDisk);
+}

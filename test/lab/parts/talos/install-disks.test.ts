@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import type { LabDisk } from "../../../../lab/talos/interface.ts";
+import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { previewInstallation } from "../../../../operations/configuration/first-configuration.ts";
+import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
+import { Installations } from "../../../../operations/nodes/installations.ts";
+import { address, hardware } from "./helpers.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("the disk of an installation", () => {
+  const vm: GateNode = { name: "node21", role: "worker", address: address(21) };
+  const node: GateNode = { ...vm, macAddresses: [], installDisk: "/dev/sda" };
+  const spare: LabDisk = { name: "sdb", sizeGiB: 240, properties: { model: "SSD", serial: "S2" } };
+  const table = (format: string, ...formats: string[]) => ({
+    format,
+    partitions: formats.map((each) => ({ format: each, sizeGiB: 1 })),
+  });
+  let rig: Rig;
+  before(async () => {
+    rig = await openRig("v1.11.5", [11]);
+  });
+  afterEach(() => rig.lab.talos.power.destroyed(hardware(21).key));
+  after(() => rig.close());
+
+  const powerOn = (first: Partial<LabDisk>): void =>
+    rig.lab.talos.power.powerOn(hardware(21, { disks: [{ name: "sda", sizeGiB: 4000, ...first }, spare] }));
+  async function boot(first: Partial<LabDisk>): Promise<void> {
+    powerOn(first);
+    await rig.lab.world.clock.sleep(30_000);
+  }
+  const preview = (more: Partial<GateNode> = {}) => previewInstallation({ ...node, ...more }, rig.options.cluster);
+  const check = (more: Partial<GateNode> = {}): Promise<void> =>
+    new NodeChanges({
+      ...rig.options,
+      cluster: { ...rig.options.cluster, nodes: [{ ...node, ...more }] },
+    }).beforeInstall(node.name);
+  const tools = (): ClusterTools => new ClusterTools(rig.options.cluster);
+
+  for (const [what, contents, shown] of [
+    ["the boot image", { format: "iso9660", label: "TALOS" }, "TALOS"],
+    ["an old operating system", table("gpt", "vfat", "ext4"), "vfat, ext4"],
+    ["a file system that Talos does not know", table("gpt", ""), "unknown partition"],
+    ["an MBR, which Talos does not read", table("dos", "ext4"), "unknown partitions"],
+  ] as const) {
+    it(`is refused with ${what}, until the user wipes it`, async () => {
+      await boot({ contents, properties: { model: "Big" } });
+      const disk = `/dev/sda (Big, 4.3 TB, sata, contains ${shown})`;
+      const message = [
+        `node21 was not installed: the installation would erase ${disk}; if you do not need its data, run \`talosctl -n fd00:102::21 wipe disk sda --insecure\` before the machine reboots; otherwise select one of the machine's disks:`,
+        `  installDisk: { model: "Big" } # ${disk}`,
+        '  installDisk: { serial: "S2" } # /dev/sdb (SSD, 258 GB, sata, empty)',
+      ].join("\n");
+      assert.equal((await preview())?.refusal?.error, message);
+      await assert.rejects(check(), { message });
+      await check({ installDisk: { serial: "S2" } });
+      await tools().use(({ talosctl }) => talosctl.call(node, ["wipe", "disk", "sda", "--insecure"]));
+      await check();
+    });
+  }
+
+  it("can be an empty USB disk, and one of several", async () => {
+    await boot({ contents: table("gpt"), properties: { transport: "usb" } });
+    const what = "installs Talos on /dev/sda (4.3 TB, usb, empty), the first of 2 matching disks";
+    assert.deepEqual(await preview({ installDisk: { type: "ssd" } }), { what, impact: "none" });
+  });
+
+  it("is checked when a machine boots after the preview", async () => {
+    assert.match((await preview())?.what ?? "", /its disk is not known yet/);
+    await assert.rejects(check(), /does not wait in maintenance mode/);
+    powerOn({ isData: true });
+    await assert.rejects(check(), /would erase \/dev\/sda/);
+  });
+
+  it("is not offered for a wipe on another machine", async () => {
+    await boot({ isData: true });
+    await assert.rejects(check({ macAddresses: ["02:00:00:00:00:99"] }), /is not known as node21/);
+  });
+
+  it("is that of the configuration for a kept node", async () => {
+    await boot({ isData: true });
+    await assert.rejects(check({ isKept: true, installDisk: "/dev/sdb" }), /would erase \/dev\/sda.*kept.nodes/);
+  });
+
+  it("is checked before a second attempt, also for a VM that names it by its path", async () => {
+    await boot({ isData: true });
+    for (const each of [node, vm]) {
+      const attempt = tools().use((given) => new Installations(rig.options, given).follow({ node: each }));
+      await assert.rejects(attempt, /would erase \/dev\/sda/);
+    }
+  });
+
+  it("is overwritten by Talos without the check, and keeps Talos after a reset", async () => {
+    await boot({ isData: true });
+    const {
+      talos: { api },
+      world: { clock },
+    } = rig.lab;
+    const machine = api.machines.get(hardware(21).key) ?? assert.fail();
+    await clock.hold(api.apply(machine, await rig.options.machineConfiguration(node.name)));
+    await clock.sleep(120_000);
+    assert.deepEqual([rig.events("disk.overwritten"), machine.phase], [["disk.overwritten node21"], "running"]);
+    await check();
+    api.machines.wipe(machine);
+    await clock.sleep(60_000);
+    await check();
+    assert.equal(
+      (await preview({ installDisk: "/dev/sdb" }))?.what,
+      "Talos stays on /dev/sda (4.3 TB, sata, contains Talos), which `installDisk` does not select",
+    );
+  });
+});

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { decided } from "../../../facts/guards.ts";
+import { refusedIf } from "../../../facts/verdict.ts";
+import { installProblem } from "../../../stacks/checks/install-disks.ts";
+import { volumeVerdict } from "../../../stacks/checks/user-volumes.ts";
+import { testGuard, toolReplies } from "../../support/guards.ts";
+import { document, planned } from "../machines/config/planned.ts";
+
+describe("the guards of disks", () => {
+  const replies = toolReplies();
+  const planOf = () =>
+    planned({
+      controlPlanes: { count: 0 },
+      metal: [{ name: "one", role: "controlplane", suffix: 11, installDisk: "/dev/sda" }],
+      nodes: { userVolumes: [{ name: "bulk", diskMatch: "!system_disk", minSizeGiB: 100 }] },
+      addons: { openebs: { settings: { path: "/var/mnt/bulk/local" } } },
+    }).plan ?? assert.fail();
+
+  testGuard("install-disks", /would erase \/dev\/sda/, async (isHarmful) => {
+    replies.set(/machinestatus/, { spec: { stage: "maintenance" } });
+    replies.set(/get disks/, { spec: { dev_path: "/dev/sda", size: 1e12, transport: "sata" } });
+    replies.set(/discoveredvolumes/, { spec: { dev_path: "/dev/sda", name: isHarmful ? "xfs" : "" } });
+    replies.set(/blockdevices/, "");
+    return decided("install-disks", refusedIf(await installProblem(planOf().facts, { nodes: new Map() } as never)));
+  });
+
+  for (const harmless of [{ phase: "ready" }, { match: "disk.rotational" }, { chartOf: () => ({}) }]) {
+    describe(`with another ${Object.keys(harmless)}`, () => {
+      testGuard("user-volumes", /cannot install add-on openebs: Node one: its user volume bulk/, async (isHarmful) => {
+        const { phase, match, ...state } = { phase: "failed", match: "!system_disk", ...(isHarmful ? {} : harmless) };
+        const provisioning = { diskSelector: { match }, minSize: "100GiB" };
+        replies.set(/machineconfig/, {
+          spec: JSON.stringify(document("UserVolumeConfig", { name: "bulk", provisioning })),
+        });
+        replies.set(/volumestatus/, { metadata: { id: "u-bulk" }, spec: { phase } });
+        const deployed = {
+          nodes: new Map([["one", { address: "10.0.0.11" }]]),
+          isBootstrapped: true,
+          urns: [],
+          ...state,
+        };
+        return decided("user-volumes", await volumeVerdict(planOf(), deployed as never));
+      });
+    });
+  }
+});
