@@ -36,7 +36,7 @@ const users = {
     "test/lab/long/parts/s3/backup-ping.test.ts",
   ],
   ssh: ["test/lab/long/parts/fleet/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
-  chromium: ["test/lab/long/report.test.ts"],
+  chromium: ["test/lab/long/report.test.ts", "test/website"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
   "older talosctl": otherTests,
   "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts", "test/lab/long/talosctl-errors.test.ts"],

@@ -23,7 +23,7 @@ export default defineConfig({
       customCss: ["./src/style.css"],
       expressiveCode: { defaultProps: { frame: "none" } },
       // With the default, a search for a symptom lists short pages above the long page on troubleshooting.
-      pagefind: { ranking: { termFrequency: 1 } },
+      pagefind: { ranking: { termFrequency: 1, metaWeights: { title: 5, summary: 3 } } },
       sidebar: [
         { label: "What is Orrery?", slug: slugOf("README.md") },
         ...sidebarOf(root).map((part, index) => itemOf(part, index > 1)),

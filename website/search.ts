@@ -4,8 +4,6 @@ import { entriesIn, sidebarOf } from "./sidebar.ts";
 
 /** Pagefind's default is 1. These parts mention nearly every term, and would otherwise come before the guides. */
 const partWeights: Record<string, number> = { Reference: 0.5, Development: 0.25 };
-/** That of a page's title. */
-const summaryWeight = 7;
 
 const entries = sidebarOf(root).flatMap((part) => entriesIn(part).map((entry) => ({ ...entry, part: part.label })));
 
@@ -15,11 +13,11 @@ export function withSearchWeights(markdown: string, file: string): string {
   if (!entry) return markdown;
   const weight = partWeights[entry.part];
   const subtitle = entry.summary.replace(/^[a-z]/, (letter) => letter.toUpperCase());
-  return (
-    weighted(subtitle, summaryWeight * (weight ?? 1), "subtitle") + (weight ? weighted(markdown, weight) : markdown)
-  );
+  if (weight) return block(`data-pagefind-weight="${weight}"`, block('class="subtitle"', subtitle) + markdown);
+  // A weight in the text is not enough for frequent words such as "cluster". Pagefind scores metadata separately.
+  return block('class="subtitle" data-pagefind-meta="summary"', subtitle) + markdown;
 }
 
-function weighted(markdown: string, weight: number, className = ""): string {
-  return `<div class="${className}" data-pagefind-weight="${weight}">\n\n${markdown}\n\n</div>\n\n`;
+function block(attributes: string, markdown: string): string {
+  return `<div ${attributes}>\n\n${markdown}\n\n</div>\n\n`;
 }
