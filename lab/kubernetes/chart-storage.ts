@@ -32,7 +32,10 @@ const objectsByChart: ObjectsByChart = {
       apiVersion: "v1",
       kind: "ConfigMap",
       metadata: { name: "longhorn-default-setting", namespace },
-      data: { "default-data-path": defaultSettings?.defaultDataPath ?? "/var/lib/longhorn" },
+      data: {
+        "default-data-path": defaultSettings?.defaultDataPath ?? "/var/lib/longhorn",
+        "node-drain-policy": defaultSettings?.nodeDrainPolicy ?? "block-if-contains-last-replica",
+      },
     },
   ],
   "proxmox-csi-plugin": ({ storageClass: classes = [] }) =>

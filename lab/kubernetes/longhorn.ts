@@ -10,6 +10,7 @@ import { diskWith, type Files } from "../talos/files.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
+import { removeInstanceManagers, runInstanceManagers } from "./longhorn-budgets.ts";
 import { storageNodes } from "./volumes.ts";
 
 const apiVersion = "longhorn.io/v1beta2";
@@ -24,7 +25,9 @@ interface Disk {
 }
 
 export function runLonghorn(api: ClusterApi, running: RunningNode[]): void {
-  const manager = Object.keys(api.state.workloads).find((key) => key.endsWith("/longhorn-manager") && api.runs(key));
+  const installed = Object.keys(api.state.workloads).filter((key) => key.endsWith("/longhorn-manager"));
+  if (installed.length === 0) removeInstanceManagers(api);
+  const manager = installed.find((key) => api.runs(key));
   if (!manager || !api.list("replicas.longhorn.io")) return;
   const [, namespace = ""] = manager.split("/");
   const disks = storageNodes(running).flatMap((node) => checkDisk(api, node, namespace));
@@ -36,6 +39,11 @@ export function runLonghorn(api: ClusterApi, running: RunningNode[]): void {
     for (const replica of replicasOf(api, volume.metadata.name)) remove(api, replica, disks);
     api.deleteObject(volume);
   }
+  runInstanceManagers(
+    api,
+    storageNodes(running).map(({ name }) => name),
+    namespace,
+  );
 }
 
 function checkDisk(api: ClusterApi, running: RunningNode, namespace: string): Disk[] {
@@ -105,8 +113,17 @@ function reconcile(api: ClusterApi, { metadata, spec }: KubernetesObject, disks:
   const robustness = healthy >= wanted ? "healthy" : healthy > 0 ? "degraded" : "faulted";
   api.setStatus(volume, {
     robustness: isAttached ? robustness : "unknown",
+    currentNodeID: nodeUsing(api, spec.claimRef),
     kubernetesStatus: { pvName: metadata.name, namespace: spec.claimRef?.namespace, pvcName: spec.claimRef?.name },
   });
+}
+
+/** Only stored pods have a node. Those of other workloads leave a cordoned node immediately. */
+function nodeUsing(api: ClusterApi, claim: Yaml = {}): string {
+  const mounts = ({ metadata, spec }: KubernetesObject): boolean =>
+    metadata.namespace === claim.namespace &&
+    spec?.volumes?.some((volume: Yaml) => volume.persistentVolumeClaim?.claimName === claim.name);
+  return api.all("pods").find(mounts)?.spec.nodeName ?? "";
 }
 
 function replicasOf(api: ClusterApi, volume: string): KubernetesObject[] {

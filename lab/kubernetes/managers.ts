@@ -9,7 +9,8 @@ export const providerManager = "pulumi-kubernetes";
 
 /** Objects that the lab's controllers create without an owner, by their keys in the store. */
 const controllers: readonly [key: RegExp, manager: string][] = [
-  [/^(Node|Replica|Volume)\.longhorn\.io\//, "longhorn-manager"],
+  [/^(Node|Replica|Setting|Volume)\.longhorn\.io\//, "longhorn-manager"],
+  [/^(Pod\.|PodDisruptionBudget\.policy)\/[^/]+\/instance-manager-/, "longhorn-manager"],
   [/^Deployment\.apps\/[^/]+\/rook-ceph-[a-z]+-\d+$/, "rook"],
   [/^Driver\.csi\.ceph\.io\//, "rook"],
   [/^Service\.\/[^/]+\/cilium-gateway-/, "cilium-operator-generic"],

@@ -12,6 +12,7 @@ import { refusedIf, type Verdict } from "../../facts/verdict.ts";
 import type { Client } from "../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
+import { splitByProtection } from "../gate/blocking-budgets.ts";
 import { describeBudgets, warnOfBudgets } from "../nodes/budget-preview.ts";
 import { observe } from "../picture/observation.ts";
 import { type Departure, departureVerdict, type LossSettings, nodesOf } from "./machine-loss.ts";
@@ -122,8 +123,8 @@ async function waitProblem(view: ManagementView, machines: Machine[], look: Look
 }
 
 /**
- * Warns about disruption budgets that block a drain. It does not refuse, because some operators relax their budgets
- * once a node is cordoned.
+ * Warns about disruption budgets that block a drain. It does not refuse, because a budget can change before the
+ * drain.
  */
 async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
   const { cluster, departures, awaited, isRequested } = look;
@@ -137,7 +138,9 @@ async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
     return seen.value.filter(({ nodes }) => nodes.some((node) => drained.includes(node)));
   };
   warnOfBudgets(blocking(true), look, prefix);
-  const others = blocking(false);
+  const { protections, ordinary: others } = splitByProtection(blocking(false));
+  for (const protection of protections)
+    log(`expect a blocked drain, because ${protection}; \`up\` does not wait for it`);
   if (others.length > 0)
     log(
       `${describeBudgets(others)}; \`up\` does not wait for this drain; if it does not end, add replicas, or run \`up\` again with these budgets in ${rolloutSetting("overrideBudgets")}`,

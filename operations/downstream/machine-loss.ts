@@ -8,9 +8,9 @@ import { hintedStack } from "../../config/hint-context.ts";
 import { rolloutSetting } from "../../config/rollout.ts";
 import { allowed, refused, unknown, type Verdict } from "../../facts/verdict.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { type Kubectl, listType } from "../clients/kubectl.ts";
-import type { NamespacedObject } from "../clients/objects.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
+import { readDrainPolicy } from "../picture/longhorn-drain.ts";
 import type { Observation } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
 import { longhornDriver } from "../picture/volume-longhorn.ts";
@@ -47,10 +47,7 @@ export async function readDownstreamVolumes(management: Kubectl, cluster: string
   return inDownstream(management, cluster, async (kubectl) => {
     const copies = await readVolumeCopies(kubectl);
     if (!copies.holdings.some(({ driver }) => driver === longhornDriver)) return { ...copies, blocksDrains: false };
-    const settings = await listType<NamespacedObject & { value?: string }>(kubectl, "settings.longhorn.io");
-    const policy = settings.find(({ metadata }) => metadata.name === "node-drain-policy")?.value;
-    // The default policy blocks.
-    return { ...copies, blocksDrains: !policy || policy.startsWith("block-") };
+    return { ...copies, blocksDrains: (await readDrainPolicy(kubectl)).startsWith("block-") };
   });
 }
 

@@ -1,6 +1,6 @@
 /** Reads downstream clusters for guards, through their management cluster. */
 import { type Kubectl, listType, withKubectl } from "../clients/kubectl.ts";
-import { type Budget, blockingBudgets } from "../gate/blocking-budgets.ts";
+import { type Budget, lastingBudgets } from "../gate/blocking-budgets.ts";
 import { type DownstreamVolumes, readDownstreamVolumes } from "./machine-loss.ts";
 import { type Machine, machinesOf } from "./machines.ts";
 import { inDownstream } from "./running-cluster.ts";
@@ -18,7 +18,7 @@ export function managementView(kubectl: Kubectl): ManagementView {
   return {
     list: (type) => listType(kubectl, type),
     machines: (cluster) => machinesOf(kubectl, cluster),
-    budgets: (cluster) => inDownstream(kubectl, cluster, (inside) => blockingBudgets(inside)),
+    budgets: (cluster) => inDownstream(kubectl, cluster, (inside) => lastingBudgets(inside)),
     stayingMachines: async (cluster) => (await machinesOf(kubectl, cluster)).filter(({ deleting }) => !deleting),
     volumes: (cluster) => readDownstreamVolumes(kubectl, cluster),
   };

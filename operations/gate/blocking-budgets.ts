@@ -6,8 +6,10 @@
 import { rolloutSetting } from "../../config/rollout.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import type { BudgetObject, NamespacedObject, PodObject, Selector } from "../clients/objects.ts";
+import type { BudgetOutlook } from "../picture/longhorn-drain.ts";
+import { OperatorBudgets } from "./operator-budgets.ts";
 
-export interface Budget {
+export interface Budget extends BudgetOutlook {
   /** `<namespace>/<name>`. */
   name: string;
   /** Pods that it keeps from being evicted, in the same format. */
@@ -19,8 +21,7 @@ export interface Budget {
 }
 
 /**
- * Returns the budgets that keep a pod from being evicted now: they are exhausted, or the pod has several. This does not
- * predict a failure, because operators such as Longhorn and CloudNativePG release their budgets when a node is cordoned.
+ * Returns the budgets that keep a pod from being evicted now: they are exhausted, or the pod has several.
  * @param node @default all nodes
  */
 export async function blockingBudgets(kubectl: Kubectl, node?: string): Promise<Budget[]> {
@@ -30,17 +31,33 @@ export async function blockingBudgets(kubectl: Kubectl, node?: string): Promise<
   if (budgets.length === 0) return [];
   const pods = await list<PodObject>("pods", ...(node ? ["--field-selector", `spec.nodeName=${node}`] : []));
   const covered = pods.filter(needsBudget).map((pod) => ({ pod, own: budgets.filter((each) => covers(each, pod)) }));
-  return budgets.flatMap((budget) => {
+  const operators = new OperatorBudgets(kubectl);
+  const found = budgets.map(async (budget): Promise<Budget | []> => {
     const { disruptionsAllowed, currentHealthy = 0, expectedPods = 0 } = budget.status ?? {};
     const held = covered.filter(({ own }) => own.includes(budget) && (disruptionsAllowed === 0 || own.length > 1));
-    if (held.length === 0) return [];
+    if (!held[0]) return [];
     return {
       name: nameOf(budget),
       pods: held.map(({ pod }) => nameOf(pod)),
       nodes: [...new Set(held.flatMap(({ pod }) => pod.spec?.nodeName ?? []))].sort(),
       isStrict: currentHealthy >= expectedPods,
+      ...(await operators.outlookOf(budget, held[0].pod)),
     };
   });
+  return (await Promise.all(found)).flat();
+}
+
+/** Returns the budgets that would still block a drain after the cordon. @param node @default all nodes */
+export async function lastingBudgets(kubectl: Kubectl, node?: string): Promise<Budget[]> {
+  return (await blockingBudgets(kubectl, node)).filter(({ isReleased }) => !isReleased);
+}
+
+/** Separates what budgets protect from the budgets that only prevent an outage. Hints must only offer to override those. */
+export function splitByProtection(budgets: readonly Budget[]): { protections: string[]; ordinary: Budget[] } {
+  return {
+    protections: [...new Set(budgets.flatMap(({ protection }) => protection ?? []))],
+    ordinary: budgets.filter(({ protection }) => !protection),
+  };
 }
 
 /** @param patterns of `rollout.overrideBudgets` */

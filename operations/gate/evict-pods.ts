@@ -8,7 +8,8 @@ import { rolloutSetting } from "../../config/rollout.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import { type Budget, blockingBudgets, isOverridden, overrideHint } from "./blocking-budgets.ts";
+import { BlockedDrainError } from "../health/gate-errors.ts";
+import { type Budget, blockingBudgets, isOverridden, overrideHint, splitByProtection } from "./blocking-budgets.ts";
 
 export type DrainOptions = Pick<OperationOptions, "drainTimeoutSeconds" | "overrideBudgets" | "log">;
 
@@ -78,12 +79,20 @@ async function tryDrain(node: string, api: KubernetesNodes, seconds: number): Pr
 function refusal(node: string, { error, pods, budgets }: Blockage, options: DrainOptions): ToolError {
   const kept = budgets.filter(({ name }) => !isOverridden(name, options.overrideBudgets));
   if (kept.length === 0) return error;
-  const held = pods.filter((pod) => kept.some((budget) => budget.pods.includes(pod)));
+  const { protections, ordinary } = splitByProtection(kept);
+  if (ordinary.length === 0) {
+    const text = `kubectl drain ${node} failed after ${options.drainTimeoutSeconds} seconds, because ${protections.join(", and ")}`;
+    return new BlockedDrainError(text, error.answer);
+  }
+  const held = pods.filter((pod) => ordinary.some((budget) => budget.pods.includes(pod)));
   const shared = held.filter((pod) => budgets.filter((budget) => budget.pods.includes(pod)).length > 1);
   const cause =
     shared.length > 0
       ? `, because Kubernetes evicts no pod with several disruption budgets: ${shared.join(", ")}; keep one budget for each pod`
       : ` after ${options.drainTimeoutSeconds} seconds, because evicting ${held.join(", ")} would violate a disruption ` +
         "budget; make sure that all other pods of the workload are ready, or add replicas";
-  return new ToolError(`kubectl drain ${node} failed${cause}; ${overrideHint(kept)}`, error.answer);
+  return new BlockedDrainError(
+    [`kubectl drain ${node} failed${cause}`, overrideHint(ordinary), ...protections].join("; "),
+    error.answer,
+  );
 }

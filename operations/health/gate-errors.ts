@@ -2,12 +2,16 @@ import { cli, settingsPlace } from "../../config/command-name.ts";
 import { rolloutSetting } from "../../config/rollout.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
+import { ToolError } from "../../machines/tools/run-tool.ts";
 import { LastingError } from "../../machines/wait.ts";
-import type { GateNode } from "../clients/cluster-nodes.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateOptions, Passage } from "./passages.ts";
 import { isStorageReason } from "./recovery-storage.ts";
+
+/** A drain that disruption budgets have stopped. The settings that skip checks of the gate do not help. */
+export class BlockedDrainError extends ToolError {}
 
 /** Returns the error for a node that the gate has not admitted. */
 export function refusal(
@@ -18,12 +22,13 @@ export function refusal(
 ): Error {
   if (error instanceof LockedError || error instanceof AlarmError || error instanceof LastingError)
     return new Error(`${name} ${result}: ${error.message}`);
+  const isOnly = controlPlanesOf(cluster.nodes).every((node) => node.name === name);
   const skip = isStorageReason(messageOf(error))
     ? `to continue with fewer copies, set ${rolloutSetting("storageChecks: false")}`
-    : `if this change fixes the other nodes, set ${rolloutSetting("requireReady: false")}; ${offlineHint}`;
+    : `if this change fixes ${isOnly ? "the cluster" : "the other nodes"}, set ${rolloutSetting("requireReady: false")}; ${offlineHint}`;
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-      `fix the cause, then run \`${retry}\` again; ${skip}`,
+      `fix the cause, then run \`${retry}\` again${error instanceof BlockedDrainError ? "" : `; ${skip}`}`,
   );
 }
 

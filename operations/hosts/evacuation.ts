@@ -7,7 +7,7 @@ import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { offlineMembers } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import { readAlarm } from "../etcd/alarms.ts";
-import { blockingBudgets, isOverridden } from "../gate/blocking-budgets.ts";
+import { isOverridden, lastingBudgets, splitByProtection } from "../gate/blocking-budgets.ts";
 import { describePowerLoss, stopVm } from "../gate/stop-node.ts";
 import { WaveDrain } from "../gate/wave-drain.ts";
 import { readEtcdHealth, waitsForNetwork } from "../health/health.ts";
@@ -23,6 +23,8 @@ export type Step = Destination & {
   budgets?: string[];
   /** Those of them whose pods it then deletes. @default none */
   overridden?: string[];
+  /** The data that these budgets protect, with the next steps. @default none */
+  protections?: string[];
 };
 
 export interface Control {
@@ -93,11 +95,15 @@ export class Evacuation extends HostOperation {
   private async addBudgets(): Promise<void> {
     for (const [{ name }, step] of this.steps) {
       if (step.target !== undefined) continue;
-      const found = this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl, name));
-      const budgets = (await found.catch(() => [])).map((budget) => budget.name);
+      const found = await this.tools
+        .use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name))
+        .catch(() => []);
+      const { protections } = splitByProtection(found);
+      const budgets = found.map((budget) => budget.name);
       const overridden = budgets.filter((budget) => isOverridden(budget, this.options.overrideBudgets));
       if (budgets.length > 0) step.budgets = budgets;
       if (overridden.length > 0) step.overridden = overridden;
+      if (protections.length > 0) step.protections = protections;
     }
   }
 

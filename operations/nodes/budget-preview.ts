@@ -2,7 +2,13 @@ import { rolloutSetting } from "../../config/rollout.ts";
 import { meaningOf } from "../../facts/effects.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
-import { type Budget, blockingBudgets, isOverridden, overrideHint } from "../gate/blocking-budgets.ts";
+import {
+  type Budget,
+  isOverridden,
+  lastingBudgets,
+  overrideHint,
+  splitByProtection,
+} from "../gate/blocking-budgets.ts";
 
 /** Names in a preview the disruption budgets that drains would wait for, each one once. */
 export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {
@@ -14,7 +20,7 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
     if (drained.length === 0) return;
     // Previews often run without access to the cluster.
     this.budgets ??= whileAnswering(() =>
-      this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl)),
+      this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl)),
     ).catch(() => []);
     const found = ((await this.budgets) ?? []).filter(
       (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
@@ -30,11 +36,13 @@ export function warnOfBudgets(
   prefix = "",
 ): void {
   const listed = found.filter(({ name }) => isOverridden(name, overrideBudgets));
-  const kept = found.filter((budget) => !listed.includes(budget));
+  const { protections, ordinary: kept } = splitByProtection(found.filter((budget) => !listed.includes(budget)));
   if (listed.length > 0) {
-    const text = `${prefix}${describeBudgets(listed)}; \`up\` deletes the pods, as ${rolloutSetting("overrideBudgets")} allows`;
+    const risks = splitByProtection(listed).protections.map((protection) => `, although ${protection}`);
+    const text = `${prefix}${describeBudgets(listed)}; \`up\` deletes the pods, as ${rolloutSetting("overrideBudgets")} allows${risks.join("")}`;
     log(text, meaningOf({ kind: "overridden", setting: "rollout.overrideBudgets", text }));
   }
+  for (const protection of protections) log(`${prefix}expect a blocked drain, because ${protection}`);
   if (kept.length > 0)
     log(`${prefix}${describeBudgets(kept)}; \`up\` stops unless that changes during the drain; ${overrideHint(kept)}`);
 }

@@ -31,7 +31,7 @@ export interface LonghornVolume {
   metadata: { name: string };
   spec?: { numberOfReplicas?: number };
   /** The robustness of a detached volume is `unknown`. */
-  status?: { robustness?: string; kubernetesStatus?: { namespace?: string; pvcName?: string } };
+  status?: { robustness?: string; currentNodeID?: string; kubernetesStatus?: { namespace?: string; pvcName?: string } };
 }
 
 interface LonghornDisk extends Conditions {
@@ -39,7 +39,7 @@ interface LonghornDisk extends Conditions {
   diskType?: "filesystem" | "block";
 }
 
-interface Replica {
+export interface Replica {
   metadata: { namespace: string; deletionTimestamp?: string };
   spec: {
     volumeName: string;

@@ -35,7 +35,9 @@ export type Deed = keyof typeof deeds;
 
 function install(api: ClusterApi, name: string, namespace?: string): void {
   const source = chartSources().find(({ chart }) => chart?.name === name);
-  const addon = { ...source, values: { persistence: { defaultClass: false } } } as unknown as AddonPlan;
+  // Longhorn blocks no drain, so only Orrery's guards protect its last replicas.
+  const values = { persistence: { defaultClass: false }, defaultSettings: { nodeDrainPolicy: "always-allow" } };
+  const addon = { ...source, values } as unknown as AddonPlan;
   installByHand(api, addon, { release: name, namespace, version: foreign.version });
 }
 

@@ -34,6 +34,8 @@ function obstacleOf(context: Context, machine: MachineState, object: KubernetesO
   const inside = context.inside(clusterNameOf(machine));
   const list = (resource: string) => inside.all(resource);
   const pod = inside.all("pods").find((each) => each.spec?.nodeName === name && violatesBudget(each, list));
+  // Operators release their budgets when they see the cordon.
+  if (pod && !inside.state.unschedulable.includes(name)) inside.state.unschedulable.push(name);
   return pod && `Drain not completed yet: cannot evict ${pod.metadata.namespace}/${pod.metadata.name}`;
 }
 

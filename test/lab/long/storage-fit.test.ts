@@ -32,6 +32,16 @@ describe("a cluster of three nodes with Longhorn, in the lab", () => {
   });
   after(() => site.remove());
 
+  it("mentions none of Longhorn's disruption budgets in the preview of a resize", async () => {
+    await byHand(site, "x", ({ api }) =>
+      assert.ok(api.get("policy/v1", "PodDisruptionBudget", "instance-manager-xcp01", "longhorn-system")),
+    );
+    set({ controlPlanes: { count: 3, cores: 6 } });
+    const warnings = await warningsOf("preview x --only");
+    set({ controlPlanes: { count: 3 } });
+    assert.doesNotMatch(warnings, /budget|Longhorn/i);
+  });
+
   it("only reserves its control planes after the replicas have moved to workers", async () => {
     set({ workers: { wk: { count: 1 } } });
     const hint = await refusal();

@@ -157,6 +157,50 @@ describe("the volumes on downstream machines that a change deletes", () => {
     assert.equal((await lookAt(down, { ...look, awaited: [] })).kind, "allowed");
   });
 
+  it("are named instead of Longhorn's budget, and only if they can block the drain", async () => {
+    const labels = { "longhorn.io/component": "instance-manager" };
+    const metadata = { name: "instance-manager", namespace: "storage", labels };
+    async function warnings(nodes: string[], awaited: string[], canRead = true): Promise<string> {
+      const objects: Objects = {
+        ...longhorn(nodes),
+        "volumes.longhorn.io": [{ metadata: { name: "pv" } }],
+        pods: [{ metadata, spec: { nodeName: a }, status: { phase: "Running" } }],
+        poddisruptionbudgets: [
+          { metadata, spec: { selector: { matchLabels: labels } }, status: { disruptionsAllowed: 0 } },
+        ],
+      };
+      let fails = false;
+      inside.respond = (command) => {
+        const type = command.split(" ")[1] ?? "";
+        fails ||= !canRead && type === "poddisruptionbudgets";
+        return fails && type.endsWith("longhorn.io")
+          ? new Error("forbidden")
+          : JSON.stringify({ items: objects[type] ?? [] });
+      };
+      const lines: string[] = [];
+      const step = {
+        cluster: "media",
+        awaited,
+        isRequested: false,
+        updatesWorkers: true,
+        isEarly: true,
+        templateHosts: [],
+      };
+      await lookAt(managementView(management), {
+        ...step,
+        departures: await departures({ renewal: 1 }),
+        log: (line) => void lines.push(line),
+      });
+      assert.doesNotMatch(lines.join(), /overrideBudgets/);
+      return lines.join();
+    }
+    for (const awaited of [[], ["media-workers"]]) {
+      assert.equal(await warnings([a, b], awaited), "");
+      assert.match(await warnings([a], awaited), /last available replica of the volume pv /);
+    }
+    assert.match(await warnings([a, b], [], false), /cannot be checked .*forbidden/);
+  });
+
   it("stay while the templates for their successors are on a dead host", async () => {
     inside.respond = () => JSON.stringify({ items: [] });
     const hosts = [
