@@ -175,6 +175,7 @@ export class Gate extends Operation<GateOptions> {
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
   private async drain(node: GateNode, passage: Passage, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
     const { formerName = node.name } = passage;
+    if (nodes?.length === 0) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
     const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
     const api = await tools.kubectl();

@@ -38,11 +38,18 @@ export async function findWithoutApi(
   let isStopped = false;
   const poll = reporting("waiting for Kubernetes", progress, async () => {
     if (await (await kubectl()).ready()) return [];
-    const { stdout } = await talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 });
-    isStopped ||= !/:kube-apiserver\b.*CONTAINER_RUNNING/.test(stdout);
+    isStopped ||= await isApiServerStopped(node, talosctl);
     return [`the API server on ${node.name} does not answer`];
   });
   return (await tryUntil(poll, restartSeconds)).length > 0 && isStopped ? [node] : [];
+}
+
+/** Returns false if Talos does not answer. */
+export function isApiServerStopped(node: GateNode, talosctl: Talosctl): Promise<boolean> {
+  return talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }).then(
+    ({ stdout }) => !/:kube-apiserver\b.*CONTAINER_RUNNING/.test(stdout),
+    () => false,
+  );
 }
 
 /** Describes why a node is not ready; undefined if Talos reports no cause, or if the node may only be starting. */

@@ -67,7 +67,7 @@ export class Passages {
     const others = cluster.nodes.filter(({ name }) => name !== node.name);
     const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {
       const changing = new Set([...wave, ...this.passing.keys(), ...(isRepair ? this.broken : [])]);
-      const change = { node, interrupts, etcd, changing, isRepair };
+      const change = { node, interrupts, etcd, changing };
       etcd = undefined;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);

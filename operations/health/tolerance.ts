@@ -7,6 +7,7 @@ import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
+import { findWithoutApi, isApiServerStopped } from "./broken-nodes.ts";
 import { quorumReasons, readEtcdHealth, readinessReasons } from "./health.ts";
 import { kubeletReason, staticPodReasons } from "./node-health.ts";
 import { Recovery } from "./recovery.ts";
@@ -35,15 +36,13 @@ export interface Change {
   interrupts: boolean;
   /** Nodes that are changing, including this one. */
   changing: ReadonlySet<string>;
-  /** Whether the node was seen to be broken, and the change can repair it. @default false */
-  isRepair?: boolean;
   /** Recent state of etcd. @default read from the nodes */
   etcd?: EtcdHealth[];
 }
 
 /** Checks whether a cluster tolerates the absence of a node. */
 export class Tolerance {
-  private readonly options: Pick<OperationOptions, "cluster" | "requireReady"> & RecoveryOptions;
+  private readonly options: Pick<OperationOptions, "cluster" | "requireReady" | "progress"> & RecoveryOptions;
   readonly recovery: Recovery;
   /** Nodes whose kubelet was queried in this run. */
   private readonly asked = new Set<string>();
@@ -63,10 +62,11 @@ export class Tolerance {
   }
 
   private async checkNodes(
-    { node, interrupts, changing, isRepair }: Change,
+    { node, interrupts, changing }: Change,
     etcd: Promise<EtcdHealth[]>,
-    { talosctl, kubectl }: Tools,
+    tools: Tools,
   ): Promise<ToleranceResult> {
+    const { talosctl, kubectl } = tools;
     const { cluster, requireReady } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);
     const isOnly = controlPlanes.every(({ name }) => name === node.name);
@@ -88,7 +88,7 @@ export class Tolerance {
     const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
     // If the only API server is down, allow a change that may repair it. A drain is impossible then anyway.
-    if (kubernetes.status === "rejected" && isOnly && (!interrupts || (isRepair && (await staysSilent(kubectl)))))
+    if (kubernetes.status === "rejected" && isOnly && (!interrupts || (await this.hasLostApi(node, tools))))
       return { reasons: await quorum, nodes: [] };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
     const [nodes, pods] = await reading;
@@ -104,6 +104,11 @@ export class Tolerance {
     const readiness = waitReasons("readiness", [...unready, ...stopped, ...crashing.map(({ reason }) => reason)]);
     const reasons = [await quorum, readiness, recovering];
     return { reasons: reasons.flat(), nodes, pods };
+  }
+
+  /** Asks Talos first, so that a single failed request or a missing route starts no wait. */
+  private async hasLostApi(node: GateNode, tools: Tools): Promise<boolean> {
+    return (await isApiServerStopped(node, tools.talosctl)) && (await findWithoutApi(this.options, tools)).length > 0;
   }
 
   /** Kubernetes shows a node as ready for a minute after an earlier run has made its kubelet crash. */

@@ -46,6 +46,7 @@ const mostNodes = 3;
 const lastingMs = { time: 120_000, pull: 1_200_000 };
 
 const dnsAdvice = "check that the node can reach its DNS servers, which needs a route or NAT";
+const apiServerAdvice = "; revert the last change of the API server, or give the node more memory if it has run out";
 
 const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
 /**
@@ -128,7 +129,8 @@ export function causesIn(
   const [name, verb] = Object.entries(inspections).find(([each]) => unmet(each) !== undefined) ?? [];
   if (causes.length === 0 && name) {
     const problem = `Talos reports "${readableError(unmet(name) || name)}"`;
-    add("waiting", problem, undefined, `if that lasts, see \`${command} -n ${node.address} ${verb}\``);
+    const advice = unmet(name)?.includes("/kube-apiserver-") ? apiServerAdvice : "";
+    add("waiting", problem, undefined, `if that lasts, see \`${command} -n ${node.address} ${verb}\`${advice}`);
   }
   return causes;
 }

@@ -16,6 +16,16 @@ export function repairsIn({ waves }: Survey, broken: GateNode[]): UpgradeNode[] 
     .filter(({ node, running, next }) => broken.includes(node) && minorOf(running.talos) === minorOf(next.talos));
 }
 
+/** The gate admits the only control plane while its API server is down, but another minor version is not a repair. */
+export function requireSameMinor(found: Survey, withoutApi: GateNode[]): void {
+  const due = found.waves.flat().find(({ node }) => withoutApi.includes(node));
+  if (!due || repairsIn(found, withoutApi).length > 0) return;
+  throw new Error(
+    `the API server on ${due.node.name} is down; repair it with the previous release first, ` +
+      "or set `rollout.requireReady: false` if this upgrade repairs it",
+  );
+}
+
 export function withRepairsFirst(waves: UpgradeNode[][], repairs: UpgradeNode[]): UpgradeNode[][] {
   const others = waves.map((wave) => wave.filter((node) => !repairs.includes(node)));
   return [...repairs.map((node) => [node]), ...others.filter((wave) => wave.length > 0)];

@@ -20,7 +20,7 @@ import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { observeRunning } from "../picture/running.ts";
 import { bootsSecurely } from "../picture/running-image.ts";
 import { supplyManifests } from "./bootstrap-manifests.ts";
-import { kubernetesRepairIn, repairKubernetes, repairsIn, withRepairsFirst } from "./broken-first.ts";
+import { kubernetesRepairIn, repairKubernetes, repairsIn, requireSameMinor, withRepairsFirst } from "./broken-first.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
 import { replaceMaskFlags } from "./mask-flag.ts";
@@ -52,14 +52,18 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const found = await survey(this.options, tools, healthTimeoutSeconds);
     requireAllNodes(found);
     const steps = stepsOf(found);
-    const { broken, withoutApi } = await this.findBroken(tools);
+    const broken = await findBroken(existingNodes(this.options), tools).catch(() => undefined);
+    const withoutApi = broken ? [] : await findWithoutApi(this.options, tools);
     const stopped = kubernetesRepairIn(found, withoutApi);
     if (stopped && found.waves.length === 0 && !this.hasChanged) {
       this.hasChanged = true;
       await repairKubernetes(stopped, found, this.options, tools);
       return this.upgrade(tools);
     }
-    if (this.options.requireReady) requireKnownWrites(found);
+    if (this.options.requireReady) {
+      requireKnownWrites(found);
+      requireSameMinor(found, withoutApi);
+    }
     await refuseUnsignedSystems(found, tools);
     // An interrupted run can have left a node waiting for it.
     for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
@@ -79,7 +83,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     for (const step of steps) {
       const startedMs = performance.now();
       const count = await (step === "talos"
-        ? this.upgradeTalos(found, broken, tools)
+        ? this.upgradeTalos(found, broken ?? [], tools)
         : this.upgradeKubernetes(found, tools));
       if (count > 0) times[step] = Math.ceil((performance.now() - startedMs) / 1000 / count);
     }
@@ -113,12 +117,6 @@ export class Upgrade extends Operation<UpgradeOptions> {
   /** Describes what {@link run} will do; empty if there is nothing to do. */
   preview(): Promise<PlannedUpgrade | undefined> {
     return this.tools.use((tools) => planUpgrade(this.options, tools));
-  }
-
-  private async findBroken(tools: Tools): Promise<Record<"broken" | "withoutApi", GateNode[]>> {
-    const broken = await findBroken(existingNodes(this.options), tools).catch(() => undefined);
-    const withoutApi = broken ? [] : await findWithoutApi(this.options, tools);
-    return { broken: broken ?? withoutApi, withoutApi };
   }
 
   /** No other node follows a canary, so no gate would notice one that an earlier run has left broken. */

@@ -42,7 +42,10 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
   } else if (active?.role === "controlplane" && etcdServiceOf(api, machine).health !== "OK") {
     unmetConditions.push({ name: "services", reason: "etcd not healthy" });
   }
-  if (waitsForApi(api.machines, machine)) {
+  const server = machine.staticPods?.["kube-apiserver"];
+  if (server?.readyAtMs === Number.MAX_SAFE_INTEGER && server.stopsAtMs <= api.world.clock.nowMs) {
+    unmetConditions.push({ name: "staticPods", reason: `kube-system/kube-apiserver-${active?.nodeName} not ready` });
+  } else if (waitsForApi(api.machines, machine)) {
     unmetConditions.push({ name: "staticPods", reason: `kube-system/kube-scheduler-${active?.nodeName} not ready` });
   }
   if (!machine.ready) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { TalosPart } from "../../../lab/talos/state.ts";
 import { byHand } from "../support/by-hand.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { TestSite } from "../support/site.ts";
@@ -83,6 +84,18 @@ describe("`up` with a change that breaks nodes, or with broken nodes", () => {
       machines().map(({ installed }) => installed?.talosVersion),
       ["v1.14.1", "v1.14.1"],
     );
+  });
+
+  it("gives the only control plane more memory while its API server is down, as `status` suggests", async () => {
+    change(({ machines }) => {
+      const server = machines["vm/50011"]?.staticPods?.["kube-apiserver"] ?? assert.fail();
+      server.readyAtMs = Number.MAX_SAFE_INTEGER;
+    });
+    const { stdout } = await runInLab(site.folder, ["status", "x"]);
+    assert.match(stdout, /kube-apiserver-xcp01 not ready.*more memory/s);
+    set({ controlPlanes: { count: 1, memoryMiB: 12288 } });
+    await site.succeed("up x --only", undefined, true);
+    assert.equal(site.world().parts.talos?.machines["vm/50011"]?.hardware.memoryMiB, 12288);
   });
 
   it("names a worker that is down, does not wait for it, and continues with `offline`", async () => {

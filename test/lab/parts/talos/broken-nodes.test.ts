@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { diagnoseMachines } from "../../../../operations/downstream/machine-causes.ts";
 import { Gate } from "../../../../operations/gate/gate.ts";
+import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
 import { RepairFirst } from "../../../../operations/nodes/repair-first.ts";
+import { readTalosCauses } from "../../../../operations/picture/platform/talos-causes.ts";
 import { address } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -127,6 +129,35 @@ describe("nodes that are broken before a run", () => {
     assert.ok(!rig.lab.talos.apiServers.serves(rig.machineOf("node11")));
     await rig.upgrade({}).run();
     assert.ok(rig.lab.talos.apiServers.serves(rig.machineOf("node11")));
+  });
+
+  async function stopOnlyApiServer(talos = "v1.13.9"): Promise<void> {
+    rig = await openRig(talos, [11, 21]);
+    const server = rig.machineOf("node11").staticPods?.["kube-apiserver"] ?? assert.fail();
+    server.readyAtMs = Number.MAX_SAFE_INTEGER;
+  }
+
+  it("changes the VM of the only control plane while its API server is down, but not that of a worker", async () => {
+    await stopOnlyApiServer();
+    const changes = new NodeChanges(rig.options);
+    await assert.rejects(changes.beforeMachine("node21", true), /cannot lose it now/);
+    await changes.beforeMachine("node11", true);
+    rig.lab.talos.api.machines.reboot(rig.machineOf("node11"), "more memory");
+    await changes.after("node11");
+    assert.deepEqual(rig.logged, ["node11 is not drained, because Kubernetes does not answer"]);
+  });
+
+  it("names a stopped API server as the cause, and reboots its node on request", async () => {
+    await stopOnlyApiServer();
+    const [cause] = await readTalosCauses(rig.options.cluster, () => false);
+    assert.match(`${cause?.reason}: ${cause?.next}`, /kube-apiserver-node11 not ready.*more memory/);
+    await new Gate(rig.options).reboot("node11");
+  });
+
+  it("starts no upgrade to another minor version while the only API server is down", async () => {
+    await stopOnlyApiServer("v1.12.6");
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /the API server on node11 is down; repair it/);
+    assert.deepEqual(rig.events("node.upgrade"), []);
   });
 
   it("upgrades a broken control plane before those that would wait for it", async () => {
