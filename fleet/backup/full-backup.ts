@@ -57,8 +57,7 @@ function backUpData(found: ClusterCommand, errors: string[], acceptsData = false
     for (const item of context.items) {
       try {
         if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
-          await methodOf(item).backUp(item, context);
-          done.push(itemId(item));
+          if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
         } else found.log(`warning: cannot back up ${itemId(item)}, because it does not exist`);
       } catch (error) {
         errors.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);

@@ -119,6 +119,11 @@ export class Tracker extends Reports {
     return this.same.size;
   }
 
+  /** Number of unchanged resources that an earlier operation has not changed either. */
+  unchangedWithout(earlier: readonly Change[]): number {
+    return this.same.size - earlier.filter(({ urn }) => this.same.has(urn)).length;
+  }
+
   /** Changed resources, without the stack and its components. */
   get changes(): Change[] {
     return [...this.changed.values()].map((change) => this.explained(change));

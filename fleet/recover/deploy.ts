@@ -36,7 +36,7 @@ export async function deploy(session: Session, stack: string, recovery: Recovery
     { ...terminal.options, previewFirst: false, recovery },
   );
   const { failure, warnings = [] } = outcome?.stacks[0] ?? {};
-  if (outcome?.ok) return warnings;
+  if (outcome?.ok) return [...new Set(warnings)];
   const causes = failure?.causes.map(({ resource, message }) => (resource ? `${resource}: ${message}` : message));
   throw new Error(causes?.join("\n") || "the run was interrupted");
 }

@@ -31,7 +31,7 @@ export type ClusterRecovery = ClusterStep &
     /** File that keeps an incomplete recovery open. */
     record?: string;
     /**
-     * Health of the add-ons after the recovery. It does not affect `ok`, because Argo CD and Flux may still be syncing.
+     * Health of the add-ons after the recovery. It does not affect `ok`, because another recovery would not repair them.
      */
     platform?: PlatformHealth;
     error?: string;
@@ -56,12 +56,17 @@ export function hasChanges(recovery: Recovery): boolean {
   return writtenStates(recovery).length > 0 || recovery.clusters.some((step) => "lostNodes" in step);
 }
 
-export function planLines({ file, time, backend, states, clusters, warnings }: Recovery): string[] {
+/** @param looksAgain whether the run checks each cluster again, and can then recover one that is blocked now */
+export function planLines({ file, time, backend, states, clusters, warnings }: Recovery, looksAgain = false): string[] {
+  const linesOf = (step: ClusterRecovery): string[] =>
+    looksAgain && step.action === "blocked"
+      ? [`cluster ${step.cluster}: check it again in a later step; at the moment, ${step.reason.split("; ")[0]}`]
+      : clusterLines(step);
   return [
     `recovery file: ${file}, saved at ${time}`,
     `backend: ${backend}`,
     ...states.map(({ stack, action }) => `state of ${stack}: ${stateText(stack, action)}`),
-    ...clusters.flatMap(clusterLines),
+    ...clusters.flatMap(linesOf),
     ...warnings.map((text) => `warning: ${text}`),
   ];
 }

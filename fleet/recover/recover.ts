@@ -68,7 +68,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     const saveCredentials = useCredentials(engine, file);
     return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
   });
-  for (const line of planLines(recovery)) terminal.log(line);
+  for (const line of planLines(recovery, !request.dryRun)) terminal.log(line);
   if (request.dryRun) return recovery;
   if (hasChanges(recovery) && !(await confirm())) throw new Error("nothing was changed");
 

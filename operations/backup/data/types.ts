@@ -73,8 +73,8 @@ export interface BackupMethod {
   protect(item: BackupItem, context: DataContext): Promise<boolean>;
   /** Ends the scheduled backups, and keeps those in the bucket. */
   unprotect(item: BackupItem, context: DataContext): Promise<void>;
-  /** Takes a backup, and waits for it. */
-  backUp(item: BackupItem, context: DataContext): Promise<void>;
+  /** Takes a backup, and waits for it. Returns `empty` if the item has no data, and so no new backup. */
+  backUp(item: BackupItem, context: DataContext): Promise<"empty" | undefined>;
   /** Returns the backups in all folders of the item, oldest first. Needs no cluster. */
   list(item: BackupItem, context: DataContext): Promise<RestorePoint[]>;
   /** Keeps an item from starting empty if it has backups and does not exist. Needs no add-on. Returns whether it is held. */

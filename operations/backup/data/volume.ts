@@ -53,11 +53,11 @@ async function unprotect(item: BackupItem, context: DataContext): Promise<void> 
   await abandonRestore(item, context);
 }
 
-async function backUp(item: BackupItem, context: DataContext): Promise<void> {
+async function backUp(item: BackupItem, context: DataContext): Promise<"empty" | undefined> {
   const claim = await completeClaim(item, context);
   if (!claim) throw new Error(`cannot back up ${itemId(item)}: the PVC does not exist or is not bound`);
   if (!(await new Mover(item, "backup", context.kubectl).read())) await schedule(item, claim, context);
-  await backUpNow(item, claim, context);
+  return backUpNow(item, claim, context);
 }
 
 function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {

@@ -68,7 +68,7 @@ export function lookAt(reason: string, object: ObjectName, { pod, claim }: Evide
 /** Returns the step for an add-on that lacks objects, or has outdated ones. */
 export function deployAgain({ fromGit }: ExpectedAddon): string {
   if (fromGit)
-    return `run ${stackFileCommand(`render ${hintedStack()} --to <folder>`)}, then commit and push the files`;
+    return `wait for the next sync; if Git lacks its files, run ${stackFileCommand(`up ${hintedStack()} --push`)}`;
   return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
 }
 

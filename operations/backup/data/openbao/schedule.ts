@@ -52,7 +52,7 @@ export async function protect(item: BackupItem, context: DataContext): Promise<b
   return true;
 }
 
-export async function backUp(item: BackupItem, context: DataContext): Promise<void> {
+export async function backUp(item: BackupItem, context: DataContext): Promise<undefined> {
   const found = await recordServers(item, context);
   if (!found) throw new Error(`${itemId(item)} does not exist, or its restore has not finished`);
   // An expired token would make the hint's command fail, and a used one is no longer needed.

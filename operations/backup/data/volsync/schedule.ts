@@ -92,7 +92,11 @@ export async function schedule(item: BackupItem, claim: ClaimObject, context: Da
 }
 
 /** Takes a backup that starts after this call. */
-export async function backUpNow(item: BackupItem, claim: ClaimObject, context: DataContext): Promise<void> {
+export async function backUpNow(
+  item: BackupItem,
+  claim: ClaimObject,
+  context: DataContext,
+): Promise<"empty" | undefined> {
   const { kubectl, progress, warn = progress } = context;
   const mover = new Mover(item, "backup", kubectl);
   const goal = `the backup of ${itemId(item)}`;
@@ -105,10 +109,14 @@ export async function backUpNow(item: BackupItem, claim: ClaimObject, context: D
   const status = { lastSyncStartTime: new Date().toISOString().replace(/\.\d+/, "") };
   await mergeInto(kubectl, [...mover.place, "--subresource=status"], { status });
   const log = await finish();
-  if (log.includes("Directory is empty")) warn(`${itemId(item)} is empty, so it has no new backup`);
-  else if (!/snapshot \w+ saved/.test(log)) {
+  if (log.includes("Directory is empty")) {
+    warn(`${itemId(item)} is empty, so it has no new backup`);
+    return "empty";
+  }
+  if (!/snapshot \w+ saved/.test(log)) {
     throw new Error(`${goal} has saved no snapshot; see \`${cli("kubectl")} get ${mover.place.join(" ")} -o yaml\``);
   }
+  return undefined;
 }
 
 function requireReadable(item: BackupItem, { spec }: ClaimObject, snapshotClass: string | undefined): void {

@@ -151,6 +151,10 @@ describe("fleet/progress", () => {
     );
     assert.equal(tracker.unchanged, false);
     assert.equal(tracker.unchangedResources, 1);
+    assert.equal(
+      tracker.unchangedWithout([...tracker.changes, { urn: vm("a"), operation: "create", properties: [] }]),
+      0,
+    );
   });
 
   it("detects runs without changes, and those that only change outputs", () => {

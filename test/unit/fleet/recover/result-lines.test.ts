@@ -1,5 +1,22 @@
 import assert from "node:assert/strict";
-import { resultLines } from "../../../../fleet/recover/outcome.ts";
+import { planLines, resultLines } from "../../../../fleet/recover/outcome.ts";
+
+describe("the plan of recover", () => {
+  it("only says that a cluster cannot be recovered if the run does not check it again", () => {
+    const luna = {
+      cluster: "luna",
+      action: "blocked" as const,
+      reason: "a does not answer; power it on",
+      warnings: [],
+    };
+    const plan = { ok: false, file: "", time: "", backend: "", states: [], clusters: [luna], warnings: [] };
+    assert.equal(planLines(plan).at(-1), "cluster luna: cannot be recovered yet: a does not answer; power it on");
+    assert.equal(
+      planLines(plan, true).at(-1),
+      "cluster luna: check it again in a later step; at the moment, a does not answer",
+    );
+  });
+});
 
 describe("the result of recover", () => {
   it("names a restored item once, and keeps the other warnings", () => {
