@@ -20,7 +20,7 @@ const searches: Record<string, string> = {
   uninstall: "enable-add-ons",
   "pulumi preview": "pulumi",
   "GPU passthrough": "vms",
-  install: "first-cluster",
+  "install Orrery": "first-cluster",
   "add node": "clusters",
   "upgrade kubernetes": "upgrade",
   "restore volume": "backups",
