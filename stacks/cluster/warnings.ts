@@ -27,6 +27,7 @@ import { unstagedWarnings } from "../checks/unstaged-downstream.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
 import { volumeOwnerWarnings } from "../checks/volume-owner.ts";
+import { nameServerWarnings } from "../plan/dns/server-addresses.ts";
 import { machinePlacement } from "../plan/downstream/placement.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -55,6 +56,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
+    ...nameServerWarnings(plan),
     ...ineffectiveLabels(config, catalogue()).map(describe),
     ...bucketRegionWarnings(config),
     ...addonWarnings(addons),

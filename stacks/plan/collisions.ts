@@ -14,6 +14,7 @@ import type { AddressPlan } from "../../facts/facts.ts";
 import { contains, overlap, parseRange } from "../../facts/ranges.ts";
 import { nodesWithVms } from "../checks/vm-id-conflicts.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
+import { hiddenNameServers } from "./dns/server-addresses.ts";
 import { downstreamHostProblems, downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
 import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
@@ -174,15 +175,16 @@ function siteProblems(own: Side, shared: SharedConfig): Problem[] {
   const { plan } = own;
   const { id } = own.config;
   const ranges = rangesOf(own);
+  const problemOf = ({ path, what, range }: (typeof ranges)[number], description: string): Problem => ({
+    path,
+    value: path === "id" ? id : range.cidr,
+    message: `${what} ${range.cidr} contain the ${description}`,
+  });
   const containing = (address: string, description: string, withNodes: boolean): Problem[] => {
     const taken = ranges.find(
       ({ what, range }) => contains(range, parseRange(address)) && (withNodes || what !== "nodes"),
     );
-    if (!taken) return [];
-    const { path, what, range } = taken;
-    return [
-      { path, value: path === "id" ? id : range.cidr, message: `${what} ${range.cidr} contain the ${description}` },
-    ];
+    return taken ? [problemOf(taken, description)] : [];
   };
   const hosts = Object.entries(shared.proxmox.hosts);
   const nameServers = own.config.machine.dnsServers ?? shared.dns.servers;
@@ -201,8 +203,7 @@ function siteProblems(own: Side, shared: SharedConfig): Problem[] {
     ...hosts.flatMap(([host, { addresses }]) =>
       addresses.flatMap((ip) => containing(ip, `address ${ip} of host ${host}`, plan.mode !== "external")),
     ),
-    // Pods and nodes would send their DNS requests to the range instead.
-    ...nameServers.flatMap((ip) => containing(ip, `name server ${ip}`, false)),
+    ...hiddenNameServers(ranges, nameServers).map(({ taken, server }) => problemOf(taken, `name server ${server}`)),
   ];
 }
 

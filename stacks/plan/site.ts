@@ -23,6 +23,8 @@ export interface Side {
 interface NamedRange {
   /** Path of the setting that determines the range, below `orrery:cluster`. */
   path: string;
+  /** Name of its list in the address plan: `podSubnets`. @default it is a part of such a range */
+  key?: string;
   /** Purpose: `nodes`, `pods`. */
   what: string;
   range: Range;
@@ -45,7 +47,7 @@ export function rangesOf({ config, plan }: Pick<Side, "config" | "plan">): Named
     { key: "loopbackRanges", what: "loopbacks", cidrs: plan.loopbackRanges },
   ];
   return lists.flatMap(({ key, what, cidrs }) =>
-    cidrs.map((cidr) => ({ path: pathOfRange(config, key, cidr), what, range: parseRange(cidr) })),
+    cidrs.map((cidr) => ({ path: pathOfRange(config, key, cidr), key, what, range: parseRange(cidr) })),
   );
 }
 

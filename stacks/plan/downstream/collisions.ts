@@ -8,6 +8,7 @@ import {
   uniqueByPath,
 } from "../../../config/index.ts";
 import { overlap, parseRange, type Range } from "../../../facts/ranges.ts";
+import { hiddenNameServers } from "../dns/server-addresses.ts";
 import { planDownstreamAddresses } from "../network/downstream.ts";
 import { type Claim, collisionsOf, isRouted, takenAddress, usedRanges } from "../network/downstream-claims.ts";
 import { rangesOf, type Side } from "../site.ts";
@@ -126,10 +127,8 @@ export function downstreamHostProblems(own: Side, { proxmox, dns }: SharedConfig
   );
   return uniqueByPath([
     ...collisionsOf(claims, [...hosts, ...(api ? [takenAddress("Proxmox VE at", api)] : [])]),
-    // A name server can be a service of the cluster.
-    ...collisionsOf(
-      claims.filter(({ key }) => key !== "loadBalancerRanges"),
-      dnsServers.map((ip) => takenAddress("the name server", ip)),
+    ...hiddenNameServers(claims, dnsServers).flatMap(({ taken, server }) =>
+      collisionsOf([taken], [takenAddress("the name server", server)]),
     ),
   ]);
 }
