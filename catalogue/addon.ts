@@ -192,6 +192,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   objects?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => KubernetesObject[];
   /** True for add-ons that work without the network; all others need it. @default false */
   beforeNetwork?: boolean;
+  /** Like `after`, but ignores the providers that wait for this add-on. @default none */
+  afterIfPossible?: readonly string[];
   /**
    * Returns true if these values of the stack file keep the release from becoming ready until the cluster has DNS. The
    * add-on that provides DNS is then installed at the same time, not afterwards. @default false
@@ -274,13 +276,15 @@ export interface AddonTemplate {
   skipsDownstream?: true;
   /** True for an own add-on of a downstream cluster: no label selects it, only the cluster's name. @default false */
   isPrivate?: true;
+  /** True if the stack file adds objects to an add-on of the catalogue. @default false */
+  hasManifests?: true;
   values: Values;
   objectsBefore: KubernetesObject[];
   objects: KubernetesObject[];
 }
 
 /** Plan of one add-on in one cluster. Contains plain values and no secrets. */
-export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownstream" | "isPrivate"> {
+export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownstream" | "isPrivate" | "hasManifests"> {
   name: string;
   description: string;
   /** Chart version; empty without a chart. */

@@ -215,7 +215,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
    * prevents a deletion, so this run sets it, and the next one removes them from the state.
    */
   private retainCiliumObjects(): void {
-    const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec"] };
+    const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec", "specs"] };
     for (const object of this.args.ciliumObjects ?? []) {
       new KubernetesResource(`${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`, object, opts);
     }

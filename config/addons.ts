@@ -82,7 +82,7 @@ export const clusterAddon = addonSettings.extend({
       path: z.string().optional(),
     })
     .optional(),
-  /** Kubernetes objects of your own add-on, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after its chart, except [Secrets from secret keys](own-charts.md#create-the-first-secret). */
+  /** Your Kubernetes objects, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after the add-on's chart, except [Secrets from secret keys](own-charts.md#create-the-first-secret). */
   manifests: z.array(z.union([manifest, z.string()])).optional(),
   /** Namespace of the add-on, which is created if necessary. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),
@@ -92,7 +92,7 @@ export const clusterAddon = addonSettings.extend({
   timeoutSeconds: z.int().min(10).max(86_400).optional(),
   /** Pod Security Standard of the namespace of your own add-on. @default baseline */
   podSecurity: z.enum(["privileged", "baseline", "restricted"]).optional(),
-  /** Add-ons that must be ready before your own is applied. */
+  /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](own-charts.md#install-crds-first). */
   after: z.array(z.string()).optional(),
   /**
    * Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is

@@ -1,6 +1,6 @@
 import type { Addon } from "../catalogue/addon.ts";
 import { catalogue } from "../catalogue/addons/index.ts";
-import { ownAddons } from "../catalogue/plan/own-addons.ts";
+import { withOwnAddons } from "../catalogue/plan/own-addons.ts";
 import { withOwnVersions } from "../catalogue/versions/chart-version.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
@@ -82,7 +82,8 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     chartVersions: namedVersions(files),
     ownAddons: clusters.flatMap(withDownstream).flatMap((config) => {
       const release = files.shared.releases[config.release];
-      return ownAddons(release ? withOwnVersions(config, { release }) : config, catalogue());
+      const { entries } = withOwnAddons(release ? withOwnVersions(config, { release }) : config, catalogue());
+      return entries.filter((entry) => !catalogue().includes(entry));
     }),
     harvesterImages: Object.fromEntries(clusters.flatMap((config) => harvesterImagesOf(config, files.shared))),
     routers: Object.fromEntries(

@@ -177,7 +177,9 @@ function objectText({ template }: AddonPlan, facts: ClusterFacts): string | unde
   const { objectsBefore = [], objects = [] } = template ?? {};
   const all = [
     ...objectsBefore.map((object) => inWave(object, -1)),
-    ...objects.map((object) => inWave(object, 1, ...(template?.isPrivate ? syncOptionsOf(object) : []))),
+    ...objects.map((object) =>
+      inWave(object, 1, ...(template?.isPrivate || template?.hasManifests ? syncOptionsOf(object) : [])),
+    ),
   ];
   if (all.length === 0) return undefined;
   return replacePlaceholders(textWith(inChart, all, facts), (name) => `{{ .Values.${name} }}`);

@@ -80,9 +80,7 @@ export function downstreamProfiles(
       done.set(`${object.kind} ${object.metadata.name}`, object);
   };
   // Processes dependencies first, so that their names are final.
-  for (const addon of [...new Set(clusters.flatMap(({ addons }) => addons.map(({ name }) => name)))].sort(
-    inOrder(clusters),
-  )) {
+  for (const addon of dependenciesFirst(clusters)) {
     const having = rendered.filter(({ profiles }) => profiles.has(addon));
     const sharing = having.filter(({ unshared }) => !unshared.has(addon));
     const alike = largestGroup(sharing, ({ profiles, names }) =>
@@ -109,6 +107,28 @@ export function downstreamProfiles(
   const objects = [...done.values()].sort((a, b) => isProfile(a) - isProfile(b));
   const namespaces = namespaceProfiles(tenant ? [...clusters, tenant] : clusters);
   return guarded(withOwners(objects, namespaceOwners(objects, namespaces)), namespaces);
+}
+
+/** Returns the add-ons of the catalogue that each add-on waits for, in any of the clusters. */
+export function sharedDependencies(clusters: readonly DownstreamPlatform[]): Map<string, string[]> {
+  const dependencies = new Map<string, string[]>();
+  for (const cluster of clusters) {
+    for (const { name, after } of cluster.addons) {
+      const shared = after.filter((other) => !isPrivate(other, cluster));
+      dependencies.set(name, [...new Set([...(dependencies.get(name) ?? []), ...shared])]);
+    }
+  }
+  return dependencies;
+}
+
+/** Sorting is not enough, because `after` can give an add-on more dependencies than its dependents in other clusters have. */
+function dependenciesFirst(clusters: readonly DownstreamPlatform[]): string[] {
+  const open = sharedDependencies(clusters);
+  const take = (name: string): string[] => {
+    const before = open.get(name) ?? [];
+    return open.delete(name) ? [...before.flatMap(take), name] : [];
+  };
+  return [...open.keys()].sort(inOrder(clusters)).flatMap(take);
 }
 
 function isPrivate(addon: string, { addons }: DownstreamPlatform): boolean {

@@ -16,15 +16,15 @@ import {
 } from "../versions/chart-version.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
-import { type Selected, selectAddons } from "./addon-selection.ts";
+import { detailsOf, type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
 import { withCephDrivers } from "./ceph-drivers.ts";
 import { gitDependencyProblems, isByGit, missingEngines, undeliverable } from "./delivery-problems.ts";
 import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
-import { nameCollisions } from "./name-collisions.ts";
+import { nameCollisions, repeatedObjects } from "./name-collisions.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
-import { builtInGroups, builtInNamespaces, withOwnAddons } from "./own-addons.ts";
+import { builtInGroups, builtInNamespaces, ownDefinerOf, withOwnAddons } from "./own-addons.ts";
 import { secretNamespaceProblems } from "./own-secrets.ts";
 import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { unavailableServices } from "./service-urls.ts";
@@ -82,7 +82,7 @@ export function planAddons(
     problems.push({
       path: "addons",
       message: `dependency cycle: ${order.cycle.join(" -> ")}`,
-      hint: "disable one of them, or the setting that requires the next one",
+      hint: cycleHint(order.cycle, config),
     });
     return { addons: [], problems };
   }
@@ -106,16 +106,19 @@ export function planAddons(
     const template = one.delivery === "sveltos" && anywhere?.(one).content;
     const isPrivate = isDownstream && !known.some((addon) => addon.name === name);
     const selection = isPrivate ? { selector: {}, isPrivate } : { selector: selectorOf(one.addon, facts.labels) };
+    const hasManifests = detailsOf(config, name).manifests !== undefined && known.some((addon) => addon.name === name);
+    if (hasManifests && ofOwn.length === 0) problems.push(...repeatedObjects(name, content));
     return {
       ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
       ...(isByGit(one, deliveries) ? { fromGit: true as const } : {}),
-      ...(template ? { template: { ...selection, ...scope, ...template } } : {}),
+      ...(template ? { template: { ...selection, ...scope, ...template, ...(hasManifests && { hasManifests }) } } : {}),
     };
   });
   const defined = kindsOf(chosen);
   const rest = entries.filter(({ name }) => !byName.has(name));
   const incomplete = new Set(unmet.map(({ path }) => path));
-  const needsAddon = ({ apiVersion }: KubernetesObject): boolean => !external.includes(`crd:${groupOf(apiVersion)}`);
+  const needsAddon = (object: KubernetesObject): boolean =>
+    !external.includes(`crd:${groupOf(object.apiVersion)}`) && ownDefinerOf(object, config) === undefined;
   for (const addon of addons) {
     // An add-on with unmet needs reports those; the missing add-on would also define the kinds.
     if (incomplete.has(`addons.${addon.name}`)) continue;
@@ -132,6 +135,18 @@ export function planAddons(
     problems.push(...nameCollisions(addons, known), ...secretNamespaceProblems(addons, existing));
   }
   return { addons: withCephDrivers(addons, config, facts), problems };
+}
+
+/** @param cycle each add-on waits for the next one */
+function cycleHint(cycle: readonly string[], config: ClusterConfig): string {
+  const edits = cycle.slice(0, -1).flatMap((name, index) => {
+    const { after, manifests } = detailsOf(config, name);
+    const next = cycle[index + 1] ?? "";
+    if (after?.includes(next)) return `remove ${next} from addons.${name}.after`;
+    return manifests ? `move the objects in addons.${name}.manifests that need ${next} to another add-on` : [];
+  });
+  if (edits.length === 0) return "disable one of them, or the setting that requires the next one";
+  return `${edits.join(", or ")}; CRDs can have their own add-on: docs/own-charts.md#install-crds-first`;
 }
 
 function secretConflicts(addons: readonly AddonPlan[]): Problem[] {

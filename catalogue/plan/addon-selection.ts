@@ -119,7 +119,10 @@ function exampleFor({ example }: Addon, { path, message }: Problem): string | un
   return `for example ${stringify(value, { collectionStyle: "flow", lineWidth: 0 }).trim()}`;
 }
 
-function detailsOf(config: ClusterConfig, name: string): Exclude<ClusterConfig["addons"][string], boolean> {
+export function detailsOf(
+  config: Pick<ClusterConfig, "addons">,
+  name: string,
+): Exclude<ClusterConfig["addons"][string], boolean> {
   const configured = config.addons[name];
   return typeof configured === "object" ? configured : {};
 }

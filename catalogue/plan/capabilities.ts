@@ -1,6 +1,7 @@
 import { either, suggestion } from "../../config/suggest.ts";
 import type { Addon, ClusterFacts, Need, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
+import { withDependencies } from "./order.ts";
 
 /** Types of objects that settings can name, by capability. */
 const namedKinds: Readonly<Record<string, string>> = {
@@ -24,7 +25,7 @@ export function dependenciesOf(
   invalid: readonly Addon[],
 ): { dependencies: Map<string, string[]>; providers: ReadonlyMap<string, string[]>; problems: Problem[] } {
   const providers = providersOf(selected, facts);
-  const problems = conflictingProviders(providers);
+  const problems = conflictingProviders(providers, selected);
   const canProvide = capabilitiesOf(invalid, facts);
   const dependencies = new Map<string, string[]>();
   const reported = new Set<string>();
@@ -61,6 +62,7 @@ export function dependenciesOf(
     }
     dependencies.set(addon.name, [...before].sort());
   }
+  orderIfPossible(dependencies, selected, providers);
   orderAfterSecretStore(dependencies, selected, providers.get("crd:external-secrets.io")?.[0]);
   if (external.includes("cni")) {
     const message = "would be a second network plugin, because `provided` contains cni";
@@ -77,6 +79,19 @@ export function dependenciesOf(
   return { dependencies, providers, problems };
 }
 
+function orderIfPossible(
+  dependencies: Map<string, string[]>,
+  selected: readonly Selected[],
+  providers: ReadonlyMap<string, string[]>,
+): void {
+  for (const { name, afterIfPossible = [] } of selected.map(({ addon }) => addon)) {
+    const possible = afterIfPossible
+      .flatMap((capability) => providers.get(capability) ?? [])
+      .filter((other) => !withDependencies(other, dependencies).has(name));
+    dependencies.set(name, [...new Set([...(dependencies.get(name) ?? []), ...possible])].sort());
+  }
+}
+
 /**
  * Orders add-ons whose Secrets are created in the cluster after the add-on that creates them, except those that it
  * depends on itself: they start without their Secrets.
@@ -87,8 +102,7 @@ function orderAfterSecretStore(
   secretStore?: string,
 ): void {
   if (secretStore === undefined) return;
-  const before = new Set([secretStore]);
-  for (const name of before) for (const other of dependencies.get(name) ?? []) before.add(other);
+  const before = withDependencies(secretStore, dependencies);
   for (const { addon, existingSecrets } of selected) {
     if (!existingSecrets || before.has(addon.name)) continue;
     const others = dependencies.get(addon.name) ?? [];
@@ -178,9 +192,16 @@ function providersOf(selected: readonly Selected[], facts: ClusterFacts): Map<st
   return providers;
 }
 
-function conflictingProviders(providers: ReadonlyMap<string, string[]>): Problem[] {
+function conflictingProviders(providers: ReadonlyMap<string, string[]>, selected: readonly Selected[]): Problem[] {
+  const isEarly = (name: string): boolean => selected.some(({ addon }) => addon.name === name && addon.beforeNetwork);
+  // CRDs can be installed before the network, and their operator after it.
+  const isSplit = (capability: string, names: string[]): boolean =>
+    kindOf(capability) === "crd" &&
+    names.length === 2 &&
+    names.filter(isEarly).length === 1 &&
+    !selected.some(({ addon }) => names.includes(addon.name) && addon.byDefault);
   return [...providers]
-    .filter(([capability, names]) => names.length > 1 && capability !== "storage-class")
+    .filter(([capability, names]) => names.length > 1 && capability !== "storage-class" && !isSplit(capability, names))
     .map(([capability, names]) => ({
       path: "addons",
       message: `${names.join(" and ")} both provide ${capability}, but a cluster can only have one`,

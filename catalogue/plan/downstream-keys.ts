@@ -7,11 +7,16 @@ import { secretKeysOf } from "./own-secrets.ts";
 import { placedObjects } from "./own-sources.ts";
 
 /** Returns problems with paths that begin with `addons`. */
-export function downstreamKeyProblems({ addons }: ClusterConfig, catalogue: readonly Addon[]): Problem[] {
+export function downstreamKeyProblems(
+  { addons }: ClusterConfig,
+  catalogue: readonly Addon[],
+  hasTenants = false,
+): Problem[] {
   return Object.entries(addons).flatMap(([name, addon]): Problem[] => {
     if (typeof addon !== "object") return [];
     const at = (...keys: string[]): string => pathOf(["addons", name, ...keys]);
     const usual = catalogue.find((entry) => entry.name === name)?.namespace.name;
+    const own = addon.after?.find((other) => addons[other] && !catalogue.some((entry) => entry.name === other));
     return [
       ...problemIf(addon.delivery, {
         path: at("delivery"),
@@ -34,6 +39,11 @@ export function downstreamKeyProblems({ addons }: ClusterConfig, catalogue: read
         value: addon.namespace,
         message: "cannot be set for an add-on of the catalogue in a downstream cluster",
         allowed: usual,
+      }),
+      ...problemIf(usual && own && hasTenants, {
+        path: at("after"),
+        message: `cannot name your own add-on ${own}, because the clusters of tenants would get ${name} without it`,
+        hint: `define ${own} in an add-on file: docs/own-charts.md#write-an-add-on-file`,
       }),
       // The loader refuses the references in the stack file itself.
       ...placedObjects(name, addon).flatMap(({ path, subject, object }) =>

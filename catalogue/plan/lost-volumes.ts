@@ -107,7 +107,11 @@ function belongsTo(
 
 function addonThreat(deletion: Deletion, addon: Addon, context: Context): DeletionRisk | undefined {
   const { addons, allowDataLoss } = context;
-  if (addon.keptBy !== undefined) return undefined;
+  if (addon.keptBy !== undefined) {
+    // Its chart stays in the cluster, but the objects of its `manifests` do not.
+    const canOwnClaims = /^(PersistentVolumeClaim|StatefulSet|Cluster)$/.test(deletion.kind ?? "");
+    return canOwnClaims ? unknownThreat(deletion) : undefined;
+  }
   const planned = addons.find(({ name }) => name === addon.name);
   const subject = `add-on ${addon.name}`;
   if (!planned) {

@@ -8,6 +8,20 @@ export function nameCollisions(addons: readonly AddonPlan[], catalogue: readonly
   return [...reservedNames(addons, catalogue), ...repeatedResources(addons)];
 }
 
+/** Reports objects in `manifests` that the add-on of the catalogue already creates. */
+export function repeatedObjects(addon: string, content: Pick<AddonPlan, "objects" | "objectsBefore">): Problem[] {
+  const titles = [...content.objectsBefore, ...content.objects].map(
+    ({ kind, metadata }) => `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join("/")}`,
+  );
+  return titles
+    .filter((title, index) => titles.indexOf(title) < index)
+    .map((title) => ({
+      path: `addons.${addon}.manifests`,
+      message: `repeats the ${title}, which ${addon} creates itself`,
+      hint: "rename your object, or change the add-on's settings instead",
+    }));
+}
+
 function reservedNames(addons: readonly AddonPlan[], catalogue: readonly Addon[]): Problem[] {
   const known = addons.filter(({ name }) => catalogue.some((entry) => entry.name === name));
   return addons.flatMap((own) => {

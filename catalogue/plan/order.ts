@@ -18,6 +18,18 @@ export function inOrder(dependencies: Dependencies): { names: string[] } | { cyc
   return { names };
 }
 
+/** Returns the name of an add-on, and of all that it waits for. */
+export function withDependencies(name: string, dependencies: Dependencies): Set<string> {
+  const names = new Set([name]);
+  for (const each of names) for (const other of dependencies.get(each) ?? []) names.add(other);
+  return names;
+}
+
+/** Returns whether `other` is the add-on `name`, or is applied before it. */
+export function waitsFor(name: string, other: string, addons: readonly { name: string; after: string[] }[]): boolean {
+  return withDependencies(name, new Map(addons.map((addon) => [addon.name, addon.after]))).has(other);
+}
+
 /** Removes indirect dependencies: if c depends on b and b on a, then c does not need a. @param names in order */
 export function withoutTransitive(dependencies: Dependencies, names: readonly string[]): Map<string, string[]> {
   const reached = new Map<string, Set<string>>();

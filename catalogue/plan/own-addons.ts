@@ -1,11 +1,13 @@
-/** Add-ons that a stack file defines with a chart or manifests. */
+/** Add-ons that a stack file defines with a chart or manifests, and its additions to those of the catalogue. */
 
 import type { ClusterAddon } from "../../config/addons.ts";
 import { type Problem, pathOf, problemIf, suggestion, unknownName } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../facts/facts.ts";
-import { type Addon, type KubernetesObject, noSettings } from "../addon.ts";
+import { type Addon, type KubernetesObject, type Need, noSettings } from "../addon.ts";
+import { detailsOf, isChosen } from "./addon-selection.ts";
 import { withoutLaterKinds } from "./own-addons.compat.ts";
-import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
+import { earlyFields, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
 import { ownSecretProblems, ownSecrets, secretKeysOf } from "./own-secrets.ts";
 import { chartOf, chartProblems, placedObjects, podSecurityInFiles } from "./own-sources.ts";
 
@@ -28,17 +30,19 @@ const clusterWideKinds =
 export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
   const configured = config.addons;
   const own = ownAddons(config, catalogue);
-  const awaited = own.flatMap(({ name }) => dependenciesOf(name, config, withoutLaterKinds(config, catalogue)));
-  const entries = [...catalogue, ...own].map((addon): Addon => {
+  const defining = withoutLaterKinds(config, catalogue);
+  const names = [...catalogue, ...own].map(({ name }) => name);
+  const awaited = names.flatMap((name) => dependenciesOf(name, config, defining));
+  const extended = catalogue.map((addon) => withAdditions(addon, config, defining, names));
+  const entries = [...extended, ...own].map((addon): Addon => {
     if (!awaited.includes(addon.name)) return addon;
     return { ...addon, provides: (...args) => [...(addon.provides?.(...args) ?? []), `add-on ${addon.name}`] };
   });
-  const names = entries.map(({ name }) => name);
   const problems = Object.entries(configured).flatMap(([name, settings]) => {
     if (typeof settings !== "object") return [];
     const found = own.some((addon) => addon.name === name)
       ? definitionProblems(name, settings, catalogue, names)
-      : unusedKeys(name, settings, catalogue);
+      : additionProblems(name, settings, catalogue, names);
     const at = pathOf(["addons", name]);
     return found.map((problem) => ({ ...problem, path: problem.path ? `${at}.${problem.path}` : at }));
   });
@@ -46,7 +50,7 @@ export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
 }
 
 /** Returns the entries for the add-ons that a stack file defines. */
-export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
+function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
   const catalogue = withoutLaterKinds(config, known);
   const definitions = Object.entries(config.addons).filter(
     (entry): entry is [string, ClusterAddon] =>
@@ -56,12 +60,12 @@ export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
   );
   const names = [...catalogue.map(({ name }) => name), ...definitions.map(([name]) => name)];
   const plugin = networkAddonOf(config, new Map(definitions));
-  const early = beforeNetwork(plugin, new Map(definitions));
   return definitions.map(([name, definition]): Addon => {
     const { namespace = name, provides = [] } = definition;
     const chart = chartOf(name, definition);
-    const users = definitions.filter(([other, { after = [] }]) => other === name || after.includes(name));
-    const needs = dependenciesOf(name, config, catalogue).filter((other) => names.includes(other));
+    const users = names.filter((other) => other === name || detailsOf(config, other).after?.includes(name));
+    const needs = needsOf(name, config, catalogue, names);
+    const early = earlyFields(name, plugin, config, catalogue);
     return {
       name,
       description: "is defined in the stack file",
@@ -73,30 +77,68 @@ export function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
       objects: () => objectsOf(name, definition).map((object) => inNamespace(object, namespace, catalogue)),
       // Downstream clusters do not support these Secrets; downstream-keys.ts reports them as an error.
       secrets: ({ clusterApi }) => (clusterApi ? [] : ownSecrets(placedObjects(name, definition), namespace)),
-      needs: () =>
-        [...(early.has(name) ? [] : ["cni"]), ...needs.map((other) => `add-on ${other}`)].map((capability) => ({
-          capability,
-        })),
+      needs: () => [...(early.beforeNetwork ? [] : [{ capability: "cni" }]), ...needs],
       provides: () => [...new Set([...provides, ...(name === plugin ? ["cni"] : [])])],
-      after: ["dns", "storage-class"],
-      ...(early.has(name) ? earlyAddon : {}),
+      afterIfPossible: ["dns", "storage-class"],
+      ...early,
       ...(provides.includes("cni") ? { machine: withoutFlannel } : {}),
       // The content of the chart is unknown, so it is taken to define the kinds that the catalogue does not.
       definitions: definitionsOf(
-        users.flatMap((user) => objectsOf(...user)),
+        users.flatMap((user) => objectsOf(user, detailsOf(config, user))),
         catalogue,
       ),
     };
   });
 }
 
+/** Adds `after` and `manifests` of the stack file to an entry of the catalogue. @param names of all add-ons */
+function withAdditions(addon: Addon, config: OwnConfig, catalogue: readonly Addon[], names: string[]): Addon {
+  const [name, namespace] = [addon.name, addon.namespace.name];
+  const definition = { ...detailsOf(config, name), namespace };
+  if (!definition.after && !definition.manifests) return addon;
+  const objects = objectsOf(name, definition).map((object) => inNamespace(object, namespace, catalogue));
+  const hasClaims = objects.some(
+    ({ kind, spec }) => kind === "PersistentVolumeClaim" || valueAt(spec, ["volumeClaimTemplates"]),
+  );
+  return {
+    ...addon,
+    objects: (...args) => [...(addon.objects?.(...args) ?? []), ...objects],
+    secrets: (facts, settings) => [
+      ...(addon.secrets?.(facts, settings) ?? []),
+      ...(facts.clusterApi ? [] : ownSecrets(placedObjects(name, definition), namespace)),
+    ],
+    needs: (...args) => [...(addon.needs?.(...args) ?? []), ...needsOf(name, config, catalogue, names)],
+    after: [...(addon.after ?? []), ...(hasClaims ? ["storage-class"] : [])],
+    definitions: definitionsOf(objects, catalogue, addon.definitions),
+  };
+}
+
+/** @param names of all add-ons; others are reported as unknown names */
+function needsOf(name: string, config: OwnConfig, catalogue: readonly Addon[], names: string[]): Need[] {
+  return dependenciesOf(name, config, catalogue)
+    .filter((other) => names.includes(other))
+    .map((other) => ({ capability: `add-on ${other}` }));
+}
+
 /** Returns the names of the add-ons in `after`, and of those that define the kinds of the manifests. */
-function dependenciesOf(name: string, { addons, provided }: OwnConfig, catalogue: readonly Addon[]): string[] {
-  const definition = addons[name] as ClusterAddon;
+function dependenciesOf(name: string, config: OwnConfig, catalogue: readonly Addon[]): string[] {
+  const definition = detailsOf(config, name);
+  const isOwn = !catalogue.some((addon) => addon.name === name);
   const definers = objectsOf(name, definition)
-    .filter(({ apiVersion }) => !provided.includes(`crd:${groupOf(apiVersion)}`))
-    .flatMap((object) => definerOf(object, catalogue)?.name ?? []);
+    .filter(({ apiVersion }) => !config.provided.includes(`crd:${groupOf(apiVersion)}`))
+    .flatMap((object) => {
+      const usual = definerOf(object, catalogue);
+      // Among own add-ons, `after` orders the kinds that the catalogue does not have.
+      if (isOwn && (!usual || isChosen(usual, config))) return usual?.name ?? [];
+      return ownDefinerOf(object, config) ?? usual?.name ?? [];
+    });
   return [...new Set([...(definition.after ?? []), ...definers])];
+}
+
+/** Returns the name of the own add-on whose `provides` has the API group of an object. */
+export function ownDefinerOf({ apiVersion }: KubernetesObject, config: OwnConfig): string | undefined {
+  const capability = `crd:${groupOf(apiVersion)}`;
+  return Object.keys(config.addons).find((name) => detailsOf(config, name).provides?.includes(capability));
 }
 
 /** Returns an add-on's objects without the Secrets that refer to secret keys. Only Pulumi may create those. */
@@ -133,22 +175,41 @@ function fixedNamespace(name: string, catalogue: readonly Addon[]): Addon["names
   return catalogue.find(({ namespace }) => namespace.name === name && namespace.podSecurity)?.namespace;
 }
 
-function definitionsOf(objects: KubernetesObject[], catalogue: readonly Addon[]): Addon["definitions"] {
-  const definitions: Record<string, { namespaced: string[]; clusterWide: string[] }> = {};
+/** Returns `known` with the kinds of these objects that neither Kubernetes nor the catalogue defines. */
+function definitionsOf(
+  objects: KubernetesObject[],
+  catalogue: readonly Addon[],
+  known: Addon["definitions"] = {},
+): Addon["definitions"] {
+  const definitions = { ...known };
   for (const object of objects) {
     if (builtInGroups.has(groupOf(object.apiVersion)) || definerOf(object, catalogue)) continue;
-    definitions[object.apiVersion] ??= { namespaced: [], clusterWide: [] };
-    definitions[object.apiVersion]?.[isClusterWide(object, catalogue) ? "clusterWide" : "namespaced"].push(object.kind);
+    const kinds = definitions[object.apiVersion];
+    const scope = isClusterWide(object, catalogue) ? "clusterWide" : "namespaced";
+    definitions[object.apiVersion] = { ...kinds, [scope]: [...(kinds?.[scope] ?? []), object.kind] };
   }
   return definitions;
 }
 
-function unusedKeys(name: string, settings: ClusterAddon, catalogue: readonly Addon[]): Problem[] {
-  if (!catalogue.some((addon) => addon.name === name)) return [];
-  const keys = ["manifests", "podSecurity", "after", "provides"] as const;
+function additionProblems(
+  name: string,
+  settings: ClusterAddon,
+  catalogue: readonly Addon[],
+  names: string[],
+): Problem[] {
+  const namespace = catalogue.find((addon) => addon.name === name)?.namespace.name;
+  if (namespace === undefined) return [];
+  const keys = ["podSecurity", "provides"] as const;
   const message = `is only for your own add-ons, and ${name} is in the catalogue`;
   const hint = `remove it, or move it to an add-on with another name, such as my-${name}`;
-  return keys.filter((key) => settings[key] !== undefined).map((path) => ({ path, message, hint }));
+  const secret = placedObjects(name, settings).find(({ object }) => secretKeysOf(object).length > 0);
+  return [
+    ...keys.filter((key) => settings[key] !== undefined).map((path) => ({ path, message, hint })),
+    ...(secret && settings.existingSecrets
+      ? [{ path: secret.path, message: "is a Secret, which is not created with existingSecrets", hint }]
+      : []),
+    ...contentProblems(name, { ...settings, namespace }, names),
+  ];
 }
 
 function definitionProblems(
@@ -157,11 +218,7 @@ function definitionProblems(
   catalogue: readonly Addon[],
   names: string[],
 ): Problem[] {
-  const { chart, values, after = [], namespace = name, podSecurity } = definition;
-  const objects = placedObjects(name, definition);
-  const places = objects.map(
-    ({ object: { kind, metadata } }) => `${kind} ${metadata.namespace ?? namespace}/${metadata.name}`,
-  );
+  const { chart, values, namespace = name, podSecurity } = definition;
   return [
     ...problemIf(!/^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/.test(name), {
       path: "",
@@ -181,6 +238,18 @@ function definitionProblems(
       path: "podSecurity",
       message: `has no effect, because Orrery or Kubernetes manages the namespace ${namespace}`,
     }),
+    ...contentProblems(name, definition, names),
+  ];
+}
+
+/** Returns the problems of `after` and `manifests`. */
+function contentProblems(name: string, definition: ClusterAddon, names: string[]): Problem[] {
+  const { after = [], namespace = name } = definition;
+  const objects = placedObjects(name, definition);
+  const places = objects.map(
+    ({ object: { kind, metadata } }) => `${kind} ${metadata.namespace ?? namespace}/${metadata.name}`,
+  );
+  return [
     ...after.flatMap((other, index) => unknownName(`after[${index}]`, other, "add-on", names)),
     ...objects.flatMap(ownSecretProblems),
     ...objects.flatMap(({ path, subject, object: { kind, metadata } }, index) => {

@@ -3,8 +3,9 @@ import type { ClusterAddon } from "../../config/addons.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Addon } from "../addon.ts";
+import { detailsOf } from "./addon-selection.ts";
 
-export type OwnConfig = Pick<ClusterConfig, "addons" | "provided" | "delivery">;
+export type OwnConfig = Pick<ClusterConfig, "addons" | "provided" | "delivery" | "labels">;
 
 /** Charts of network plugins. */
 export const knownCharts = ["antrea", "cilium", "flannel", "kube-ovn", "tigera-operator"];
@@ -22,19 +23,31 @@ export function networkAddonOf(config: OwnConfig, own: ReadonlyMap<string, Clust
   })?.[0];
 }
 
-/** Returns the names of the network plugin and of the own add-ons that it waits for. */
-export function beforeNetwork(plugin: string | undefined, own: ReadonlyMap<string, ClusterAddon>): Set<string> {
-  const names = new Set(plugin === undefined ? [] : [plugin]);
-  for (const name of names) for (const other of own.get(name)?.after ?? []) if (own.has(other)) names.add(other);
-  return names;
+/** Returns the fields with which an own add-on can precede the network, or an add-on that only Pulumi can apply. */
+export function earlyFields(
+  name: string,
+  plugin: string | undefined,
+  config: OwnConfig,
+  catalogue: readonly Addon[],
+): Partial<Addon> {
+  const early = { beforeNetwork: true, afterIfPossible: [] };
+  if (plugin !== undefined && withAwaited(plugin, config).has(name)) {
+    return { ...early, directOnly: "delivery engines cannot run without a network" };
+  }
+  const waiting = catalogue.filter((addon) => withAwaited(addon.name, config).has(name));
+  const direct = waiting.find(({ directOnly }) => directOnly);
+  return {
+    ...(waiting.some(({ beforeNetwork, byDefault }) => beforeNetwork && byDefault) && early),
+    ...(direct && { directOnly: `${direct.name} waits for it, and is installed before delivery engines can run` }),
+  };
 }
 
-/** Fields of the add-ons that are installed before pods have a network. */
-export const earlyAddon: Partial<Addon> = {
-  beforeNetwork: true,
-  after: [],
-  directOnly: "delivery engines cannot run without a network",
-};
+/** Returns the name of an add-on, and of all that it waits for through `after` in the stack file. */
+function withAwaited(first: string, config: OwnConfig): Set<string> {
+  const names = new Set([first]);
+  for (const name of names) for (const other of detailsOf(config, name).after ?? []) names.add(other);
+  return names;
+}
 
 export const withoutFlannel: Addon["machine"] = () => [
   {

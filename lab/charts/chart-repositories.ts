@@ -110,8 +110,8 @@ function registry(url: string, charts: readonly PublishedChart[], authorization:
   }
   const [, path, kind, tag] = /^\/v2\/(.+)\/(manifests|blobs|tags)\/(.+)$/.exec(pathname) ?? [];
   // Docker Hub serves docker.io images at registry-1.docker.io.
-  const reference = `oci://${host.replace(/^registry-1\./, "")}/${path}`;
-  const versions = charts.filter(({ repository, name }) => `${repository}/${name}` === reference);
+  const references = [host, host.replace(/^registry-1\./, "")].map((each) => `oci://${each}/${path}`);
+  const versions = charts.filter(({ repository, name }) => references.includes(`${repository}/${name}`));
   const tags = versions.map(({ version }) => version.replace("+", "_"));
   if (kind === "tags" && tags.length > 0) return { status: 200, body: JSON.stringify({ name: path, tags }) };
   const found = versions

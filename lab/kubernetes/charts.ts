@@ -24,7 +24,7 @@ type ChartSource = Pick<
   | "definitions"
   | "definitionsFrom"
   | "valueKeys"
-  | "beforeNetwork"
+  | "provides"
 >;
 
 /** A chart of the lab's Helm, derived from the catalogue. */
@@ -58,10 +58,33 @@ export const ownNetworkWorkload = "network-plugin";
 
 let ownCharts: readonly ChartSource[] = [];
 
+/** Entries of the catalogue to which a stack file adds something. */
+let extendedCharts: readonly ChartSource[] = [];
+
 /** Publishes the charts that stack files name. The lab cannot know their content, so only network plugins have a workload. */
 export function publishOwnCharts(charts: readonly ChartSource[]): void {
   const workloads = (): Workload[] => [{ kind: "DaemonSet", name: ownNetworkWorkload, hostNetwork: true }];
-  ownCharts = charts.map((source) => (source.beforeNetwork ? { ...source, workloads } : source));
+  const isInCatalogue = ({ name }: ChartSource): boolean => catalogue().some((entry) => entry.name === name);
+  extendedCharts = charts.filter(isInCatalogue);
+  ownCharts = charts
+    .filter((source) => !isInCatalogue(source))
+    .map((source) => (capabilitiesOf(source).includes("cni") ? { ...source, workloads } : source));
+}
+
+/** The capabilities of an own add-on do not depend on its cluster. */
+function capabilitiesOf({ provides, chart }: ChartSource): string[] {
+  const hasMonitors = /^(prometheus-operator-crds|kube-prometheus-stack)$/.test(chart?.name ?? "");
+  return [...(provides?.({} as ClusterFacts, {}) ?? []), ...(hasMonitors ? ["crd:monitoring.coreos.com"] : [])];
+}
+
+/** Returns the kinds that a chart has according to `manifests` and `provides` in the stack files. */
+function declaredKinds(source: ChartSource): Record<string, boolean> {
+  const kindsOf = (all: readonly ChartSource[]): [string, boolean][] =>
+    all.flatMap((each) => Object.entries(definitionsOf(each)));
+  if (!ownCharts.includes(source))
+    return Object.fromEntries(kindsOf(extendedCharts.filter(({ name }) => name === source.name)));
+  const provided = capabilitiesOf(source);
+  return Object.fromEntries(kindsOf(catalogue()).filter(([kind]) => provided.includes(`crd:${kind.split("/")[0]}`)));
 }
 
 let otherVersions: ReadonlyMap<string, readonly string[]> = new Map();
@@ -138,6 +161,7 @@ function labChart(source: ChartSource, name: string, version: string): LabChart 
   const hasTlsRoute = name === "gateway-api" && minorNumber(version) >= 5;
   const definitions = {
     ...definitionsOf(source),
+    ...declaredKinds(source),
     ...(name === "rook-ceph" && { "csi.ceph.io/v1/Driver": true }),
     ...(hasTlsRoute && { "gateway.networking.k8s.io/v1/TLSRoute": true }),
   };

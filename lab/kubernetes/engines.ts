@@ -3,6 +3,7 @@ import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Repositories } from "../git/repositories.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
+import { assertKnownKinds } from "./chart-kinds.ts";
 import { findChart } from "./charts.ts";
 import { isSettled } from "./cluster-dns.ts";
 import { argocd } from "./engines/argocd.ts";
@@ -156,6 +157,7 @@ function place(api: ClusterApi, engine: Engine, key: string, order: Order, state
         if (!labels) throw notFound("namespaces", name);
         api.create({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
       }
+      assertKnownKinds(api, found, release.values);
       const isAdopted = engine.beforeInstall?.(api, release, found) === false;
       state.workloads = isAdopted
         ? workloadKeys(release, found)

@@ -6,6 +6,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
+import { assertKnownKinds } from "./chart-kinds.ts";
 import { ownStorageObjects, storageObjects } from "./chart-storage.ts";
 import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
 import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
@@ -118,6 +119,7 @@ async function withObjects(
 ): Promise<LabChart> {
   if (chart.isPacked) return chart;
   const objects = await api.world.clock.hold(renderChart(api, release, current !== undefined));
+  if (!objects) assertKnownKinds(api, chart, release.values);
   const rendered = objects?.map((object) => placed(api, object, release.namespace));
   for (const object of rendered ?? []) {
     const { kind, metadata } = object;

@@ -11,6 +11,7 @@ import {
   replacePlaceholders,
 } from "../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
+import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
@@ -112,6 +113,19 @@ export interface ChartRecords {
   gitCharts?: Record<string, string>;
   /** Paths of the values that contain secrets. When a program reads its state, secrets look like any other value. */
   secretValues?: Record<string, string[]>;
+  /** `after` of the catalogue's add-ons in the stack file. An edit of it changes no resource. */
+  addonOrder?: Record<string, string[]>;
+}
+
+function addonOrderOf({ config }: ChartsPlan): ChartRecords["addonOrder"] {
+  const entries = Object.entries(config.addons).flatMap(([name, addon]) =>
+    typeof addon === "object" && addon.after && entryOf(name) ? [[name, addon.after]] : [],
+  );
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined;
+}
+
+export function hasNewOrder(plan: ChartsPlan, deployed: Deployed): boolean {
+  return !isSame(storedRecords(deployed).addonOrder, addonOrderOf(plan));
 }
 
 function storedRecords({ resources }: Deployed): ChartRecords {
@@ -132,7 +146,9 @@ export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords
     const all = [...new Set([...secretPaths(each), ...earlier])];
     return all.length > 0 ? [[each.name, all]] : [];
   });
+  const addonOrder = addonOrderOf(plan);
   return {
+    ...(addonOrder && { addonOrder }),
     ...(digests.length > 0 && { gitCharts: Object.fromEntries(digests) }),
     ...(paths.length > 0 && { secretValues: Object.fromEntries(paths) }),
   };

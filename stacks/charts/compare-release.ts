@@ -12,6 +12,7 @@ import { canHaveData, lossesOf } from "../../operations/charts/losses.ts";
 import { hookEvents, isDefinition, nameOf, normalized } from "../../operations/charts/manifest.ts";
 import { maskOf } from "../../operations/charts/secrecy.ts";
 import type { ChangedRelease } from "./changed-releases.ts";
+import { firstInstallationWarnings } from "./first-installation.ts";
 import type { Objection, ReleaseCheck, ReleaseContext } from "./release-check.ts";
 import { lossFinding, rejectionRefusal } from "./release-refusals.ts";
 import { claimWarnings, podWarnings } from "./release-warnings.ts";
@@ -85,6 +86,7 @@ export async function compareRelease(
     })),
   ];
   const unchecked = [...comparison.unchecked, ...pods.unchecked.map(mask), ...(doubt ? doubts : []), ...gaps];
+  const ofOrder = gaps.length > 0 ? [] : await firstInstallationWarnings(release, context, rendered);
 
   const withData = async (kubeconfig: string | undefined): Promise<ReleaseCheck> => {
     const losses = kubeconfig
@@ -93,7 +95,7 @@ export async function compareRelease(
     const unused = kubeconfig ? await claimWarnings(kubeconfig, transitions(), losses) : [];
     // `mask` would hide a user name from the chart's Secrets, which is often a part of these names.
     const maskName = maskOf(secretsOf(release, context));
-    const warnings = [...[...unused, ...pods.warnings].map(maskName), ...comparison.warnings];
+    const warnings = [...[...unused, ...pods.warnings, ...ofOrder].map(maskName), ...comparison.warnings];
     return {
       changes: {
         ...headOf(release),

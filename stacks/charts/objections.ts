@@ -1,5 +1,5 @@
 /** An error with which the cluster has answered is a refusal, unless something earlier in the run can change the answer. */
-import type { AddonPlan } from "../../catalogue/addon.ts";
+import { waitsFor } from "../../catalogue/plan/order.ts";
 import type { ChartObject } from "../../facts/chart-changes.ts";
 import { isBuiltIn } from "../../operations/charts/manifest.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
@@ -85,11 +85,4 @@ function canResolve(change: RunChange, release: PlannedRelease, { reads, object:
   // An operator can update its CRDs when it starts, which helps a delivery that retries.
   const canRedefine = object.kind === "CustomResourceDefinition" || (isOfChart && release.source !== "release");
   return rules.test(object.kind) || (canRedefine && !isBuiltIn({ ...rejected, metadata: rejected }));
-}
-
-function waitsFor(name: string, other: string, addons: readonly AddonPlan[]): boolean {
-  const earlier = new Set([name]);
-  for (const each of earlier)
-    for (const next of addons.find((addon) => addon.name === each)?.after ?? []) earlier.add(next);
-  return earlier.has(other);
 }

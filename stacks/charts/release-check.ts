@@ -17,6 +17,8 @@ export interface ReleaseContext {
   /** Secrets of the stack, by their keys. */
   secrets: Readonly<Record<string, string>>;
   allowDataLoss: readonly string[];
+  /** Whether Talos applies manifests of the user, which can define any kind. @default false */
+  hasTalosManifests?: boolean;
   /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
   reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
 }

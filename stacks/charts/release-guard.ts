@@ -11,23 +11,32 @@ import { allowed, type ReportedVerdict, refused, stopsRun, type Verdict } from "
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
+import { maskOf } from "../../operations/charts/secrecy.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
 import { reportChartChanges } from "../../operations/hooks/chart-report.ts";
-import { sendReport } from "../../operations/hooks/hooks.ts";
+import { hookLog, sendReport } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { checkLater } from "../checks/late-check.ts";
 import { writtenConfig } from "../read/stack-config.ts";
-import { type ChangedRelease, changedReleases, type ForcedReleases, keyOf } from "./changed-releases.ts";
+import {
+  type ChangedRelease,
+  changedReleases,
+  type ForcedReleases,
+  hasNewOrder,
+  keyOf,
+  plannedReleases,
+} from "./changed-releases.ts";
 import type { CheckMemory } from "./check-memory.ts";
 import { checkRelease } from "./check-release.ts";
+import { firstInstallationWarnings } from "./first-installation.ts";
 import { settled } from "./objections.ts";
 import { checkOffline } from "./offline-check.ts";
 import type { ChartsPlan } from "./planned-charts.ts";
 import type { CheckedRelease, ReleaseCluster, ReleaseContext } from "./release-check.ts";
 import { requestedIn } from "./requested-charts.ts";
-import { runChanges } from "./run-changes.ts";
+import { hasTalosManifests, runChanges } from "./run-changes.ts";
 
 const timeoutSeconds = 30;
 
@@ -57,7 +66,14 @@ export class ReleaseGuard {
     this.deployed = deployed;
     const { allowDataLoss } = plan.config;
     const secrets = stackSecrets(writtenConfig(folder, stack));
-    this.context = { stack, folder, allowDataLoss, secrets, reach: (name) => this.reach(name) };
+    this.context = {
+      stack,
+      folder,
+      allowDataLoss,
+      secrets,
+      hasTalosManifests: hasTalosManifests(plan),
+      reach: (name) => this.reach(name),
+    };
   }
 
   /** Reports the changes. It changes nothing in a cluster. */
@@ -75,6 +91,7 @@ export class ReleaseGuard {
     for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
     if (changes.length > 0) reportChartChanges(changes);
+    if (hasNewOrder(this.plan, this.deployed)) await this.checkOrder(releases.map(keyOf));
     // No resource changes with a chart from Git, but `up` must record that it was checked.
     if (this.checked.some((each) => each.changes && each.release.source === "git"))
       sendReport({ kind: "outdated-records" });
@@ -85,6 +102,17 @@ export class ReleaseGuard {
         sendReport({ kind: "unchecked-release", release: { name, namespace, application, cluster } });
     }
     return verdictOf(this.checked.flatMap(({ findings }) => findings));
+  }
+
+  /** Checks the unchanged releases in a new order. @param changed keys of those that are already checked */
+  private async checkOrder(changed: readonly string[]): Promise<void> {
+    // Pulumi deletes resources in the order that the state has.
+    sendReport({ kind: "outdated-records" });
+    const mask = maskOf(Object.values(this.context.secrets));
+    for (const release of plannedReleases(this.plan)) {
+      if (release.cluster || changed.includes(keyOf(release))) continue;
+      for (const warning of await firstInstallationWarnings(release, this.context)) hookLog("warn")(mask(warning));
+    }
   }
 
   /**

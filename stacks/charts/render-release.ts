@@ -107,7 +107,7 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
   };
 }
 
-function plannedApis({ neighbors }: PlannedRelease): string[] {
+export function plannedApis({ neighbors }: PlannedRelease): string[] {
   return neighbors
     .flatMap(({ name }) => Object.entries(entryOf(name)?.definitions ?? {}))
     .flatMap(([api, kinds]) => [

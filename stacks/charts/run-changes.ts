@@ -39,13 +39,12 @@ export function runChanges(
       });
     });
   const first: RunChange = { stage: "before" };
-  const ofNodes = [config.machine, config.nodes, config.controlPlanes, config.overrides, config.metal];
   const isOtherCluster =
     deployed.release?.kubernetes !== facts.release.kubernetes ||
     facts.nodes.some(({ name }) => !deployed.nodes.has(name));
   return [
     ...(hasUnknownSteps || isOtherCluster ? [first] : []),
-    ...(kindSettings.test(JSON.stringify(ofNodes)) ? [{ ...first, onlyAddsKinds: true }] : []),
+    ...(kindSettings.test(nodeSettings(config)) ? [{ ...first, onlyAddsKinds: true }] : []),
     ...plannedNamespaces(addons).flatMap((each) =>
       ifChanged(`${facts.name}-namespace-${each.metadata.name}`, each, first),
     ),
@@ -57,6 +56,14 @@ export function runChanges(
       all.flatMap((each) => objectsOf(each, cluster)),
     ),
   ];
+}
+
+export function hasTalosManifests({ config }: ChartsPlan): boolean {
+  return /(extra|inline)Manifests|ManifestConfig/.test(nodeSettings(config));
+}
+
+function nodeSettings(config: ChartsPlan["config"]): string {
+  return JSON.stringify([config.machine, config.nodes, config.controlPlanes, config.overrides, config.metal]);
 }
 
 /** Returns the namespaces whose level of Pod Security the stack sets. */

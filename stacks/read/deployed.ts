@@ -145,6 +145,9 @@ function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
   return platform.flatMap(([urn, { outputs }]) => {
     const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
     const isOwn = nameOf(urn) === `${nameOf(release)}-${kind?.toLowerCase()}-${metadata?.name}`;
-    return isOwn && apiVersion && kind && metadata ? [{ apiVersion, kind, metadata: { name: metadata.name } }] : [];
+    // Other objects are from `manifests`, and are deleted with that key.
+    return isOwn && apiVersion?.startsWith("cilium.io/") && kind && metadata
+      ? [{ apiVersion, kind, metadata: { name: metadata.name } }]
+      : [];
   });
 }

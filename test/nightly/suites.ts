@@ -50,7 +50,7 @@ function scriptFor(script: keyof typeof manifest.scripts, path: string): string 
 
 function withKubernetes({ path, name }: TestFile): Run {
   if (name === "gitops") return { commands: ["npm run test:real -- --gitops"] };
-  const option = { charts: "", catalogue: " --catalogue" }[name];
+  const option = { charts: "", catalogue: " --catalogue", "own-flux": " --own-flux" }[name];
   if (option === undefined) throw new Error(`${path} has no command; add it to test/nightly/suites.ts`);
   const kubeconfig = '"$RUNNER_TEMP/kubeconfig"';
   return {

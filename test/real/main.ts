@@ -27,12 +27,29 @@ const usage = `usage: npm run test:real -- --kubeconfig <file> [options]
   --site <folder>       keeps the site there, or continues with it
   --grep <pattern>      only runs the tests with such a title
   --catalogue           deploys all add-ons and the examples instead
+  --own-flux            deploys examples/own-flux instead
   --gitops              tests commits with Argo CD and Flux instead, and starts its own control planes`;
 
 const text = { type: "string" } as const;
 const flag = { type: "boolean" } as const;
-const { kubeconfig, previous, site, grep, catalogue, gitops } = parseArgs({
-  options: { kubeconfig: text, previous: text, site: text, grep: text, catalogue: flag, gitops: flag },
+const {
+  kubeconfig,
+  previous,
+  site,
+  grep,
+  catalogue,
+  gitops,
+  "own-flux": ownFlux,
+} = parseArgs({
+  options: {
+    kubeconfig: text,
+    previous: text,
+    site: text,
+    grep: text,
+    catalogue: flag,
+    gitops: flag,
+    "own-flux": flag,
+  },
 }).values;
 const { program, reason } =
   kubeconfig === undefined && !gitops ? { program: undefined, reason: usage } : await findHelm();
@@ -48,7 +65,7 @@ if (process.env.ORRERY_TEST_SITE) mkdirSync(process.env.ORRERY_TEST_SITE, { recu
 
 // Each test continues with the cluster of the previous one.
 const mocha = new Mocha({ timeout: 0, bail: true, failZero: true, ...(grep === undefined ? {} : { grep }) });
-const withCluster = catalogue ? "catalogue.test.ts" : "charts.test.ts";
+const withCluster = catalogue ? "catalogue.test.ts" : ownFlux ? "own-flux.test.ts" : "charts.test.ts";
 mocha.addFile(join(import.meta.dirname, gitops ? "gitops.test.ts" : withCluster));
 mocha.rootHooks(requireTestsIn(mocha.files));
 await mocha.loadFilesAsync();

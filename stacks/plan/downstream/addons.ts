@@ -4,8 +4,10 @@
 
 import type { Addon, AddonPlan } from "../../../catalogue/addon.ts";
 import { partEndings } from "../../../catalogue/delivery/object-names.ts";
+import { type DownstreamPlatform, sharedDependencies } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
+import { inOrder } from "../../../catalogue/plan/order.ts";
 import type { ClusterAddon } from "../../../config/addons.ts";
 import {
   type DownstreamClusterConfig,
@@ -63,6 +65,25 @@ export function ownNameProblems(
         hint: `use another name, such as my-${own.name}`,
       });
     });
+}
+
+/** Clusters share the profiles of Sveltos, so they must agree on the order of the catalogue's add-ons. */
+export function orderProblems(clusters: readonly DownstreamPlatform[], downstream: DownstreamConfig): Problem[] {
+  const edited = Object.values(downstream.clusters).flatMap(({ addons }) =>
+    Object.entries(mergeAddons(downstream.addons, addons)).flatMap(([name, each]) =>
+      typeof each === "object" && (each.after ?? each.manifests) ? name : [],
+    ),
+  );
+  const order = inOrder(sharedDependencies(clusters));
+  const cycle = "cycle" in order && downstream.platform !== "argocd" ? order.cycle : [];
+  return problemIf(
+    cycle.some((name) => edited.includes(name)),
+    {
+      path: "downstream.clusters",
+      message: `order their add-ons in opposite ways: ${cycle.join(" -> ")}`,
+      hint: "change `after` or `manifests`, so that all clusters have the same order",
+    },
+  );
 }
 
 /** Maps a cluster to the stack file paths of its add-ons. */

@@ -41,7 +41,7 @@ import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { unusedAddresses } from "../network/downstream.ts";
-import { addonPaths, ownNameProblems } from "./addons.ts";
+import { addonPaths, orderProblems, ownNameProblems } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 import { plannedNodes } from "./planned-nodes.ts";
 
@@ -89,7 +89,7 @@ export function planPlatform(
   const hasTenants = downstream.crossplane && unusedAddresses(downstream).length > 0;
   for (const target of targets) {
     const written = configOf(target, site);
-    const refused = downstreamKeyProblems(written, catalogue());
+    const refused = downstreamKeyProblems(written, catalogue(), hasTenants);
     const ownConfig = withBackupAddons(written, {});
     const planFor = (assumesTwo: boolean) => {
       const facts = factsOf(target, downstream, management, plannedNodes(target.name, target.config, assumesTwo));
@@ -148,6 +148,7 @@ export function planPlatform(
       facts: platformFacts,
     });
   }
+  problems.push(...orderProblems(platforms, downstream));
   const { objects: engine, files } = enginePart(platforms, config, management, tenantOf(platforms, site));
   const isRegistered = Object.values(parts).some(({ registered }) => registered);
   const objects = [

@@ -24,6 +24,8 @@ export async function startControlPlane(servers: Servers): Promise<string> {
   const name = "orrery";
   const { certificate, key } = servers.certificate(name);
   await servers.startKubernetes([
+    // As in Talos. Cilium has a privileged container.
+    "--allow-privileged=true",
     `--client-ca-file=${certificate}`,
     `--admission-control-config-file=${servers.file("admission.yaml", stringify(admission))}`,
   ]);

@@ -44,6 +44,8 @@ const notPinned = [
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",
   "examples/home/Pulumi.shared.yaml 2.2.16",
+  "examples/own-flux/Pulumi.luna.yaml 31.0.1",
+  "examples/own-flux/Pulumi.luna.yaml 0.49.0",
   "catalogue/versions/providers.ts 0.6.12",
   "catalogue/versions/providers.ts v1.12.10",
   "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",

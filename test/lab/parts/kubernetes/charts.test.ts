@@ -1,7 +1,32 @@
 import assert from "node:assert/strict";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { expectedSecrets, findChart, unknownValues } from "../../../../lab/kubernetes/charts.ts";
-import { factsOf } from "../../../unit/catalogue/facts.ts";
+import { withOwnAddons } from "../../../../catalogue/plan/own-addons.ts";
+import { openChartRepositories } from "../../../../lab/charts/chart-repositories.ts";
+import { expectedSecrets, findChart, publishOwnCharts, unknownValues } from "../../../../lab/kubernetes/charts.ts";
+import { emptyWorld } from "../../../../lab/world/store.ts";
+import { World } from "../../../../lab/world/world.ts";
+import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+
+describe("own charts in the lab", () => {
+  const chart = { repository: "oci://registry-1.docker.io/charts", version: "1.0.0" };
+  before(() => {
+    const addons = { crds: { chart, provides: ["crd:monitoring.coreos.com"] }, cilium: { after: ["crds"] } };
+    publishOwnCharts(withOwnAddons(configOf({ addons }), catalogue()).entries);
+  });
+  after(() => publishOwnCharts([]));
+
+  it("have the kinds that they provide, and are no network plugin because they precede it", () => {
+    const { definitions, workloads } = findChart("crds", chart.version, chart.repository);
+    assert.deepEqual([definitions["monitoring.coreos.com/v1/ServiceMonitor"], workloads({})], [true, []]);
+  });
+
+  it("can name Docker Hub by the host of its registry", async () => {
+    const server = await openChartRepositories(new World(emptyWorld(), () => undefined), []);
+    const url = `${server.url}/registry-1.docker.io/v2/charts/crds/manifests/1.0.0`;
+    const { status } = await fetch(url, { headers: { authorization: "Bearer lab" } }).finally(() => server.close());
+    assert.equal(status, 200);
+  });
+});
 
 describe("charts in the lab's Helm", () => {
   const facts = factsOf("sol");

@@ -23,6 +23,15 @@ describe("helm.sh/v3:Release of the lab", () => {
     assert.equal(rig.kubernetes.cniRunning("luna"), true);
   });
 
+  it("refuses a ServiceMonitor without its CRD, and stores no release", async () => {
+    const values = { prometheus: { enabled: true, serviceMonitor: { enabled: true } } };
+    await assert.rejects(
+      rig.create(releaseToken, rig.release("cilium", { values })),
+      /no matches for kind "ServiceMonitor"/,
+    );
+    await rig.create(releaseToken, rig.release("cilium"));
+  });
+
   it("leaves pods pending without a network, and reports it after the timeout", async () => {
     const created = rig.create(releaseToken, rig.release("metrics-server", { timeout: 60 }));
     await assert.rejects(created, (error: PartialFailure) => {

@@ -68,6 +68,41 @@ describe("own add-ons of downstream clusters", () => {
     });
   }
 
+  it("can precede Cilium in one cluster, without breaking the profiles of another", () => {
+    const early = { one: velero, two: velero, three: velero, cilium: { after: ["one", "two", "three"] } };
+    const clusters = { dev: { id: 2, addons: { reloader: true } }, media: { id: 1, addons: early } };
+    const objects = planned({}, { clusters }).downstream?.platform ?? [];
+    const needsOf = (object?: object): string[] => (valueAt(object, ["spec", "dependsOn"]) ?? []) as string[];
+    assert.ok(needsOf(objects.find(({ metadata }) => metadata.name === "media-cilium")).includes("media-one"));
+    assert.deepEqual(
+      objects.flatMap(needsOf).filter((name) => !namesOf([...objects]).includes(name)),
+      [],
+    );
+  });
+
+  it("cannot precede an add-on that tenants get", () => {
+    const addons = { velero, cilium: { after: ["velero"] } };
+    assert.throws(() => planned(addons, { crossplane: true }), /cilium.after: cannot name your own add-on velero/);
+  });
+
+  it("are the only ones that Sveltos can order in opposite ways", () => {
+    const clusters = {
+      media: { id: 1, addons: { reloader: true, spegel: { after: ["reloader"] } } },
+      dev: { id: 2, addons: { spegel: true, reloader: { after: ["spegel"] } } },
+    };
+    assert.throws(() => planned({}, { clusters }), /opposite ways: reloader -> spegel -> reloader/);
+  });
+
+  for (const platform of ["sveltos", "argocd"]) {
+    it(`are not needed to add an object to an add-on of the catalogue, with ${platform}`, () => {
+      const metadata = { name: "films", annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } };
+      const cilium = { after: ["velero"], manifests: [{ apiVersion: "v1", kind: "ConfigMap", metadata }] };
+      const plan = planned({ velero, cilium }, { platform, delivery: "git" });
+      const files = Object.values(repositoryPart(plan.facts, plan.addons, plan.downstream).files);
+      assert.match(String(files.find((text) => text.includes("films"))), /Prune=false/);
+    });
+  }
+
   it("can have another order in each cluster", () => {
     const clusters = {
       media: { id: 1, addons: { one: velero, two: { ...velero, after: ["one"] } } },

@@ -1,0 +1,26 @@
+# One host with Proxmox VE and its default storages.
+config:
+  orrery:shared:
+    # Commands ask before they change a real cluster.
+    confirm: true
+
+    proxmox:
+      hosts: { pve: {} }
+      storages:
+        local: { content: [iso] }
+        local-lvm: { content: [images] }
+      imageStorage: local
+      diskStorage: local-lvm
+
+    # The router. If you add a name server that runs in the cluster, keep this one too.
+    dns: { servers: [192.168.1.1] }
+
+    releases:
+      stable:
+        talos: v1.14.1
+        kubernetes: 1.35.12
+        cilium: 1.20.5
+        defaults: v1.5
+        gatewayApi: 1.6.1
+        image: { source: factory }
+        extensions: [siderolabs/qemu-guest-agent]
