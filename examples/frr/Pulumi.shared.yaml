@@ -67,3 +67,6 @@ config:
       enabled: true
       # Ranges with access to the Talos and Kubernetes APIs. They must include the machine that runs Pulumi.
       managementRanges: ["fd00:0:0:10::/64", 10.0.10.0/24]
+
+    # In a terminal, orrery asks before it reboots, drains or deletes. --yes skips the question.
+    confirm: true

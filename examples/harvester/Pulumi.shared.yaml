@@ -32,3 +32,6 @@ config:
         hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk
         interface: eth1
         dhcp: { nameServers: [10.10.30.1] }
+
+    # In a terminal, orrery asks before it reboots, drains or deletes. --yes skips the question.
+    confirm: true

@@ -3,7 +3,8 @@ config:
   orrery:cluster:
     id: 60
     release: stable
-    purpose: home
+    # CI deploys each merge. With `production`, it waits until you start the workflow.
+    purpose: staging
     owner: family
     domain: home.example.net
 
@@ -58,7 +59,7 @@ config:
     backup:
       volumes: [photos/photos] # repository/clusters/home/apps/photos
 
-    # The platform. `npx orrery preview home` lists missing secrets.
+    # The platform. Add-ons with `existingSecrets` get theirs from Infisical: repository/clusters/home/apps/secrets.
     delivery: argocd
     addons:
       # Basic services.
@@ -87,11 +88,13 @@ config:
       openebs: { namespace: openebs-system }
       # Buckets for applications, on a volume of Ceph.
       seaweedfs:
+        existingSecrets: true
         settings:
           buckets: [{ name: photos }]
 
       # Certificates and secrets.
       cert-manager:
+        existingSecrets: true
         delivery: direct # Envoy Gateway needs it, and Argo CD cannot install that
         settings:
           acme: { email: admin@example.net, solver: { type: cloudflare, zones: [example.net] } }
@@ -116,6 +119,7 @@ config:
             # Public DNS records point to the tunnel below.
             annotations: { external-dns.public/target: 6ff42ae2-765d-4adf-8112-31c55c1551ef.cfargotunnel.com }
       cloudflared:
+        existingSecrets: true
         namespace: network
         settings:
           account: 0123456789abcdef0123456789abcdef
@@ -125,6 +129,7 @@ config:
               service: https://public.network.svc:443
               originRequest: { originServerName: photos.example.net }
       external-dns-cloudflare:
+        existingSecrets: true
         namespace: network
         settings:
           domains: [example.net] # the zone
@@ -133,10 +138,12 @@ config:
           proxied: true
           annotationPrefix: external-dns.public/
       external-dns-pihole:
+        existingSecrets: true
         namespace: network
         settings: { url: "http://10.0.60.2" }
 
       # Argo CD deploys the add-ons from Git, and the applications in clusters/home/apps.
       argocd:
         settings:
-          repository: { url: "https://git.example.net/home/clusters.git", takesOver: true }
+          # Each folder syncs separately, so an application that waits for an add-on cannot block the secrets of that add-on.
+          repository: { url: "https://git.example.net/home/clusters.git", layout: folders, takesOver: true }

@@ -59,3 +59,6 @@ config:
       ping: true
       # Replace it with your own: age-keygen -o ~/backup-key.txt
       publicKey: age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
+
+    # In a terminal, orrery asks before it reboots, drains or deletes. --yes skips the question.
+    confirm: true

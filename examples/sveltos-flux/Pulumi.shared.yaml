@@ -22,3 +22,6 @@ config:
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions: [{ name: siderolabs/qemu-guest-agent }]
+
+    # In a terminal, orrery asks before it reboots, drains or deletes. --yes skips the question.
+    confirm: true

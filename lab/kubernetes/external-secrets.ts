@@ -15,7 +15,7 @@ import { isAllowed } from "./rbac.ts";
 
 declare module "../world/state.ts" {
   interface WorldParts {
-    /** Values that a test has stored at Infisical, by `<project>/<environment>/<key>`. */
+    /** Values that a test has stored at Infisical, by `<project>/<environment>/<key>`. @default every key has one */
     infisical: Record<string, string>;
   }
 }
@@ -114,7 +114,10 @@ function storeOf(api: ClusterApi, { kind, name }: Yaml, namespace: string): Kube
 function infisicalValue(api: ClusterApi, { auth, secretsScope }: Yaml, key: string): string {
   const { name, namespace } = auth.universalAuthCredentials.clientSecret;
   if (!api.get("v1", "Secret", name, namespace)) throw new Error(`secrets "${name}" not found`);
-  const value = api.world.state.parts.infisical?.[`${secretsScope.projectSlug}/${secretsScope.environmentSlug}/${key}`];
+  // The lab cannot read the user's project, so it generates the values, as it does for the secrets of a stack.
+  const { infisical } = api.world.state.parts;
+  if (!infisical) return `value of ${key}`;
+  const value = infisical[`${secretsScope.projectSlug}/${secretsScope.environmentSlug}/${key}`];
   if (value === undefined) throw new Error(`error retrieving secret, key: ${key}, err: Secret does not exist`);
   return value;
 }

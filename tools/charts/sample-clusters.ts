@@ -87,6 +87,10 @@ export function clusterWithServices(): NamedCluster {
 function homeCluster(): ClusterPlan {
   const { shared, clusters } = newestSite(join(examples, "home"));
   for (const release of Object.values(shared.releases)) delete release.charts;
+  // The checks also cover the Secrets that the example reads from Infisical.
+  for (const entry of Object.values(clusters.home?.addons ?? {})) {
+    if (typeof entry === "object") entry.existingSecrets = false;
+  }
   return planCluster("home", {
     shared,
     clusters: { home: { ...(clusters.home as ClusterConfig), delivery: "direct" } },

@@ -93,8 +93,14 @@ export function clusterFacts(config: ClusterConfig, clusterName: string): Cluste
 }
 
 const homeExample = exampleConfig("home");
+for (const entry of Object.values(homeExample.addons)) if (typeof entry === "object") entry.existingSecrets = false;
+const repository = { url: "https://git.example.net/home/clusters.git", takesOver: true };
+Object.assign(homeExample.addons.argocd ?? {}, { settings: { repository } });
 
-/** The example with eight small bare-metal machines and IPv4 only, without its offline ones. Pulumi applies its add-ons. */
+/**
+ * The example with eight small bare-metal machines and IPv4 only, without its offline ones. Pulumi applies its add-ons
+ * and their Secrets, and Argo CD has its default layout.
+ */
 export const home: ClusterConfig = {
   ...homeExample,
   delivery: "direct",

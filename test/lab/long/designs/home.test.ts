@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { readStackFiles } from "../../../../config/load.ts";
 import { runCommand } from "../../support/command-line.ts";
 import { fewestMembers } from "../../support/judge.ts";
 import { addBucket } from "../../support/recovery-site.ts";
@@ -21,7 +20,9 @@ describe("examples/home, deployed by commits", function () {
   const volumeOf = (app: string): string => object(`PersistentVolumeClaim./${app}/${app}`).spec.volumeName;
   const filesOf = (app: string) => site.world().parts.volumeFiles?.[volumeOf(app)];
   const secrets = () =>
-    ["photos/photos", "notes/notes-backup", "external-secrets/infisical"].map((name) => object(`Secret./${name}`).data);
+    ["photos/photos", "notes/notes-backup", "network/cloudflared", "external-secrets/infisical"].map(
+      (name) => object(`Secret./${name}`).data,
+    );
 
   /** Adds a file to both volumes, and waits for the nightly backups. */
   async function write(path: string): Promise<void> {
@@ -49,28 +50,13 @@ describe("examples/home, deployed by commits", function () {
     );
   }
 
-  const { talos } = readStackFiles(site.folder).shared.releases.stable ?? assert.fail();
+  /** A push only starts the jobs of this stage. */
+  const merge = () => site.merge(["staging"]);
   let key: string;
-  before(async () => {
-    site.edit("shared", (config) => Object.assign(config.releases.stable, { talos: "v1.13.9" }));
-    key = await addBucket(site);
-    // Orrery backs up the volume of photos. This second application has its own objects for VolSync.
-    cpSync(join(import.meta.dirname, "notes"), join(site.folder, "repository/clusters/home/apps/notes"), {
-      recursive: true,
-    });
-    await site.succeed("up shared");
-    site.changeWorld(({ parts }) => {
-      const ofNotes = ["REPOSITORY", "PASSWORD", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"].map(
-        (name) => `NOTES_BACKUP_${name}`,
-      );
-      parts.infisical = Object.fromEntries(
-        [...ofNotes, "PHOTOS_ADMIN_PASSWORD"].map((name) => [`home-ops-iu-g0/prod/${name}`, `value of ${name}`]),
-      );
-    });
-  });
 
   it("is deployed on eight machines with its whole platform, and applications that need its CRDs", async () => {
-    const { home } = await site.merge();
+    await site.followPage();
+    const { home } = await site.succeed("status home");
     assert.ok(home?.summary?.kind === "cluster");
     assert.deepEqual(
       home.summary.nodes.map(({ name, role, addresses, state }) => [name, role, addresses.join(), state]).sort(),
@@ -90,11 +76,33 @@ describe("examples/home, deployed by commits", function () {
     assert.deepEqual(home.summary.addons.map(({ name }) => name).sort(), addons);
     assert.ok(object("ReplicationSource.volsync.backube/photos/orrery-backup-photos"));
     await assertEverythingRuns();
-    assert.equal(
-      home.changes.some(({ urn }) => /VmLegacy/.test(urn)),
-      false,
-      "no virtual machine",
+    assert.deepEqual(site.world().parts.proxmox?.vms ?? {}, {}, "no virtual machine");
+  });
+
+  it("gets the user's own backup key, and an application whose secrets are stored later", async () => {
+    key = await addBucket(site);
+    await merge();
+    const store = (names: string[]): void =>
+      site.changeWorld(({ parts }) => {
+        parts.infisical ??= {};
+        for (const name of names) parts.infisical[`home-ops-iu-g0/prod/${name}`] = `value of ${name}`;
+      });
+    store(site.read("node_modules/orrery/examples/home/README.md").match(/\b[A-Z]+(_[A-Z]+)+\b/g) ?? []);
+    // Orrery backs up the volume of photos. This second application has its own objects for VolSync.
+    await site.push((to) =>
+      cpSync(join(import.meta.dirname, "notes"), join(to, "clusters/home/apps/notes"), { recursive: true }),
     );
+    await site.wait("home", 200, 200);
+    const unsynced = Object.values(site.cluster().objects).filter(
+      ({ kind, status }) => kind === "ExternalSecret" && status?.conditions[0].status !== "True",
+    );
+    assert.deepEqual(
+      unsynced.map(({ metadata }) => metadata.namespace),
+      ["notes"],
+      "the page lists all other keys",
+    );
+    store(["REPOSITORY", "PASSWORD", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"].map((name) => `NOTES_BACKUP_${name}`));
+    await assertEverythingRuns();
   });
 
   it("installs all machines from images with digests", () => {
@@ -115,7 +123,7 @@ describe("examples/home, deployed by commits", function () {
     const version = () => object("Application.argoproj.io/argocd/reloader").spec.source.targetRevision;
     const next = version().replace(/\d+$/, (patch: string) => Number(patch) + 1);
     site.edit("shared", (config) => Object.assign(config.releases.stable.charts, { reloader: next }));
-    await site.merge();
+    await merge();
     assert.deepEqual([version(), site.failedApplications()], [next, []]);
   });
 
@@ -126,9 +134,10 @@ describe("examples/home, deployed by commits", function () {
   });
 
   it("upgrades Talos on the eight machines that work", async () => {
+    const talos = "v1.14.2";
     const mark = site.mark();
     site.edit("shared", (config) => Object.assign(config.releases.stable, { talos }));
-    await site.merge();
+    await merge();
     assert.deepEqual(
       site.recordsSince(mark, "node.upgrade").map(({ details }) => details?.to),
       Array(8).fill(talos),

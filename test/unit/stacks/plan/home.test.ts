@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { describe, it } from "mocha";
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { planMetalInstallers } from "../../../../components/talos-image/image-plan.ts";
 import { readStackFiles } from "../../../../config/index.ts";
 import type { NodePlan } from "../../../../facts/facts.ts";
+import { stagesOf } from "../../../../fleet/commands/stages.ts";
+import { harmfulCommitProblems } from "../../../../fleet/render/harmful-commits.ts";
 import { clusterPatches } from "../../../../machines/config/patches.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { parseCluster } from "../../../support/parse.ts";
@@ -59,6 +62,33 @@ describe("examples/home", () => {
       ingress.flatMap(({ hostname }) => hostname ?? []),
       ["photos.example.net"],
     );
+  });
+
+  it("is deployed by a merge", () => {
+    assert.deepEqual(stagesOf({ home: config }).staging, ["home"]);
+  });
+
+  it("can be rendered with the example's key, while it has the example's bucket", () => {
+    const rendered = { "job.yaml": JSON.stringify(addons.find(({ name }) => name === "talos-backup")?.objects) };
+    assert.deepEqual(harmfulCommitProblems("home", { facts, addons, config, shared }, {}, rendered), []);
+  });
+
+  it("reads each Secret of its add-ons from Infisical, except those for Infisical and for the backups", () => {
+    const inStack = addons.flatMap(({ secrets }) => secrets.map(({ configKey }) => configKey));
+    assert.deepEqual(inStack.sort(), ["backupPingUrl", "backupSecretKey", "infisicalClientSecret"]);
+
+    const files = structuredClone(readStackFiles(folder));
+    for (const entry of Object.values(files.clusters.home?.addons ?? {})) {
+      if (typeof entry === "object") entry.existingSecrets = false;
+    }
+    const needed = planCluster("home", files)
+      .addons.flatMap(({ secrets }) => secrets.filter(({ configKey }) => !inStack.includes(configKey)))
+      .map(({ namespace, name, keys }) => [namespace, name, ...Object.keys(keys)]);
+    const text = readFileSync(resolve(folder, "repository/clusters/home/apps/secrets/addons.yaml"), "utf8");
+    const requested = parseAllDocuments(text)
+      .map((document) => document.toJS())
+      .map(({ metadata, spec }) => [metadata.namespace, metadata.name, ...spec.data.map(({ secretKey }) => secretKey)]);
+    assert.deepEqual(requested.sort(), needed.sort());
   });
 
   it("uses only maintained add-ons", () => {
