@@ -4,7 +4,9 @@ import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
 import { generator, renderPage } from "../report/page.ts";
+import { forgottenLabHint } from "../run/forgotten-lab.ts";
 
 export default defineCommand({
   details: `Writes index.html, a page with the clusters, the hosts and the address plan, from the data of
@@ -21,6 +23,7 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
   },
   async run({ options: { to, lab, folder } }) {
     const file = pageFile(to);
+    const hint = !lab && forgottenLabHint(projectFolder({ folder }), `report --to ${to}`);
     const [{ runFleet }, { openTerminal, print }] = await Promise.all([
       import("../run/run.ts"),
       import("../progress/terminal.ts"),
@@ -32,6 +35,7 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
     for (const { stack, failure } of outcome.stacks) {
       for (const { message } of failure?.causes ?? []) log(`${stack}: ${message}`);
     }
+    if (hint && outcome.stacks.every(({ result }) => result !== "shown")) log(hint);
     await print(`\nwrote ${join(to, "index.html")}\n`);
     return outcome.ok ? exitCodes.ok : exitCodes.failed;
   },

@@ -1,11 +1,9 @@
-import { orrery } from "../../config/command-name.ts";
-import { stacksInBackend } from "../backend/deployed-stacks.ts";
-import { hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import { checkTimeout } from "../command-line/timeout.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { projectFolder } from "../project/folders.ts";
+import { forgottenLabHint } from "../run/forgotten-lab.ts";
 import { checkEngineOptions, engineOptions, fleetRequest, perform, unusedYes } from "../run/stack-options.ts";
 import type { FleetOutcome } from "../summary/outcome.ts";
 
@@ -51,10 +49,8 @@ The Pulumi program does not run. Only with --wait or --strict does the exit code
       if (!wait) return strictStatus(request, terminal);
       return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal), strict);
     };
-    if (request.lab || request.json || stacksInBackend(foldersOf(project, true).state).length === 0)
-      return perform(request, read);
-    const hint = `to see the stacks in the lab, run ${orrery(["status", ...request.stacks].join(" "), { lab: true })}`;
-    if (!hasLogin(project)) throw new Error(`this machine has no state of real clusters; ${hint}`);
+    const hint = !request.lab && !request.json && forgottenLabHint(project, ["status", ...request.stacks].join(" "));
+    if (!hint) return perform(request, read);
     return perform(request, async (terminal) => {
       const outcome = await read(terminal);
       if (outcome?.stacks.every(({ result }) => result !== "shown")) terminal.log(hint);

@@ -7,9 +7,11 @@ import { omittedCommands } from "./omitted-commands.ts";
 
 /** Returns the lines of shell blocks, the prompts of other blocks and the commands in the text, in their order. */
 export function commandsIn(markdown: string): string[] {
+  // The text often explains the command of a block.
+  const isInBlock = (command: string): boolean => markdown.split("\n").includes(command);
   const parts = markdown.matchAll(/^ *```(\w*)\n(.*?)^ *```|`([^`\n]+)`/gms);
   return [...parts].flatMap(([, language = "", block = "", span]) => {
-    if (span) return /^(npx|npm|gh|git|ssh|age-keygen|pve[a-z]+) /.test(span) ? span : [];
+    if (span) return /^(npx|npm|gh|git|ssh|age-keygen|pve[a-z]+) /.test(span) && !isInBlock(span) ? span : [];
     const lines = block.replace(/\s*\\\n\s*/g, " ").split("\n");
     const isShell = /^(sh|bash|shell)$/.test(language);
     return lines.map((line) => forLab(isShell ? line : (/^\s*\$ (.*)/.exec(line)?.[1] ?? ""))).filter(Boolean);

@@ -1,24 +1,20 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../setup/places.js";
-import { copyToRepository, userShell } from "../../support/package.ts";
+import { copyToRepository } from "../../support/package.ts";
+import { labCommandsOf } from "../../support/page-commands.ts";
+import { typeCommands } from "../support/follow-page.ts";
 
-describe("the Pulumi commands of the README, in a fresh clone", function () {
-  this.timeout(600_000);
+describe("the commands of the README, in a fresh clone", function () {
+  this.timeout(900_000);
   const readme = readFileSync(join(projectFolder, "README.md"), "utf8");
-  const [, definition, commands] = /```sh\n(pulumi\(\).*?)\n(.+?)\n```/s.exec(readme) ?? assert.fail();
+  const commands = labCommandsOf("README.md");
+  const definition = commands.find((command) => command.startsWith("pulumi()")) ?? assert.fail();
   let clone: string;
 
-  function shell(lines: string): string {
-    const env = { ...userShell, PULUMI_SKIP_CONFIRMATIONS: "true" };
-    const script = `exec 2>&1\n${definition}\n${lines}`;
-    const { status, stdout } = spawnSync("sh", ["-ec", script], { cwd: clone, env, encoding: "utf8" });
-    assert.equal(status, 0, stdout);
-    return stdout;
-  }
+  const shell = (...lines: string[]): Promise<string> => typeCommands(clone, [definition, ...lines]);
 
   before(() => {
     clone = mkdtempSync(join(tmpdir(), "orrery-clone-"));
@@ -33,21 +29,38 @@ describe("the Pulumi commands of the README, in a fresh clone", function () {
     assert.ok(example.includes(quoted), quoted);
   });
 
-  it("deploy luna, in which the preview and the Automation API then find no changes", () => {
-    const output = shell(commands);
+  it("deploy luna and a new cluster, find no further changes, and report both as healthy", async () => {
+    const [, text = "", name = ""] = /```yaml\n(# (Pulumi\.\w+\.yaml).+?)```/s.exec(readme) ?? assert.fail();
+    writeFileSync(join(clone, name), text);
+    const output = await typeCommands(clone, commands);
     assert.match(
       output,
-      /Updating \(luna\).*lunawk03 created.*Previewing update \(luna\).*Resources:\s+\d+ unchanged/s,
+      /luna: \d+ created.*Previewing update \(luna\).*Resources:\s+\d+ unchanged.*luna: no changes/s,
     );
-    assert.match(output, /luna: no changes/);
-    assert.equal(shell("git status --porcelain -- . ':!node_modules'"), "");
+    assert.match(output, /--strict.*luna: healthy, 6 of 6.*mars: healthy, 6 of 6/s);
+    assert.match(readFileSync(join(clone, "report/index.html"), "utf8"), /marswk03/);
+    assert.match(await shell("git status --porcelain -- . ':!node_modules'"), /'\n\?\? Pulumi.mars.yaml\n$/);
   });
 
-  it("preview a cluster whose add-ons need secrets", () => {
-    assert.match(shell("pulumi preview -s sol"), /\d+ to create/);
+  it("name --lab if the reader forgets it", async () => {
+    const withoutLogin = "PULUMI_HOME=.orrery/no-login PULUMI_ACCESS_TOKEN=";
+    for (const words of ["status", "report --to report"]) {
+      const output = await shell(`! ${withoutLogin} npm -s run fleet -- ${words}`);
+      assert.ok(output.includes(`to see the stacks in the lab, run npm run fleet -- ${words} --lab`), output);
+    }
   });
 
-  it("refresh luna with its program", () => {
-    assert.match(shell("pulumi refresh -s luna --run-program --skip-preview"), /\d+ unchanged/);
+  it("also deploy luna with Pulumi alone, if the reader skips npm start", async () => {
+    rmSync(join(clone, ".orrery"), { recursive: true });
+    const output = await shell(...commands.filter((command) => / up /.test(command)));
+    assert.match(output, /Updating \(luna\).*lunawk03 created.*luna: no changes/s);
+  });
+
+  it("preview a cluster whose add-ons need secrets", async () => {
+    assert.match(await shell("pulumi preview -s sol"), /\d+ to create/);
+  });
+
+  it("refresh luna with its program", async () => {
+    assert.match(await shell("pulumi refresh -s luna --run-program --skip-preview"), /\d+ unchanged/);
   });
 });

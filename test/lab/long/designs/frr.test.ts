@@ -44,7 +44,7 @@ describe("examples/frr, deployed by commits", function () {
   this.timeout(1_800_000);
   const site = new TeamSite("frr");
   const shipped = readStackFiles(fleet).shared.releases.stable ?? assert.fail();
-  const terraFile = join(site.folder, "Pulumi.terra.yaml");
+  const marsFile = join(site.folder, "Pulumi.mars.yaml");
   after(() => site.remove());
 
   const machinesOf = (cluster: string) =>
@@ -58,8 +58,8 @@ describe("examples/frr, deployed by commits", function () {
 
   /** Returns what an upgrade must keep: the cluster's authorities, and its volumes. */
   function kept({ parts }: WorldState): object {
-    const [cluster] = Object.values(parts.kubernetes?.clusters ?? {});
-    const volumes = Object.values(cluster?.objects ?? {}).filter(({ kind }) => /^PersistentVolume/.test(kind));
+    const objects = Object.values(parts.kubernetes?.clusters ?? {}).flatMap((each) => Object.values(each.objects));
+    const volumes = objects.filter(({ kind }) => /^PersistentVolume/.test(kind));
     const facts = Object.values(parts.talos?.machines ?? {}).map(({ active }) => active);
     return {
       clusters: [...new Set(facts.map((active) => `${active?.clusterId} ${active?.osCa} ${active?.kubernetesCa}`))],
@@ -70,11 +70,9 @@ describe("examples/frr, deployed by commits", function () {
   }
 
   it("deploys staging and production, with FRR on each node", async () => {
-    rmSync(terraFile);
-    const stacks = await site.merge();
-    assert.deepEqual(Object.keys(stacks), ["shared", "luna", "sol"]);
-    for (const name of ["luna", "sol"]) {
-      assert.deepEqual(states(stacks[name]), Array(6).fill("ready"));
+    const transcript = await site.followPage();
+    for (const name of ["luna", "sol", "terra"]) {
+      assert.ok(transcript.includes(`${name}: healthy, 6 of 6 nodes ready`), transcript);
       assert.equal(machinesOf(name).filter(({ active }) => active?.extensionServices.includes("frr")).length, 6);
     }
     for (const object of workload) await site.kubectl("luna", "create --filename object.json", object);
@@ -93,8 +91,8 @@ describe("examples/frr, deployed by commits", function () {
 
   it("gives a new version to staging after a push, and to production when its job is started", async () => {
     site.edit("shared", (config) => Object.assign(config.releases.stable, { kubernetes: "1.31.14" }));
-    await site.merge(["staging"]);
-    assert.deepEqual(["luna", "sol"].map(kubelets), ["v1.31.14", "v1.31.4"]);
+    assert.deepEqual(Object.keys(await site.merge(["staging"])), ["shared", "luna", "terra"]);
+    assert.deepEqual(["luna", "terra", "sol"].map(kubelets), ["v1.31.14", "v1.31.14", "v1.31.4"]);
     // The soak uses the real time.
     site.edit("sol", (config) => Object.assign(config, { soak: "0m" }));
     await site.merge(["production"]);
@@ -103,46 +101,41 @@ describe("examples/frr, deployed by commits", function () {
 
   it("deploys a copy of a cluster with another name and ID, from the same boot image", async () => {
     writeFileSync(
-      terraFile,
-      site.read("Pulumi.luna.yaml").replace("id: 102", "id: 103").replaceAll("count: 3", "count: 1"),
+      marsFile,
+      site.read("Pulumi.luna.yaml").replace("id: 102", "id: 104").replaceAll("count: 3", "count: 1"),
     );
-    const { luna, terra } = await site.merge(["staging"]);
-    assert.deepEqual([luna?.changes, states(terra)], [[], ["ready", "ready"]]);
-    assert.match(JSON.stringify(terra?.summary), /"fd00:103::21"/);
+    const { luna, mars } = await site.merge(["staging"]);
+    assert.deepEqual([luna?.changes, states(mars)], [[], ["ready", "ready"]]);
+    assert.match(JSON.stringify(mars?.summary), /"fd00:104::21"/);
     const { counters, parts } = site.world();
-    assert.match(JSON.stringify(parts.proxmox?.vms[103021]?.config), /"vnet103"/);
+    assert.match(JSON.stringify(parts.proxmox?.vms[104021]?.config), /"vnet104"/);
     assert.equal(counters["proxmox.POST /nodes/{node}/storage/{storage}/upload"], 1, "one release, one storage");
-    assert.equal(counters["proxmox.POST /nodes/{node}/qemu"], 14, "one request creates a VM");
-    assert.equal(counters["proxmox.POST /nodes/{node}/qemu/{vmid}/status/start"], 14);
+    assert.equal(counters["proxmox.POST /nodes/{node}/qemu"], 20, "one request creates a VM");
+    assert.equal(counters["proxmox.POST /nodes/{node}/qemu/{vmid}/status/start"], 20);
   });
 
   it("bootstraps every cluster once", () => {
     const bootstraps = site.recordsSince(0, "etcd.bootstrap");
-    assert.deepEqual(bootstraps.map(({ details }) => details?.cluster).sort(), [
-      "luna",
-
-      "sol",
-      "terra",
-    ]);
+    assert.deepEqual(bootstraps.map(({ details }) => details?.cluster).sort(), ["luna", "mars", "sol", "terra"]);
     assert.ok(bootstraps.every(({ details }) => details?.etcdClusters === 1));
   });
 
   it("continues with the others if one cluster fails", async () => {
     setWorkers("sol", 4);
-    setWorkers("terra", 2);
-    const outcome = await site.run("up sol terra", undefined, {
+    setWorkers("mars", 2);
+    const outcome = await site.run("up sol mars", undefined, {
       faults: [
         { provider: "proxmoxve", operation: "create", subject: "solwk04", kind: "error", message: "no space left" },
       ],
     });
-    const { sol, terra } = Object.fromEntries(outcome.stacks.map((each) => [each.stack, each]));
+    const { sol, mars } = Object.fromEntries(outcome.stacks.map((each) => [each.stack, each]));
     assert.equal(outcome.ok, false);
     assert.equal(sol?.result, "failed");
     assert.deepEqual(
       sol.failure?.causes.map(({ message }) => message),
       ["no space left"],
     );
-    assert.equal(terra?.result, "changed", JSON.stringify(terra?.failure));
+    assert.equal(mars?.result, "changed", JSON.stringify(mars?.failure));
   });
 
   it("reaches the shipped release without a moment of downtime, although the program is killed twice", async () => {
@@ -196,13 +189,13 @@ describe("examples/frr, deployed by commits", function () {
   });
 
   it("keeps what clusters share while one of them exists, even without its stack file", async () => {
-    rmSync(terraFile);
+    rmSync(marsFile);
     const { stacks } = await site.run("destroy shared --yes");
     assert.deepEqual(
       stacks.map(({ failure }) => [failure?.causes[0]?.message, failure?.state]),
       [
         [
-          'stack "shared" is used by luna, sol, clusters without a stack file (VMs terracp01, terrawk01, terrawk02); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
+          'stack "shared" is used by luna, sol, terra, clusters without a stack file (VMs marscp01, marswk01, marswk02); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
           "nothing was changed",
         ],
       ],

@@ -22,13 +22,9 @@ describe("examples/harvester, deployed by commits", function () {
     site.machines(cluster).filter((name) => old.includes(name));
   const settle = () => site.wait("platform", 200, 600, 600);
 
-  // In the lab, machines on Harvester have no Talos API, which `up` needs to replace control planes.
-  before(() =>
-    site.edit("platform", ({ downstream }) => Object.assign(downstream, { controlPlaneUpdates: "provider" })),
-  );
-
   it("runs the platform, and two clusters from Crossplane with their applications", async () => {
-    await site.merge();
+    const transcript = await site.followPage();
+    assert.match(transcript, /dev-workers-\w+ is ready, Talos v1\.14\.1, Kubernetes 1\.34\.13/);
     await settle();
     site.assertRuns(
       "argocd cnpg-system crossplane-system istio-system longhorn-system monitoring openbao tinkerbell zitadel",
@@ -68,6 +64,8 @@ describe("examples/harvester, deployed by commits", function () {
   it("changes the platform, creates a cluster and scales the others in one commit", async () => {
     const media = site.machines("media");
     site.edit("platform", ({ addons }) => Object.assign(addons, { "trust-manager": true }));
+    // In the lab, machines on Harvester have no Talos API, which `up` needs to replace control planes.
+    site.edit("platform", ({ downstream }) => Object.assign(downstream, { controlPlaneUpdates: "provider" }));
     editCluster("games", { id: 3, infrastructure: "harvester", release: "tenants", workers: 1, apps: "none" });
     editCluster("media", { controlPlanes: 3, workers: 3 });
     editCluster("dev", { workers: { min: 2, max: 3 } });
