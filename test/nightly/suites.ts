@@ -41,6 +41,7 @@ export const suites: Record<string, string | ((file: TestFile) => Run[])> = {
   real: (file) => [withKubernetes(file)],
   services: ({ path }) => [{ commands: [`${scriptFor("test:services", path)} --forbid-pending`], needs: ["root"] }],
   talos: (file) => [withTalos(file)],
+  website: ({ path }) => [{ commands: [scriptFor("test:website", path)] }],
 };
 
 /** Returns the command of an npm script, with one file in place of its last argument. */
