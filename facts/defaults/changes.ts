@@ -22,6 +22,11 @@ export const defaultChanges = {
     addons: ["talos-backup"],
     text: "backup.ping stops while a database cannot archive its WAL",
   },
+  olderHelmProvider: {
+    since: "v1.5",
+    addons: ["crossplane-helm"],
+    text: "PlatformService also works if imageTags selects a provider-helm before 1.4",
+  },
 } satisfies Record<string, DefaultChange>;
 
 export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {

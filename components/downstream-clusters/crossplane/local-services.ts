@@ -8,6 +8,9 @@ import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { helmProvider } from "../../../catalogue/addons/crossplane-helm.ts";
 import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
 import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
+import { compareVersions } from "../../../config/compatibility.ts";
+import { hasChange } from "../../../facts/defaults/changes.ts";
+import { imageParts } from "../../../facts/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
 import { tenantName } from "./applications.ts";
@@ -34,7 +37,7 @@ export function withLocalServices(
       ...addon.objects,
       ...(hasProvider ? [providerAccess(namespace.name)] : []),
       localServiceDefinition(offered),
-      localComposition(offered, name, hasProvider),
+      localComposition(offered, name, hasProvider && canForceConflicts(facts)),
       // Must be last: it fails until the provider has defined its kind.
       {
         apiVersion,
@@ -48,6 +51,11 @@ export function withLocalServices(
   });
 }
 
+/** If `imageTags` selects a provider without that option, Kubernetes refuses every release that has it. */
+function canForceConflicts(facts: ClusterFacts): boolean {
+  return !hasChange(facts, "olderHelmProvider") || compareVersions(imageParts("provider-helm", facts).tag, "1.4") >= 0;
+}
+
 /** A chart can contain any kind, including roles. */
 function providerAccess(namespace: string): KubernetesObject {
   return {
@@ -59,9 +67,9 @@ function providerAccess(namespace: string): KubernetesObject {
   };
 }
 
-function localComposition(applications: Applications, cluster: string, hasProvider: boolean): KubernetesObject {
+function localComposition(applications: Applications, cluster: string, forcesConflicts: boolean): KubernetesObject {
   const json = rawJson(applications).replaceAll(tenantName, cluster).replaceAll(helmBraces, "{{");
-  return composition("PlatformService", `{{- $applications := fromJson ${json} -}}\n${releases(hasProvider)}`);
+  return composition("PlatformService", `{{- $applications := fromJson ${json} -}}\n${releases(forcesConflicts)}`);
 }
 
 /**

@@ -4,7 +4,7 @@ import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 
 /** Plans the downstream clusters of a management cluster with Crossplane. */
-export function plan(more: object = {}, machine: object = {}) {
+export function plan(more: object = {}, machine: object = {}, release: object = {}) {
   const downstream = {
     crossplane: true,
     proxmox: { url: "https://pve01.example.net:8006" },
@@ -16,7 +16,9 @@ export function plan(more: object = {}, machine: object = {}) {
   };
   const addons = { "cert-manager": true, "cluster-api-operator": true, sveltos: true, crossplane: true };
   const sol = testCluster({ addons, machine, downstream });
-  const planned = planCluster("sol", { shared: testShared(), clusters: { sol } }).downstream;
+  const shared = testShared();
+  Object.assign(shared.releases.stable ?? assert.fail(), release);
+  const planned = planCluster("sol", { shared, clusters: { sol } }).downstream;
   assert.ok(planned);
   return planned;
 }

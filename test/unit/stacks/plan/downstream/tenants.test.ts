@@ -72,6 +72,17 @@ describe("PlatformService inside a cluster", () => {
     }
   });
 
+  it("leaves these options out for an older tag of the provider, from the defaults v1.5 on", () => {
+    const clusters = { media: { id: 1, labels: { crossplane: "true", "crossplane-helm": "true" } } };
+    const hasOptions = (defaults: string, tag: string): boolean =>
+      JSON.stringify(plan({ clusters }, {}, { defaults, imageTags: { "provider-helm": tag } }).platform).includes(
+        "ssaForceConflicts",
+      );
+    assert.equal(hasOptions("v1.5", "v1.3.0"), false);
+    assert.equal(hasOptions("v1.5", "v1.4.0"), true);
+    assert.equal(hasOptions("v1.4", "v1.3.0"), true);
+  });
+
   it("needs Crossplane, and replaces no machine", () => {
     assert.match(
       problemLines(() => withAddons({ "crossplane-helm": true })).join(),
