@@ -283,10 +283,11 @@ const definitionKind = "CompositeResourceDefinition.apiextensions.crossplane.io"
 
 /**
  * Returns whether a kind has a finalizer. A Cluster API `Cluster` exists until all of its machines are deleted, a
- * `Machine` until its VM is, and an `Object` of provider-kubernetes until the object that it manages is.
+ * `Machine` until its VM is, and an `Object` or a `Release` of Crossplane until what it manages is.
  */
 function hasFinalizer({ kind, group }: Kind): boolean {
   if (group === "kubernetes.m.crossplane.io") return kind === "Object";
+  if (group === "helm.m.crossplane.io") return kind === "Release";
   return (kind === "Cluster" || kind === "Machine") && group === "cluster.x-k8s.io";
 }
 

@@ -1,8 +1,9 @@
-/** Simulated Crossplane: packages, definitions, composites, and the provider for Kubernetes objects. */
+/** Simulated Crossplane: packages, definitions, composites, and the providers for Kubernetes objects and Helm. */
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { type ClusterApi, definedBy } from "../api.ts";
 import { condition } from "../fields.ts";
 import { compose } from "./composites.ts";
+import { installReleases } from "./provider-helm.ts";
 import { applyObjects } from "./provider-kubernetes.ts";
 
 const controller = "Deployment.apps/crossplane-system/crossplane";
@@ -12,7 +13,6 @@ const installMs = 20_000;
 const establishMs = 3_000;
 
 const definitions: Record<string, Record<string, boolean>> = {
-  // The lab does not install the charts of releases.
   "provider-helm": {
     "helm.m.crossplane.io/v1beta1/Release": true,
     "helm.m.crossplane.io/v1beta1/ClusterProviderConfig": false,
@@ -31,8 +31,21 @@ export function runCrossplane(api: ClusterApi): void {
   for (const resource of serveDefinitions(api)) {
     for (const composite of api.all(resource)) compose(api, composite, healthy);
   }
-  // The provider writes the status that composites read in the next round.
+  // The providers write the status that composites read in the next round.
   if (healthy.has("provider-kubernetes")) applyObjects(api);
+  const helm = api.all("providers.pkg.crossplane.io").find((each) => packageOf(each) === "provider-helm");
+  if (helm && healthy.has(helm.metadata.name)) installReleases(api, accountOf(api, helm));
+}
+
+/** Returns `provider-kubernetes` for `xpkg.crossplane.io/crossplane-contrib/provider-kubernetes:v1.2.1`. */
+function packageOf({ spec }: KubernetesObject): string {
+  return /([^/:]+)(:[^/]*)?$/.exec(spec.package)?.[1] ?? "";
+}
+
+/** Without a template, the service account has the generated name of the package's revision. */
+function accountOf(api: ClusterApi, { metadata, spec }: KubernetesObject): string {
+  const runtime = api.get("pkg.crossplane.io/v1beta1", "DeploymentRuntimeConfig", spec.runtimeConfigRef?.name);
+  return runtime?.spec.serviceAccountTemplate?.metadata?.name ?? `${metadata.name}-${metadata.uid}`;
 }
 
 /** Installs packages. Returns the names of the running ones. */
@@ -43,9 +56,7 @@ function installPackages(api: ClusterApi): Set<string> {
     const runs = message === undefined && api.isOlderThan(object, installMs);
     if (runs) {
       healthy.add(object.metadata.name);
-      // `provider-kubernetes` for `xpkg.crossplane.io/crossplane-contrib/provider-kubernetes:v1.2.1`.
-      const [, name = ""] = /([^/:]+)(:[^/]*)?$/.exec(object.spec.package) ?? [];
-      api.define(definitions[name] ?? {});
+      api.define(definitions[packageOf(object)] ?? {});
     }
     const details = message === undefined ? {} : { message };
     api.setStatus(object, { conditions: ["Installed", "Healthy"].map((type) => condition(type, runs, details)) });

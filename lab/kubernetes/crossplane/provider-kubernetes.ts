@@ -13,6 +13,7 @@ import type { ClusterApi } from "../api.ts";
 import { condition } from "../fields.ts";
 import { serverSideApplied } from "../server-side-apply.ts";
 import { holds } from "./functions.ts";
+import { allows, syncedCondition } from "./managed-resources.ts";
 
 const account = "provider-kubernetes";
 
@@ -23,19 +24,17 @@ export function applyObjects(api: ClusterApi): void {
   const groups = objects.length > 0 ? groupsOf(api) : new Set<string>();
   for (const object of objects) {
     const key = api.keyFor(object);
-    const { managementPolicies = ["*"], forProvider } = object.spec;
-    const may = (action: string) => managementPolicies.includes("*") || managementPolicies.includes(action);
-    const { manifest } = forProvider;
+    const { manifest } = object.spec.forProvider;
     try {
       if (object.metadata.deletionTimestamp !== undefined) {
-        if (!may("Delete") || isGone(api, manifest)) {
+        if (!allows(object, "Delete") || isGone(api, manifest)) {
           delete applied[key];
           api.release(object);
         }
         continue;
       }
       assertPermission(api, object, groups);
-      if (may("Update")) {
+      if (allows(object, "Update")) {
         put(api, manifest, applied[key]);
         applied[key] = manifest;
       }
@@ -101,7 +100,6 @@ function groupsOf(api: ClusterApi): Set<string> {
 
 function show(api: ClusterApi, object: KubernetesObject, problem: string | undefined, ready: boolean): void {
   const observedGeneration = object.metadata.generation;
-  const why = problem ? { reason: "ReconcileError", message: problem } : { reason: "ReconcileSuccess" };
-  const synced = condition("Synced", !problem, { ...why, observedGeneration });
+  const synced = syncedCondition(object, problem);
   api.setStatus(object, { conditions: [synced, condition("Ready", ready, { observedGeneration })] });
 }
