@@ -21,10 +21,11 @@ export interface SiteCommit extends Commit {
   isDirty: boolean;
 }
 
-/** The settings of a stack file that have changed since the default branch. They survive a rebase or a squash. */
-export interface SettingEdits {
+/** The parts of a file that have changed since the default branch. They survive a rebase or a squash. */
+export interface FileEdits {
   /** Last commit of the default branch that has changed the file. */
   base: string;
+  /** Keys of settings in a stack file, and ranges of lines in other files. */
   paths: string[][];
   /** Hash of their values and of the whole file in `base`, so that a single value cannot be guessed from it. */
   hash: string;
@@ -40,8 +41,8 @@ export interface DeployedFile {
    * file has got it, and the versions that have followed it before.
    */
   revert?: { count: number; undone: string[] };
-  /** @default it is not a stack file, or the default branch has this version */
-  edits?: SettingEdits;
+  /** @default the default branch has this version */
+  edits?: FileEdits;
 }
 
 /** By path, relative to the site. */

@@ -1,7 +1,7 @@
 /** Records the content of files, and finds it again in the history of another checkout. */
 import type { DeployedFile, DeployedFiles } from "../../../facts/checkout.ts";
-import { absent, type FileHistory, type FileVersions, isStackFile, isWithin, untracked } from "./file-versions.ts";
-import { editsOf, hasEdits } from "./setting-edits.ts";
+import { editsOf, hasEdits } from "./file-edits.ts";
+import { absent, type FileHistory, type FileVersions, isWithin, untracked } from "./file-versions.ts";
 
 /** @param base newest commit that the files share with the default branch. @default their own commit */
 export async function recordFiles(
@@ -10,11 +10,12 @@ export async function recordFiles(
   base = files.selection.commit,
 ): Promise<DeployedFiles> {
   const record: DeployedFiles = {};
+  const merged = await files.at(base);
   for (const [path, history] of files.files) {
     if (!isWithin(path, paths)) continue;
     const { current: version, changes } = history;
     const undone = [...new Set(changes.filter(({ from }) => from.includes(version)).map(({ to }) => to))];
-    const edits = isStackFile(path) ? await editsOf(files, path, base) : undefined;
+    const edits = changes.length > merged.of(path).changes.length ? await editsOf(files, path, base) : undefined;
     record[path] = {
       version,
       ...(undone.length > 0 && { revert: { count: countOf(history, version), undone } }),

@@ -80,6 +80,18 @@ export class FileVersions {
     return this.git.read("cat-file", "--filters", `--path=${posix.join(this.selection.folders[0], path)}`, version);
   }
 
+  /** Returns the new lines of a version, by the range of lines that they replace in an earlier one. */
+  async hunks(path: string, earlier: string, version: string): Promise<Record<string, string>> {
+    if ([earlier, version].includes(absent)) return { all: version };
+    const { current, isUncommitted } = this.of(path);
+    const target = isUncommitted && version === current ? ["--", path] : [version, "--"];
+    const method = ["--unified=0", "--inter-hunk-context=0", "--diff-algorithm=myers", "--indent-heuristic"];
+    const output = ["--text", "--no-color", "--no-ext-diff", "--no-textconv", "--no-relative"];
+    const diff = await this.git.read("diff", ...method, ...output, earlier, ...target);
+    const hunks = diff.matchAll(/\n@@ -(\S+)[^\n]*((?:\n[-+\\][^\n]*)*)/g);
+    return Object.fromEntries([...hunks].map(([, range, lines]) => [range, lines]));
+  }
+
   private async addCommitted(): Promise<void> {
     const { commit, paths } = this.selection;
     const [tree, changes] = await Promise.all([this.tree(commit), this.changes(paths, commit)]);

@@ -4,7 +4,7 @@ import { dirname, join, parse, relative } from "node:path";
 import { checkFile, sharedFile } from "../../../config/check-file.ts";
 import { stackFileName } from "../../../config/load.ts";
 import { sharedStack } from "../../names.ts";
-import { settingsIn } from "./setting-edits.ts";
+import { settingsIn } from "./file-edits.ts";
 
 const orreryFolder = join(import.meta.dirname, "../../..");
 

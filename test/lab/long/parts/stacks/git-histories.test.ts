@@ -99,6 +99,16 @@ describe("the Git history of a site", () => {
     assert.equal(await resultOf(`edit addons/own.ts; ${trial}; second; edit README.md; save`), "allowed");
   });
 
+  for (const deployment of ["up; save", "save; up"]) {
+    it(`finds the deployed lines of a program after ${deployment} and a rebase`, async () => {
+      team.write("index.ts", "one\ntwo\nthree\n");
+      await team.play("save; push; second; pull; edit index.ts; save; push; first; config core.autocrlf true");
+      team.write("index.ts", "new\r\ntwo\r\nthree\r\n");
+      assert.equal(await resultOf(`${deployment}; pull --rebase; push; second`), "refused");
+      assert.equal(await resultOf("pull"), "allowed");
+    });
+  }
+
   it("ignores the salt that Pulumi adds", async () => {
     team.append("Pulumi.x.yaml", "encryptionsalt: v1:abc\n");
     assert.equal(await resultOf("up; second; a=2; save"), "allowed");

@@ -1,10 +1,10 @@
-/** Recognizes the deployed settings in a stack file that was formatted, rebased or squashed with other changes since. */
+/** Recognizes the deployed edits in a file that was rebased or squashed with other changes since. */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../../config/is-object.ts";
 import { parseStackYaml } from "../../../config/stack-yaml.ts";
-import type { SettingEdits } from "../../../facts/checkout.ts";
+import type { FileEdits } from "../../../facts/checkout.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
-import type { FileVersions } from "./file-versions.ts";
+import { absent, type FileVersions, isStackFile, untracked } from "./file-versions.ts";
 
 /** Omits the keys that Pulumi adds by itself, such as `encryptionsalt`. An invalid file has no settings. */
 export function settingsIn(text: string): Record<string, unknown> {
@@ -18,28 +18,34 @@ export function settingsIn(text: string): Record<string, unknown> {
 }
 
 /** @param shared newest commit that the checkout shares with the default branch */
-export async function editsOf(files: FileVersions, path: string, shared: string): Promise<SettingEdits | undefined> {
-  if (shared === files.selection.commit && !files.of(path).isUncommitted) return undefined;
+export async function editsOf(files: FileVersions, path: string, shared: string): Promise<FileEdits | undefined> {
+  if ([absent, untracked].includes(files.of(path).current)) return undefined;
   const base = await files.lastChange(path, shared);
   const versions = base ? await files.since(path, base) : [];
   if (!base || new Set(versions).size === 1) return undefined;
-  const texts = await Promise.all(versions.map((version) => files.text(path, version)));
-  const settings = texts.map(settingsIn);
+  const first = versions.at(-1) ?? absent;
+  const settings = await Promise.all(versions.map((version) => partsOf(files, path, first, version)));
   const paths = differingPaths(settings);
   const firstOther = settings.findIndex((each) => !isDeepStrictEqual(each, settings[0]));
   const replaced = firstOther < 0 ? [] : [...new Set(versions.slice(firstOther))];
-  return { base, paths, hash: hashOf(settings[0], paths, texts.at(-1)), replaced };
+  return { base, paths, hash: hashOf(settings[0], paths, await files.text(path, first)), replaced };
 }
 
 /** Returns whether a file has all edits together, or has had them in a version that the deployment did not replace. */
-export async function hasEdits(files: FileVersions, path: string, edits: SettingEdits): Promise<boolean> {
+export async function hasEdits(files: FileVersions, path: string, edits: FileEdits): Promise<boolean> {
   const { base, paths, hash, replaced } = edits;
   if (!(await files.git.isAncestor(base, files.selection.commit))) return false;
   const versions = await files.since(path, base);
-  const baseText = await files.text(path, versions.at(-1) ?? "");
+  const first = versions.at(-1) ?? absent;
+  const baseText = await files.text(path, first);
   for (const version of versions.filter((each, index) => index === 0 || !replaced.includes(each)))
-    if (hashOf(settingsIn(await files.text(path, version)), paths, baseText) === hash) return true;
+    if (hashOf(await partsOf(files, path, first, version), paths, baseText) === hash) return true;
   return false;
+}
+
+/** Returns the settings of a stack file, which Pulumi and formatters keep, and the changed lines of any other file. */
+async function partsOf(files: FileVersions, path: string, first: string, version: string): Promise<unknown> {
+  return isStackFile(path) ? settingsIn(await files.text(path, version)) : files.hunks(path, first, version);
 }
 
 /** A list counts as one value. */
@@ -59,7 +65,7 @@ function childOf(value: unknown, key: string): unknown {
   return isObject(value) ? value[key] : undefined;
 }
 
-function hashOf(settings: unknown, paths: string[][], baseText = ""): string {
+function hashOf(settings: unknown, paths: string[][], baseText: string): string {
   // The keys of an object have their own paths, so another commit can add more.
   const values = paths
     .map((path) => path.reduce(childOf, settings))
