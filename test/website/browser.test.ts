@@ -42,6 +42,8 @@ describe("the website in Chromium", () => {
     browser = await chromium.launch({ executablePath: chromiumPath(), args: ["--disable-gpu"] });
     page = await browser.newPage({ baseURL: origin, viewport: { width: 1300, height: 900 } });
     page.setDefaultTimeout(120_000);
+    // Starlight loads the search when the browser is idle, which it may never be on a busy machine.
+    await page.addInitScript("window.requestIdleCallback = (callback) => setTimeout(callback)");
     await page.context().route("**", (route) => {
       const url = new URL(route.request().url());
       const path = join(dist, url.pathname.replace(/\/$/, "/index.html"));
