@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { findDrift } from "../../../fleet/drift/find-drift.ts";
 import { renderCommand } from "../../../fleet/run/render-command.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a cluster whose add-ons only Git manages", function () {
@@ -44,13 +45,21 @@ describe("a cluster whose add-ons only Git manages", function () {
     execFileSync("git", ["--git-dir", repository, "symbolic-ref", "HEAD", "refs/heads/deployed"]);
   });
 
-  it("reports a merged version that Git lacks, and deploys it with --push", async () => {
+  it("reports a merged version that Git lacks", async () => {
     setAddons({ reloader: { delivery: "argocd", chart: { version: "2.2.17" } } });
     const behind = /Git is behind the stack file \(\S+reloader.yaml\).*up x --push/;
     for (const line of ["up x --only", "status x"]) assert.match((await site.succeed(line)).x.warnings.join(), behind);
     const options = { display: () => silent, stop: neverStopped };
     const drift = await findDrift({ ...request, stacks: ["x"], only: true, parallel: 1 }, options);
     assert.match(drift.undeployed.join(), behind);
+  });
+
+  it("pushes no upgrade if an add-on fails at the end of `up`, and deploys it with the next run", async () => {
+    // On a single node, Helm waits for no pod of Cilium.
+    setAddons({ cilium: { values: { hubble: { tls: { server: { existingSecret: "gone" } } } }, timeoutSeconds: 60 } });
+    const failed = await site.run("up x --only --push", silent, { previewFirst: false });
+    assert.match(renderOutcome(failed, site.folder), /not pushed to \S+\s+\S+reloader.yaml.*secret "gone" not found/s);
+    setAddons({ cilium: undefined });
     assert.deepEqual(await push(), [[fileOf("reloader")]]);
     assert.equal(versionOf("reloader"), "2.2.17");
   });
