@@ -22,6 +22,7 @@ import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { sendReport, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
+import { type AddonWait, type Options, withWaits } from "./platform-addons/addon-wait.ts";
 import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
 import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
@@ -51,6 +52,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   nodes?: (pulumi.Resource | NodeSummary)[];
   /** Configurations of all nodes, which Spegel waits for. @default none */
   configurations?: pulumi.Resource[];
+  /** Conditions for the installation of add-ons. @default none */
+  waits?: readonly AddonWait[];
   /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
@@ -153,7 +156,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private createNamespaces(): void {
     for (const { name, labels } of namespacesOf(this.args.addons)) {
       // Deleting a namespace deletes everything in it, including objects from Git.
-      const opts = { ...this.opts, hooks: this.hooks.namespaces };
+      const waits = this.args.waits?.filter(({ namespace }) => namespace === name) ?? [];
+      const opts = { ...this.opts, ...withWaits({ hooks: this.hooks.namespaces }, waits, this.kubernetes) };
       const resource = `${this.name}-namespace-${name}`;
       const made = isKeptNamespace(name, this.args.addons)
         ? this.useNamespace(name, resource)
@@ -278,6 +282,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return made;
   }
 
+  private chartOptions({ name }: AddonPlan, opts: Options): Options {
+    return withWaits(opts, this.args.waits?.filter(({ charts }) => charts.includes(name)) ?? [], this.kubernetes);
+  }
+
   private createRelease(addon: AddonPlan, chart: Chart, dependsOn: Dependency[]): Release {
     return new Release(
       `${this.name}-${addon.name}`,
@@ -295,7 +303,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
         takeOwnership: true,
         ...this.args.releases?.get(addon.name)?.inputs,
       },
-      { ...this.opts, dependsOn, hooks: this.hooks.direct },
+      this.chartOptions(addon, { ...this.opts, dependsOn, hooks: this.hooks.direct }),
     );
   }
 
@@ -314,7 +322,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
         "pulumi.com/timeoutSeconds": String(addon.timeoutSeconds),
         ...(addon.awaited && waitFor ? { "pulumi.com/waitFor": waitFor } : {}),
       });
-      made.push(new KubernetesResource(name, last, { ...opts, hooks: this.hooks[addon.delivery] }));
+      made.push(
+        new KubernetesResource(name, last, this.chartOptions(addon, { ...opts, hooks: this.hooks[addon.delivery] })),
+      );
     }
     return made;
   }

@@ -4,7 +4,6 @@ import { readFile } from "node:fs/promises";
 import { aboutStack } from "../../config/hint-context.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { splitOffline } from "../../facts/offline.ts";
-import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
@@ -23,7 +22,11 @@ export async function checkEtcd(plans: Planned["plans"], folders: Folders): Prom
 }
 
 /** Returns undefined if this machine has no talosconfig of the stack. */
-export function savedCluster(stack: string, facts: ClusterFacts, folders: Folders): RunningCluster | undefined {
+export function savedCluster(
+  stack: string,
+  facts: ClusterFacts,
+  folders: Folders,
+): Parameters<typeof readEtcdSummary>[0] | undefined {
   const file = clusterFiles(folders, stack).talosconfig;
   if (!existsSync(file)) return undefined;
   const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], isOffline }) => ({

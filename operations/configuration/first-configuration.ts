@@ -7,7 +7,7 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { hasMacOf, otherMachineProblem } from "../picture/find-machine.ts";
+import { findWaiting, hasMacOf, otherMachineProblem } from "../picture/find-machine.ts";
 import { answerOf } from "../picture/life-answer.ts";
 import { type Inspection, inspectMachine } from "../picture/unfit-machine.ts";
 import { linkProblem } from "./configuration-problem.ts";
@@ -17,9 +17,18 @@ const bootSeconds = 600;
 /** Talos answers before it has found and read all disks. */
 const discoverySeconds = 15;
 
-/** Returns what the first configuration will do to bare metal. Never throws, and does not wait for the machine. */
-export async function previewInstallation(node: GateNode, cluster: RunningCluster): Promise<PlannedChange | undefined> {
+/**
+ * Returns what the first configuration will do to bare metal. Never throws, and does not wait for the machine.
+ * @param isRecorded whether an earlier run has sent a configuration. @default false
+ */
+export async function previewInstallation(
+  node: GateNode,
+  cluster: RunningCluster,
+  isRecorded = false,
+): Promise<PlannedChange | undefined> {
   const inspect = async ({ talosctl }: Tools): Promise<Inspection | undefined> => {
+    // After the installation, another machine can wait at `maintenanceAddress`.
+    if (isRecorded && node.maintenanceAddress && !(await findWaiting(node, { talosctl }))) return {};
     const at = await waitingAt(node, talosctl);
     if (!at) return {};
     // The disk of a kept node is in its configuration, which a preview may not know.

@@ -24,7 +24,7 @@ import {
 } from "../clients/cluster-tools.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
-import { install } from "../configuration/first-configuration.ts";
+import { install, previewInstallation } from "../configuration/first-configuration.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
 import {
   type Absence,
@@ -149,7 +149,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       const idle = async (node: GateNode): Promise<Absence[]> =>
         (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
       if (!membership) {
-        if (cluster.isNew) return [];
+        if (cluster.isNew) return this.refusedAttempts();
         const lost = await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)]);
         return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
       }
@@ -164,6 +164,16 @@ export class Rejoin extends Operation<RejoinOptions> {
       const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
       return [...(await Promise.all(absent)).flat(), ...owing];
     });
+  }
+
+  /** Returns the bare metal of a new cluster whose installation has failed, and must not be repeated. */
+  private async refusedAttempts(): Promise<Absence[]> {
+    const { cluster } = this.options;
+    const asked = cluster.nodes.map(async (node): Promise<Absence[]> => {
+      const change = this.isRecordedMetal(node) ? await previewInstallation(node, cluster, true) : undefined;
+      return change?.refusal ? [{ node, remedy: "configure", problem: change.detail }] : [];
+    });
+    return (await Promise.all(asked)).flat();
   }
 
   /** Returns the members before the changes; undefined if the cluster is not available. */

@@ -6,12 +6,12 @@ import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 
 /** Returns why new bare-metal machines must not be installed. Those that do not answer yet are checked at their step. */
 export async function installProblem(facts: ClusterFacts, deployed: Deployed): Promise<string> {
+  const isRecorded = (node: string): boolean => deployed.nodes.get(node)?.address !== undefined;
   const nodes = onlineNodes(gateNodesOf(facts)).filter(
-    ({ name, installDisk }) =>
-      installDisk && (!deployed.isBootstrapped || deployed.nodes.get(name)?.address === undefined),
+    ({ name, installDisk }) => installDisk && (!deployed.isBootstrapped || !isRecorded(name)),
   );
   if (nodes.length === 0) return "";
   const cluster = { ...clusterInState(deployed), talos: facts.release.talos };
-  const changes = await Promise.all(nodes.map((node) => previewInstallation(node, cluster)));
+  const changes = await Promise.all(nodes.map((node) => previewInstallation(node, cluster, isRecorded(node.name))));
   return changes.flatMap((change) => change?.refusal?.error ?? []).join("\n");
 }

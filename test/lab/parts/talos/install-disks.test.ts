@@ -5,6 +5,7 @@ import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { previewInstallation } from "../../../../operations/configuration/first-configuration.ts";
 import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
 import { Installations } from "../../../../operations/nodes/installations.ts";
+import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { address, hardware } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -84,6 +85,10 @@ describe("the disk of an installation", () => {
 
   it("is checked before a second attempt, also for a VM that names it by its path", async () => {
     await boot({ isData: true });
+    const cluster = { ...rig.options.cluster, nodes: [node], isNew: true };
+    const created = { machines: new Set<string>(), configurations: new Set<string>() };
+    const [absence] = await new Rejoin({ ...rig.options, cluster, created }).preview();
+    assert.match(absence?.problem ?? "", /would erase \/dev\/sda/);
     for (const each of [node, vm]) {
       const attempt = tools().use((given) => new Installations(rig.options, given).follow({ node: each }));
       await assert.rejects(attempt, /would erase \/dev\/sda/);
