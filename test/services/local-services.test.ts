@@ -1,7 +1,6 @@
 /**
  * Runs provider-helm with the account, the configuration and the releases of `PlatformService` in a downstream cluster.
  * Crossplane only has its definitions: the lab's Go program evaluates the templates of Sveltos and of the composition.
- * Not proved: the provider's package, and the real charts of applications.
  * @needs etcd kube-apiserver kubectl helm provider-helm socat namespaces
  */
 import assert from "node:assert/strict";
@@ -9,15 +8,20 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
 import type { Yaml } from "../../lab/talos/interface.ts";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { plan } from "../unit/stacks/plan/downstream/tenant-plan.ts";
 import { applyAll, objectOf } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { define } from "./support/controllers.ts";
 import { Pod } from "./support/pod.ts";
 import { PodNetwork } from "./support/private-network.ts";
+import {
+  type ChartRepository,
+  operatorTemplate,
+  serveCharts,
+  shopTemplate,
+  zitadelTemplate,
+} from "./support/service-charts.ts";
 import { sourceOf } from "./support/sources.ts";
-import { serveFiles } from "./support/sveltos.ts";
 import { get } from "./support/tenants.ts";
 
 const definitions = {
@@ -118,22 +122,8 @@ describe("PlatformService inside a downstream cluster", () => {
 
   describe("with provider-helm", () => {
     const type = "releases.helm.m.crossplane.io";
-    const shopTemplate = `apiVersion: v1
-kind: ConfigMap
-metadata: { name: shop }
-data:
-  {{ .Values.key | default "values" }}: {{ toJson .Values | quote }}
-  version: {{ .Chart.Version }}`;
     let network: PodNetwork;
-    let repository: { folder: string; address: string };
-
-    function publish({ name, version }: Yaml, text: string): void {
-      const folder = join(servers.folder, name);
-      writeAtomically(join(folder, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name, version }));
-      writeAtomically(join(folder, "templates/objects.yaml"), text);
-      servers.run(["helm", "package", folder, "--destination", repository.folder]);
-      servers.run(["helm", "repo", "index", repository.folder]);
-    }
+    let repository: ChartRepository;
 
     /** Composes the service with the current status of its release, as Crossplane does after each change of either. */
     function shop(version: string, values: object): void {
@@ -162,8 +152,8 @@ data:
 
     before(async () => {
       servers.kubectl(`delete ${type} --all`);
-      repository = await serveFiles(servers);
-      for (const version of ["1.0.0", "1.1.0"]) publish({ name: "shop", version }, shopTemplate);
+      repository = await serveCharts(servers);
+      for (const version of ["1.0.0", "1.1.0"]) repository.publish({ name: "shop", version }, shopTemplate);
       // Crossplane's package manager would create the account and the Deployment.
       const [{ spec: runtime }] = get(servers, "deploymentruntimeconfigs").items;
       const metadata = { ...runtime.serviceAccountTemplate.metadata, namespace: "crossplane-system" };
@@ -197,25 +187,10 @@ data:
       template = template.replaceAll(/"repository":"(https|oci):[^"]+"/g, `"repository":"${repository.address}"`);
       const zitadel = { application: "zitadel" };
       const [operator] = releases("auth", zitadel);
-      const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-      const definition = {
-        apiVersion: "apiextensions.k8s.io/v1",
-        kind: "CustomResourceDefinition",
-        metadata: { name: "clusters.postgresql.cnpg.io" },
-        spec: {
-          group: "postgresql.cnpg.io",
-          scope: "Namespaced",
-          names: { kind: "Cluster", plural: "clusters" },
-          versions: [{ name: "v1", served: true, storage: true, schema }],
-        },
-      };
-      publish(operator?.spec.forProvider.chart, JSON.stringify(definition));
+      repository.publish(operator?.spec.forProvider.chart, operatorTemplate);
       const observed = { operator: { resource: await ready("auth.operator") } };
       const [, release] = releases("auth", zitadel, observed);
-      publish(
-        release?.spec.forProvider.chart,
-        "{{ range .Values.extraManifests }}\n---\n{{ tpl (toYaml .) $ }}\n{{ end }}",
-      );
+      repository.publish(release?.spec.forProvider.chart, zitadelTemplate);
       await ready("auth.chart");
       const kept = (): Yaml[] => get(servers, "secrets,clusters -n zitadel -l owner!=helm").items;
       const first = kept();

@@ -1,12 +1,12 @@
 /**
- * Crossplane with its RBAC manager, its functions and provider-kubernetes. Its package manager installs the packages from
+ * Crossplane with its RBAC manager, its functions and its providers. Its package manager installs the packages from
  * a local registry, and the test runs the Deployments that it creates.
  */
 import { once } from "node:events";
 import { globSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Yaml } from "../../../lab/talos/interface.ts";
@@ -33,10 +33,11 @@ export class Crossplane {
     this.servers = servers;
   }
 
-  async start(addon: AddonPlan): Promise<void> {
+  /** @param later objects that the test applies itself; the registry also has their packages */
+  async start(addon: AddonPlan, later: readonly KubernetesObject[] = []): Promise<void> {
     const { servers } = this;
     const chart = await prepareAddon(servers, addon);
-    const port = await servePackages(servers, addon.objects);
+    const port = await servePackages(servers, [...addon.objects, ...later]);
     const core = await this.network(port);
     const deployment = objectOf(chart, "Deployment", "crossplane");
     await initialize(core, deployment, await sourceOf(servers, "crossplane/crossplane", `v${addon.chart?.version}`));
@@ -57,9 +58,19 @@ export class Crossplane {
     podOf(await this.network(), objectOf(chart, "Deployment", "crossplane-rbac-manager"), "crossplane").start();
     servers.apply(...addon.objects);
     for (const [name, ip] of Object.entries(addresses)) await this.runPackage(core, name, [`--address=${ip}:9443`]);
-    const account = `system:serviceaccount:${namespace}:provider-kubernetes`;
+    await this.runProvider("provider-kubernetes");
+  }
+
+  /**
+   * Runs the Deployment of a `Provider`, and waits until all packages are healthy.
+   * @param name of the object and of its service account
+   * @param ports of other servers that it can reach
+   */
+  async runProvider(name: string, ...ports: number[]): Promise<void> {
+    const { servers } = this;
+    const account = `system:serviceaccount:${namespace}:${name}`;
     await eventually(() => servers.kubectl(`auth can-i watch crd --as ${account}`));
-    await this.runPackage(await this.network(), "provider-kubernetes");
+    await this.runPackage(await this.network(...ports), name);
     await eventually(() => servers.kubectl("wait --for condition=Healthy --timeout 0 providers,functions --all"));
   }
 
@@ -67,11 +78,14 @@ export class Crossplane {
     for (const network of this.networks) await network.stop();
   }
 
-  private async runPackage(network: Servers, program: string, args: string[] = []): Promise<void> {
-    const deployment = await eventually(() => {
+  private async runPackage(network: Servers, name: string, args: string[] = []): Promise<void> {
+    const { deployment, program } = await eventually(() => {
       const { items } = get(this.servers, "providers,functions");
-      const { status } = items.find(({ metadata }: Yaml) => metadata.name === program);
-      return get(this.servers, `deployment ${status.currentRevision} -n ${namespace}`) as KubernetesObject;
+      const { spec, status } = items.find(({ metadata }: Yaml) => metadata.name === name);
+      return {
+        deployment: get(this.servers, `deployment ${status.currentRevision} -n ${namespace}`) as KubernetesObject,
+        program: basename(spec.package).replace(/:.*/, ""),
+      };
     });
     podOf(network, deployment, program, args).start();
     const conditions = [{ type: "Available", status: "True" }];
@@ -111,7 +125,7 @@ async function initialize(network: Servers, deployment: KubernetesObject, source
 async function servePackages(servers: Servers, objects: readonly KubernetesObject[]): Promise<number> {
   const served = new Map<string, Buffer>([["/v2/", Buffer.from("{}")]]);
   const mediaType = "application/vnd.oci.image.manifest.v1+json";
-  for (const image of objects.flatMap(({ spec }) => (spec as Yaml).package ?? [])) {
+  for (const image of objects.flatMap(({ spec }) => (spec as Yaml)?.package ?? [])) {
     const [repository, tag] = image.slice(registry.length + 1).split(":");
     const add = (place: string, type: string, content: Buffer) => {
       const digest = `sha256:${sha256(content)}`;
