@@ -37,7 +37,7 @@ export function installDiskOf({ disks }: MachineHardware, facts: ConfigurationFa
       const spec = specOf(disk);
       if (spec.readonly || spec.cdrom) return false;
       return selects(
-        installSelector ? { ...installConditions, busPath: spec.bus_path && installBusPath } : installDisk,
+        installSelector ? { ...installConditions, busPath: (spec.bus_path && installBusPath) || "*" } : installDisk,
         spec,
       );
     });
