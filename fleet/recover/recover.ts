@@ -214,14 +214,16 @@ async function recoverCluster(
   let current = planned;
   try {
     terminal.options.stop.run.throwIfAborted();
-    const lookAgain = (): Promise<KeysLook> =>
+    const lookAgain = (): Promise<KeysLook & { recovery: ClusterRecovery }> =>
       session.withEngine(async (engine) => {
         const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
         await picture.saveCredentials();
-        return withNewKeys(await lookAt(picture, files, wishesIn(request)), picture, session);
+        const look = await withNewKeys(await lookAt(picture, files, wishesIn(request)), picture, session);
+        // In the lab, the ages of backups need its clock, which is only available here.
+        return { ...look, recovery: recoveryOf(cluster, look) };
       });
     let look = await lookAgain();
-    current = recoveryOf(cluster, look);
+    current = look.recovery;
     if (!look.findings && !look.running) return current;
     if (clusterLines(current)[0] !== clusterLines(planned)[0]) {
       for (const line of clusterLines(current)) terminal.log(line);
