@@ -69,7 +69,8 @@ function withEndpoint(api: ClusterApi, cluster: KubernetesObject): KubernetesObj
 function nodesOf(context: Context, cluster: KubernetesObject): RunningNode[] {
   const key = context.api.keyFor(cluster);
   const nodes = Object.entries(context.state.machines)
-    .filter(([, machine]) => machine.cluster === key && phaseOf(context, machine) === "Running")
+    .filter(([, machine]) => machine.cluster === key)
+    .filter(([, machine]) => phaseOf(context, machine) === "Running" || machine.problem?.startsWith("Drain not"))
     .filter(([, machine]) => !machine.talos && vmRuns(context, machine))
     .map(([name, { owner, versions }]): RunningNode => {
       const role = owner.startsWith("TalosControlPlane.") ? "controlplane" : "worker";
