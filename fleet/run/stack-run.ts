@@ -1,6 +1,7 @@
 import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
 import { releaseKey, sortedReleases } from "../../facts/chart-text.ts";
 import type { Warning } from "../../facts/effects.ts";
+import type { Askpass } from "../../machines/tools/askpass.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
@@ -29,6 +30,8 @@ export interface FleetRun {
   hasSharedChanges?: boolean;
   /** Reboots and deletions to which the user has agreed, and steps that were announced. @default none */
   confirmed?: string[];
+  /** Has the answers to the questions of Git. @default Git has not run in a terminal */
+  askpass?: Askpass;
 }
 
 /** Progress and outcome of one stack in a run. */
@@ -44,6 +47,8 @@ export class StackRun {
   private readonly trackers: Tracker[] = [];
   /** True after the first operation that can change something. */
   touched = false;
+  /** True if the state records files that this checkout has replaced. Other clones are refused until an `up` runs. */
+  hasUnrecordedFiles = false;
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
   /** Steps that cannot be undone, in the files that this run pushes. */

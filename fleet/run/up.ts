@@ -16,7 +16,7 @@ import { CheckMemory } from "../../stacks/charts/check-memory.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
-import { checkoutVerdicts, requireCurrent } from "../conditions/checkout.ts";
+import { compareWithState, requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
@@ -27,7 +27,7 @@ import { resourcesOf } from "../state/format.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireRightEndpoints, requireSameGroups, withoutMisreadVms } from "../state-repair/endpoints.ts";
 import { completeFrozenInputs, lacksWriteOnlyInputs } from "../state-repair/frozen-inputs.ts";
-import { leftToGit } from "../state-repair/git-managed.ts";
+import { leftToGit, managedByGitIn } from "../state-repair/git-managed.ts";
 import { handBack, takeOver } from "../state-repair/runner-tag.ts";
 import { settle, settleFailed } from "../state-repair/settle.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
@@ -41,6 +41,7 @@ import { clearLastUp, isUpToDate, recordUp, waitsOf } from "./last-up.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addPlatform } from "./platform.ts";
 import { previewStack } from "./preview.ts";
+import { requirePushAccess } from "./push-access.ts";
 import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts";
 import { withRestoredCharts } from "./restore-charts.ts";
 import { runningRelease } from "./running-versions.ts";
@@ -73,6 +74,8 @@ export async function up(run: StackRun): Promise<void> {
   stack.purpose.recovery = options.recovery;
   stack.purpose.chartChecks = new CheckMemory();
   if (options.recovery?.awaitsEtcd) return installLostNodes(run, stack);
+  if (request.push && plan && managedByGitIn(stack.opened, plan).length > 0)
+    await requirePushAccess(run.fleet, [run.stack]);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 
   if (replacedNode !== undefined && plan) {
@@ -134,7 +137,9 @@ async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
  * Refuses an older checkout before the state is repaired or refreshed. The program's own check only runs after that.
  */
 async function stopIfBehind(run: StackRun, stack: EngineStack): Promise<void> {
-  const verdicts = (await checkoutVerdicts(stack, run.fleet.options.recovery !== undefined)).filter(stopsRun);
+  const comparison = await compareWithState(stack, run.fleet.options.recovery !== undefined);
+  run.hasUnrecordedFiles = comparison?.needsRecord ?? false;
+  const verdicts = comparison?.verdicts.filter(stopsRun) ?? [];
   if (verdicts.length === 0 || (!run.fleet.request.push && (await isUpToDate(run, stack)))) return;
   Object.assign(run.outcome, { verdicts, refusals: verdicts.map(({ text }) => text) });
   throw new Error(reasonsIn(verdicts));
@@ -176,7 +181,7 @@ async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: 
 
 /** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
 async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
-  if (!(await isUpToDate(run, stack))) return false;
+  if (run.hasUnrecordedFiles || !(await isUpToDate(run, stack))) return false;
   const { folders } = run.fleet.engine;
   const outputs = await outputsOf(run, stack);
   writeClusterFiles(folders, run.stack, outputs);
@@ -208,10 +213,11 @@ async function deploy(run: StackRun, stack: EngineStack): Promise<StackOutputs> 
 }
 
 /**
- * Checks the clusters of a run against their states before the stack `shared` changes.
+ * Checks the clusters of a run against their states and repositories before the stack `shared` changes.
  * @throws ConfigError with all changes that a deployed cluster does not support
  */
-async function checkClusters({ fleet: { engine, selection } }: StackRun): Promise<void> {
+async function checkClusters({ fleet }: StackRun): Promise<void> {
+  const { engine, selection } = fleet;
   const { files, plans } = selection;
   const clusters = await Promise.all(
     Object.keys(files.clusters).map(async (stack) => {
@@ -231,6 +237,7 @@ async function checkClusters({ fleet: { engine, selection } }: StackRun): Promis
     return checkCluster(stack, files, { guests, deployed: isWaiting ? deployed : { ...deployed, release } }).problems;
   });
   if (problems.length > 0) throw new ConfigError(problems);
+  if (fleet.request.push) await requirePushAccess(fleet, Object.keys(plans));
 }
 
 async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
