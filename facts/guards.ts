@@ -55,7 +55,7 @@ export const guardGroups = {
   },
   /** They compare the plan with the running systems. Most run in stacks/cluster/plan-checks.ts and stacks/shared/plan-checks.ts. */
   plan: {
-    "older-commit": warns(strict, "a [checkout that is behind](team.md) the deployed commit"),
+    "older-commit": warns(strict, "a [checkout that is behind](team.md) the deployed changes"),
     "older-orrery": warns(strict, "an older Orrery than the one that has deployed the stack"),
     endpoints: ends(strict, "an endpoint of Proxmox VE that leads to other hosts, or rejects its token"),
     "former-endpoints": ends(strict, "the removal of an endpoint whose resources cannot be deleted"),
