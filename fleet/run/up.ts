@@ -88,6 +88,10 @@ export async function up(run: StackRun): Promise<void> {
     await (await import("./push.ts")).deployWithGit(run, stack, (current) => deployChanges(run, current));
     if (run.outcome.git) run.outcome.summary = await summaryOf(folders, run.stack, await outputsOf(run, stack));
   } else await deployChanges(run, stack);
+  if (plan && options.recovery && !options.recovery.continues) {
+    const { finishFromGit } = await import("./recovered-git.ts");
+    await finishFromGit(run, stack, plan, (current) => deployChanges(run, current, false));
+  }
   recordDeployedFile(folders, run.stack);
   if ((request.refresh || run.touched) && !options.recovery?.continues) writeRecord(folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);
@@ -112,16 +116,11 @@ export async function up(run: StackRun): Promise<void> {
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
 }
 
-async function deployChanges(run: StackRun, stack: EngineStack): Promise<void> {
+async function deployChanges(run: StackRun, stack: EngineStack, refresh = run.fleet.request.refresh): Promise<void> {
   const { plan } = run;
-  const {
-    request,
-    engine: { folders },
-  } = run.fleet;
+  const { folders } = run.fleet.engine;
   if (!mustStoreCommit(run) && (await skip(run, stack))) return;
-  const outputs = request.refresh
-    ? await deployRefreshed(run, stack, () => deploy(run, stack))
-    : await deploy(run, stack);
+  const outputs = refresh ? await deployRefreshed(run, stack, () => deploy(run, stack)) : await deploy(run, stack);
   const { postponed } = run;
   writeClusterFiles(folders, run.stack, outputs);
   if (plan && run.touched) await reportUnreadyNodes(run, plan, postponed);
@@ -265,8 +264,8 @@ function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
   return !touched && git !== undefined && git.pushed.length + git.outdated.length > 0;
 }
 
-function report({ outcome, tracker }: StackRun): void {
-  outcome.unchangedResources = tracker.unchangedResources;
+function report({ outcome, tracker, earlierChanges }: StackRun): void {
+  outcome.unchangedResources = tracker.unchangedWithout(earlierChanges);
   outcome.result = tracker.unchanged && outcome.leftToGit.length === 0 && !outcome.restores ? "unchanged" : "changed";
 }
 

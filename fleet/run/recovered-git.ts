@@ -1,0 +1,70 @@
+/** The end of a recovery, for a cluster that gets add-ons, data or downstream clusters from Git. It pushes nothing. */
+import { readFile } from "node:fs/promises";
+import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { awaitedItems } from "../../operations/backup/data/presence.ts";
+import { deployedSteps, missingItems } from "../../operations/backup/data/step-record.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { clusterFiles } from "../picture/cluster-files.ts";
+import { reportGit } from "./git-status.ts";
+import { waitForAddons, waitForClusters } from "./git-waits.ts";
+import { awaitsGit } from "./last-up.ts";
+import type { StackRun } from "./stack-run.ts";
+
+/** Waits for Argo CD or Flux, and deploys again if the first deployment has missed what they create. */
+export async function finishFromGit(
+  run: StackRun,
+  first: EngineStack,
+  plan: ClusterPlan,
+  deploy: (stack: EngineStack) => Promise<void>,
+): Promise<void> {
+  if (!plan.addons.some(({ name }) => name === "argocd" || name === "flux") || (await isGitBehind(run))) return;
+  const stack = await run.fleet.engine.openOrCreate(run.stack);
+  await tolerate(run, () => waitForAddons(run, stack, plan));
+  if (!awaitsGit(stack)) return;
+  await tolerate(run, () => waitForClusters(run, plan));
+  await tolerate(run, () => waitForData(run, stack));
+  // Steps that have finished do not repeat their warnings.
+  const ofSteps = run.warnings.filter((text) => !isAboutPendingBackup(text));
+  Object.assign(stack.purpose, first.purpose);
+  run.earlierChanges = run.changes;
+  await deploy(stack);
+  run.outcome.result = "changed";
+  run.outcome.warnings.push(...ofSteps.filter((text) => !run.warnings.includes(text)));
+}
+
+function isAboutPendingBackup(warning: string): boolean {
+  return /no (scheduled backups|backup) yet;|cannot list the data to back up/.test(warning);
+}
+
+/** Warns if Git lacks files, for which a wait would be in vain. A rehearsal must not advise a push. */
+async function isGitBehind(run: StackRun): Promise<boolean> {
+  const { outcome } = run;
+  const warning = isRehearsal() ? undefined : await reportGit(run);
+  if (outcome.git?.outdated.length) return true;
+  // A new computer can lack the credentials for Git, which only the cluster needs.
+  outcome.warnings = outcome.warnings.filter((text) => text !== warning);
+  return false;
+}
+
+/** One broken add-on must not keep the data of the others from being backed up. `recover` reports the causes at its end. */
+async function tolerate(run: StackRun, wait: () => Promise<void>): Promise<void> {
+  try {
+    await wait();
+  } catch {
+    run.stopped.throwIfAborted();
+  }
+}
+
+/** Applications follow the add-ons, and create the data that had no backup. */
+async function waitForData(run: StackRun, { deployed }: EngineStack): Promise<void> {
+  const items = deployedSteps(deployed).flatMap((step) => (step.present && !step.downstream ? missingItems(step) : []));
+  if (items.length === 0) return;
+  run.begin("waiting for the data to back up");
+  const kubeconfig = await readFile(clusterFiles(run.fleet.engine.folders, run.stack).kubeconfig, "utf8");
+  await stoppedBy(run.stopped, () =>
+    withClusterAccess(kubeconfig, {}, ({ kubectl }) => awaitedItems(items, kubectl, (text) => run.tracker.show(text))),
+  );
+}
