@@ -23,4 +23,4 @@ config:
         defaults: v1.5
         gatewayApi: 1.6.1
         image: { source: factory }
-        extensions: [siderolabs/qemu-guest-agent]
+        extensions: [{ name: siderolabs/qemu-guest-agent }]

@@ -20,6 +20,8 @@ describe("examples/own-flux with the real Kubernetes provider", () => {
   after(() => site.stop());
 
   it("comes up from nothing with one command", async () => {
+    // With the add-on coredns, Talos does not install its own.
+    await site.tool("kubectl delete deployment/coredns service/kube-dns --namespace kube-system --ignore-not-found");
     const { text } = await site.orrery("up --yes");
     assert.doesNotMatch(text, /can\s+fail|not rendered/);
     const monitors = await site.tool("kubectl get servicemonitors --all-namespaces --output name");

@@ -39,7 +39,7 @@ export function stackSchema(root: string): string {
 function addCatalogue(addons: JsonSchema): void {
   const keys = (addons.additionalProperties as JsonSchema).anyOf?.find(({ properties }) => properties)?.properties;
   const place = `#/properties/config/properties/${clusterKey}/properties/addons/additionalProperties/anyOf/1/properties`;
-  const common = Object.keys(keys ?? {}).filter((key) => !/^(chart|manifests|namespace|podSecurity|after)$/.test(key));
+  const common = Object.keys(keys ?? {}).filter((key) => !/^(namespace|podSecurity)$/.test(key));
   const entries = catalogue().map(({ name, description, settings, movable, tested }) => {
     const source = readSettingComments(builtInFiles().get(name) ?? "");
     const properties = {
