@@ -85,7 +85,7 @@ export function discoveredVolumes(machine: Machine): Record<string, object> {
         {
           dev_path: `/dev/${partitionName(disk, index)}`,
           parent_dev_path: dev_path,
-          size: each.sizeGiB * gibibyte,
+          size: each.format === "talosmeta" ? 2 ** 20 : each.sizeGiB * gibibyte,
           name: each.format,
           partition_label: each.label,
           partition_index: index + 1,

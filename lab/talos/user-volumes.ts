@@ -4,7 +4,7 @@
  * disk.go, grow.go, and `CompareVolumeConfigs`).
  */
 import { bytesIn, selects } from "../../operations/picture/install-disk.ts";
-import { contentsOf, keyOf, specOf, systemDiskOf } from "./disks.ts";
+import { contentsOf, erase, keyOf, specOf, systemDiskOf } from "./disks.ts";
 import type { LabDisk, Yaml } from "./interface.ts";
 import type { Machine, WantedVolume } from "./state.ts";
 
@@ -54,8 +54,10 @@ function locate(machine: Machine, volume: WantedVolume): object {
       return { phase: "ready", type: "partition", parentLocation: `/dev/${disk.name}`, size: found.sizeGiB * 2 ** 30 };
   }
   const matching = disks.filter((disk) => match.split("&&").every((term) => holds(term.trim(), disk, machine)));
-  const usable = matching.filter((disk) => ["", "gpt"].includes(contentsOf(machine, disk).format));
-  const disk = usable.find((each) => freeGiB(machine, each) > minGiB);
+  // Talos does not read a DOS table, and overwrites it.
+  const hasMbr = (disk: LabDisk): boolean => contentsOf(machine, disk).format === "dos";
+  const usable = matching.filter((disk) => ["", "dos", "gpt"].includes(contentsOf(machine, disk).format));
+  const disk = usable.find((each) => (hasMbr(each) ? each.sizeGiB : freeGiB(machine, each)) > minGiB);
   if (!disk) {
     const counts = `${usable.length} have not enough space, ${matching.length - usable.length} have wrong format, 0 have other issues`;
     const errorMessage =
@@ -64,6 +66,7 @@ function locate(machine: Machine, volume: WantedVolume): object {
         : `no disks matched for volume (${matching.length} matched selector): ${counts}`;
     return { phase: "failed", type: "partition", errorMessage };
   }
+  if (hasMbr(disk)) erase(machine, disk);
   const partition = { format: "xfs", label, sizeGiB: Math.min(maxGiB, freeGiB(machine, disk)) };
   machine.partitions ??= {};
   machine.partitions[keyOf(disk)] = [...(machine.partitions[keyOf(disk)] ?? []), partition];

@@ -15,6 +15,8 @@ export interface GateNode extends NodeAddress {
   macAddresses?: string[];
   /** System disk of a bare-metal machine. @default it is a VM */
   installDisk?: InstallDisk;
+  /** Of a bare-metal machine, for previews without its configuration. @default none */
+  userVolumes?: NodePlan["settings"]["userVolumes"];
   /** Names or MAC addresses of the ports of its bond. @default it has none */
   bondLinks?: string[];
   /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */

@@ -51,6 +51,8 @@ export interface Disk extends Partial<Record<"model" | "serial" | "wwid" | "bus_
   readonly?: boolean;
   cdrom?: boolean;
   symlinks?: string[];
+  /** Names of the disks below a RAID or a logical volume. */
+  secondary_disks?: string[];
 }
 
 /** A disk or a partition. Format and label can be empty. */

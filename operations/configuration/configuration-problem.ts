@@ -8,6 +8,7 @@ import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { smallerQuotaProblem } from "../etcd/smaller-quota.ts";
+import { newVolumeProblem } from "../picture/overwritten-disks.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
@@ -32,6 +33,7 @@ export async function configurationProblem(
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await growthProblem(node, running, next, talosctl)) ??
+    (await newVolumeProblem(node, running, next, talosctl)) ??
     (await endpointNameProblem(node, running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
     (isNew ? undefined : await smallerQuotaProblem(node, running, next, talosctl)) ??

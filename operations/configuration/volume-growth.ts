@@ -4,36 +4,21 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (volume_manager.go, grow.go).
  */
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
-import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
+import type { Plain } from "../../machines/config/stack-patches.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
-import { bytesIn } from "../picture/install-disk.ts";
-
-interface Sizes {
-  name: string;
-  /** Of its partition. */
-  label: string;
-  /** In bytes, like `max`. */
-  min: number;
-  /** NaN if it is relative to the disk. */
-  max: number;
-  grows: boolean;
-}
-
-const prefixes: Record<string, string> = {
-  VolumeConfig: "",
-  UserVolumeConfig: "u-",
-  RawVolumeConfig: "r-",
-  SwapVolumeConfig: "s-",
-};
+import { type WantedVolume, wantedVolumesIn } from "../picture/wanted-volumes.ts";
 
 /** Talos aligns partitions, and does not grow them by less. */
 const slack = 2 ** 20;
 
 /** Returns the volumes with a higher limit, and the size in bytes that the change asks for. */
-export function enlargedVolumes(running: readonly Plain[], next: readonly Plain[]): (Sizes & { wanted: number })[] {
-  const before = sizesIn(running);
-  return [...sizesIn(next).values()].flatMap((volume) => {
+export function enlargedVolumes(
+  running: readonly Plain[],
+  next: readonly Plain[],
+): (WantedVolume & { wanted: number })[] {
+  const before = wantedVolumesIn(running);
+  return [...wantedVolumesIn(next).values()].flatMap((volume) => {
     const old = before.get(volume.label) ?? volume;
     if (volume.max > old.max) return { ...volume, wanted: volume.max };
     return volume.min > old.min ? { ...volume, wanted: volume.min } : [];
@@ -47,9 +32,12 @@ export async function growthProblem(
   next: string,
   talosctl: Pick<Talosctl, "volumes">,
 ): Promise<string | undefined> {
-  const enlarged = enlargedVolumes(documentsOf(running), documentsOf(next));
+  const [before, after] = [documentsOf(running), documentsOf(next)];
+  const enlarged = enlargedVolumes(before, after);
   const all = enlarged.length > 0 ? await talosctl.volumes(node) : [];
-  for (const { name, label, min, wanted, grows } of enlarged) {
+  const known = [...wantedVolumesIn(before).keys(), ...all.map(({ label }) => label)];
+  const added = [...wantedVolumesIn(after).values()].filter(({ label }) => !known.includes(label));
+  for (const { name, label, match, min, wanted, grows } of enlarged) {
     const { disk, size = 0, index } = all.find((each) => each.label === label) ?? {};
     if (!index || size + slack >= wanted) continue;
     const start = `its volume ${name} would stay at ${Math.round(size / 2 ** 30)} GiB, because`;
@@ -62,25 +50,10 @@ export async function growthProblem(
     // The disk of a VM can grow in the same run.
     if (node.installDisk && room < min)
       return `its volume ${name} can only have ${Math.floor(room / 2 ** 30)} GiB of ${disk}; ${instead}`;
+    // Talos creates a volume immediately, before the reboot.
+    const rival = added.find((each) => each.match === match && !(node.installDisk && each.min > room - size));
+    if (rival)
+      return `${start} the new volume ${rival.name} can take the space behind it; run \`up\` without ${rival.name} first`;
   }
   return undefined;
-}
-
-function sizesIn(documents: readonly Plain[]): Map<string, Sizes> {
-  const ephemeral: Plain = { kind: "VolumeConfig", name: "EPHEMERAL" };
-  const entries = [ephemeral, ...documents].flatMap((document): [string, Sizes][] => {
-    const prefix = prefixes[String(document.kind)];
-    if (prefix === undefined) return [];
-    const [name, label] = [String(document.name), `${prefix}${document.name}`];
-    const [min, max, grow] = ["minSize", "maxSize", "grow"].map((key) => settingAt(document, `provisioning.${key}`));
-    const grows = Boolean(grow ?? label === "EPHEMERAL");
-    return [
-      [label, { name, label, min: bytesOf(min ?? 0), max: max ? bytesOf(max) : Number.POSITIVE_INFINITY, grows }],
-    ];
-  });
-  return new Map(entries);
-}
-
-function bytesOf(size: unknown): number {
-  return /^-|%/.test(String(size)) ? Number.NaN : bytesIn(String(size));
 }

@@ -269,7 +269,15 @@ export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
       if (!metal) return node;
       const { maintenanceAddress, installDisk } = metal;
       const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
-      const machine = { ...node, macAddresses, installDisk, isKept, bondLinks: metal.bond?.links };
+      const { userVolumes } = settings;
+      const machine = {
+        ...node,
+        ...(userVolumes && { userVolumes }),
+        macAddresses,
+        installDisk,
+        isKept,
+        bondLinks: metal.bond?.links,
+      };
       if (maintenanceAddress === second) return { ...machine, leasedAddress: second };
       return { ...machine, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
     },

@@ -2,14 +2,21 @@
  * Reads and describes the disks of a machine.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (discovery.go, devices.go).
  */
+import { basename } from "node:path";
 import { printable } from "../../config/printable.ts";
-import type { Disk, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { Disk, NodeAddress, Talosctl, Volume } from "../clients/talosctl.ts";
 import { isWritable, selectedDisks } from "./install-disk.ts";
 
 export interface SeenDisk extends Disk {
   /** Labels or formats. Undefined if Talos has not read the disk. */
   contents: string[] | undefined;
   hasTalos: boolean;
+  /** Whether an ISO image was written to it. */
+  isBootMedium: boolean;
+  /** Whether it has partitions, but no table that Talos reads. */
+  looksEmpty: boolean;
+  /** RAID arrays that use it. Talos 1.14 also assembles them in maintenance mode. */
+  arrays: Disk[];
 }
 
 export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<SeenDisk[]> {
@@ -21,9 +28,40 @@ export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<Se
       format === "gpt" && !index ? [] : label || format || (index ? "unknown partition" : []),
     );
     if (names.length === 0 && partitioned.includes(disk.dev_path)) names.push("unknown partitions");
-    const hasTalos = own.some(({ label, index }) => label === "META" && index);
-    return { ...disk, contents: own.length > 0 ? [...new Set(names)] : undefined, hasTalos };
+    const arrays = disks.filter(
+      ({ dev_path, secondary_disks }) =>
+        dev_path.startsWith("/dev/md") && secondary_disks?.includes(basename(disk.dev_path)),
+    );
+    if (arrays.length > 0) names.push("RAID");
+    return {
+      ...disk,
+      contents: own.length > 0 ? [...new Set(names)] : undefined,
+      hasTalos: own.some(isMeta),
+      isBootMedium: own.some(({ format, size }) => format === "iso9660" && size === disk.size),
+      looksEmpty:
+        partitioned.includes(disk.dev_path) &&
+        own.some(({ format, size, index }) => !format && !index && size === disk.size),
+      arrays,
+    };
   });
+}
+
+/** Talos only counts as installed with such a partition: see `metaMatch` in its source. */
+function isMeta({ label, format, size, index }: Volume): boolean {
+  return Boolean(index) && label === "META" && ["", "talosmeta"].includes(format) && size === 2 ** 20;
+}
+
+/** Talos refuses to wipe a member of an assembled RAID. @param command returns a line for `talosctl` */
+export function wipeHint({ dev_path, transport, arrays }: SeenDisk, command: (args: string) => string): string {
+  const steps = [
+    ...arrays.map(
+      (array) =>
+        `\`${command(`wipe md ${array.dev_path}`)}\`, which destroys the RAID on ${array.secondary_disks?.join(", ")}`,
+    ),
+    `\`${command(`wipe disk ${basename(dev_path)}`)}\``,
+  ];
+  const stick = transport === "usb" ? "it is not the boot stick and " : "";
+  return `if ${stick}you do not need its data, run ${steps.join(", then ")} before the machine reboots`;
 }
 
 /** Returns a text such as `/dev/sda (Samsung 870, 500 GB, sata, empty)`. */
@@ -36,7 +74,8 @@ export function describeDisk({ dev_path, model, size, transport, contents, hasTa
 
 /** Returns a line for each disk, with an `installDisk` that selects no other one. */
 export function listDisks(disks: readonly SeenDisk[]): string {
-  const lines = disks.filter(isWritable).map((disk) => {
+  const candidates = disks.filter((disk) => isWritable(disk) && !disk.isBootMedium);
+  const lines = candidates.map((disk) => {
     const { serial, wwid, model, bus_path: busPath } = disk;
     const [key, value] =
       Object.entries({ serial, wwid, model, busPath }).find(

@@ -5,12 +5,15 @@
  * wipes any disk) and pkg/machinery/resources/block/discovered_volume.go.
  */
 
-import { basename } from "node:path";
 import { cliWithoutStack } from "../../config/command-name.ts";
+import { documentsOf } from "../../machines/config/configuration-diff.ts";
+import { userVolumeDocument } from "../../machines/config/disk-volumes.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { describeDisk, listDisks, readDisks, type SeenDisk } from "./disk-contents.ts";
+import { describeDisk, listDisks, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
 import { configuredDisk, selectedDisks, selects } from "./install-disk.ts";
+import { overwriteProblem } from "./overwritten-disks.ts";
+import { wantedVolumesIn } from "./wanted-volumes.ts";
 
 export interface Inspection {
   /** Why an installation would erase data, fail, or leave the machine without a network. @default it can begin */
@@ -62,11 +65,20 @@ async function inspectDisk(
   // Orrery's selector for a VM only matches its system disk, even if other disks are passed through.
   if (isVm && (!wanted || (typeof wanted === "object" && wanted.busPath))) return {};
   const disks = await readDisks(at, talosctl);
+  const command = (args: string): string =>
+    `${cliWithoutStack("talosctl")} -n ${at.leasedAddress ?? at.address} ${args} --insecure`;
+  const checkVolumes = (disk: string): Inspection => {
+    const documents = configuration
+      ? documentsOf(configuration)
+      : (node.userVolumes ?? []).map((volume) => userVolumeDocument(volume, false));
+    const problem = overwriteProblem(wantedVolumesIn(documents).values(), disks, command);
+    return problem ? { problem } : { disk };
+  };
   // After a reset, or on a disk that was written from an image, Talos is installed and erases nothing.
   const system = disks.find(({ hasTalos }) => hasTalos);
   if (system) {
     const other = wanted && !selects(wanted, system) ? ", which `installDisk` does not select" : "";
-    return { disk: `Talos stays on ${describeDisk(system)}${other}` };
+    return checkVolumes(`Talos stays on ${describeDisk(system)}${other}`);
   }
   if (disks.length === 0 && (await talosctl.isContainer(at))) return {};
   if (!wanted) return { problem: keptProblem(name) };
@@ -75,12 +87,10 @@ async function inspectDisk(
     return isVm ? {} : { problem: `\`installDisk\` selects no writable disk; ${otherDiskHint(node, disks)}` };
   if (!target.contents) throw new Error(`Talos has not read ${target.dev_path}; if that lasts, check the disk`);
   const several = others.length > 0 ? `, the first of ${others.length + 1} matching disks` : "";
-  if (target.contents.length === 0) return { disk: `installs Talos on ${describeDisk(target)}${several}` };
-  const wipe = `${cliWithoutStack("talosctl")} -n ${at.leasedAddress ?? at.address} wipe disk ${basename(target.dev_path)} --insecure`;
+  if (target.contents.length === 0) return checkVolumes(`installs Talos on ${describeDisk(target)}${several}`);
+  const next = target.isBootMedium ? ", which is a boot medium;" : `; ${wipeHint(target, command)}; otherwise`;
   return {
-    problem:
-      `the installation would erase ${describeDisk(target)}${several}; ` +
-      `if you do not need its data, run \`${wipe}\` before the machine reboots; otherwise ${otherDiskHint(node, disks)}`,
+    problem: `the installation would erase ${describeDisk(target)}${several}${next} ${otherDiskHint(node, disks)}`,
   };
 }
 

@@ -1,4 +1,4 @@
-import { contentsOf, erase } from "../../talos/disks.ts";
+import { contentsOf, erase, specOf } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
 import { kubeletServiceOf } from "../../talos/kubelets.ts";
@@ -122,13 +122,23 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     ]);
   }
 
-  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`). */
+  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`) and internal/app/mdd. */
   function wipeDisk({ machine }: Session, [kind, name, ...others]: string[]): string {
+    const { hardware } = machine;
+    if (kind === "md") {
+      const array = hardware.disks.find((each) => `/dev/${each.name}` === name && specOf(each).secondary_disks);
+      if (!array) throw new TalosError("NotFound", `array "${name}" not found`);
+      hardware.disks = hardware.disks.filter((each) => each !== array);
+      return "";
+    }
     if (kind !== "disk" || others.length > 0)
-      throw new ToolFailure('the lab only supports "talosctl wipe disk <disk>"');
+      throw new ToolFailure('the lab only supports "talosctl wipe disk <disk>" and "talosctl wipe md <path>"');
     const disk = machine.hardware.disks.find((each) => each.name === name);
     if (!disk) throw new TalosError("NotFound", `blockdevice "${name}" not found`);
-    const open = ["META", ...(machine.active?.userVolumes ?? []).map(({ label }) => label)];
+    const holder = hardware.disks.find((each) => specOf(each).secondary_disks?.includes(disk.name));
+    if (holder) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by disk "${holder.name}"`);
+    const open = (machine.active?.userVolumes ?? []).map(({ label }) => label);
+    if (machine.installed) open.push("META");
     const used = contentsOf(machine, disk).partitions.find(({ label = "" }) => open.includes(label));
     if (used) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by volume "${used.label}"`);
     erase(machine, disk);

@@ -39,7 +39,11 @@ describe("the disk of an installation", () => {
   const tools = (): ClusterTools => new ClusterTools(rig.options.cluster);
 
   for (const [what, contents, shown] of [
-    ["the boot image", { format: "iso9660", label: "TALOS" }, "TALOS"],
+    [
+      "a partition that is only named like that of Talos",
+      { format: "gpt", partitions: [{ format: "", label: "META", sizeGiB: 1 }] },
+      "META",
+    ],
     ["an old operating system", table("gpt", "vfat", "ext4"), "vfat, ext4"],
     ["a file system that Talos does not know", table("gpt", ""), "unknown partition"],
     ["an MBR, which Talos does not read", table("dos", "ext4"), "unknown partitions"],
@@ -59,6 +63,44 @@ describe("the disk of an installation", () => {
       await check();
     });
   }
+
+  it("is neither offered for a wipe nor listed if it is the boot stick", async () => {
+    await boot({ sizeGiB: 15, contents: { format: "iso9660", label: "TALOS" }, properties: { transport: "usb" } });
+    const message =
+      "node21 was not installed: the installation would erase /dev/sda (16 GB, usb, contains TALOS), which is a boot medium; select one of the machine's disks:\n" +
+      '  installDisk: { serial: "S2" } # /dev/sdb (SSD, 258 GB, sata, empty)';
+    await assert.rejects(check(), { message });
+  });
+
+  it("can be the boot stick if it is a USB disk with other contents", async () => {
+    await boot({ contents: table("dos", "", "vfat"), properties: { transport: "usb" } });
+    await assert.rejects(check(), /if it is not the boot stick and you do not need its data/);
+  });
+
+  it("is freed by the commands of the refusal if Talos has assembled its old RAID", async () => {
+    const array = { name: "md127", sizeGiB: 1, properties: { transport: "", secondary_disks: ["sda", "sdb"] } };
+    const member = { name: "sda", sizeGiB: 240, contents: table("gpt", "") };
+    rig.lab.talos.power.powerOn(hardware(21, { disks: [member, spare, array] }));
+    await rig.lab.world.clock.sleep(30_000);
+    const refusal = (await preview())?.detail ?? "";
+    const ofWholeDisk = await preview({ installDisk: "/dev/sdb" });
+    for (const [command] of refusal.matchAll(/wipe [^`]+/g))
+      await tools().use(({ talosctl }) => talosctl.call(node, command.split(" ")));
+    await check();
+    assert.match(refusal, /destroys the RAID on sda, sdb/);
+    assert.equal(ofWholeDisk?.impact, "refusal");
+  });
+
+  it("is refused if a user volume would then overwrite another disk", async () => {
+    await boot({ contents: table("dos", "ext4") });
+    const withVolume = (diskMatch: string, minSizeGiB = 10) =>
+      preview({ installDisk: "/dev/sdb", userVolumes: [{ name: "a", diskMatch, minSizeGiB, filesystem: "xfs" }] });
+    for (const match of ["!system_disk", "disk.transport == 'sata' && disk.size > 1u * TB && !disk.rotational"])
+      assert.match((await withVolume(match))?.detail ?? "", /volume a can overwrite \/dev\/sda.*sda --insecure/);
+    for (const match of ["system_disk", "!system_disk && disk.size < 1u * TB", 'disk.transport != "sata"'])
+      assert.equal((await withVolume(match))?.impact, "none");
+    assert.equal((await withVolume("!system_disk", 5000))?.impact, "none");
+  });
 
   it("can be an empty USB disk, and one of several", async () => {
     await boot({ contents: table("gpt"), properties: { transport: "usb" } });

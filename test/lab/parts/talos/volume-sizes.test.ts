@@ -44,6 +44,26 @@ describe("user volumes on a data disk", () => {
     assert.deepEqual(await change(both(20, 60)), [20, 60]);
   });
 
+  it("must grow before a new volume takes the space behind them", async () => {
+    const [larger, added] = [volume("a", { maxSize: "99GiB", grow: true }), volume("b", { grow: true })];
+    rig.installedWith("node21", volume("a", { maxSize: "50GiB", grow: true }));
+    await assert.rejects(change(larger + added), /a would stay at 50 GiB, because the new volume b/);
+    await change(larger);
+    assert.deepEqual(await change(larger + added), [99, 101]);
+  });
+
+  it("are refused on a disk with an MBR, which Talos would overwrite", async () => {
+    const { disks } = rig.machineOf("node21").hardware;
+    const old = () => ({ format: "dos", partitions: [{ format: "ext4", sizeGiB: 200 }] });
+    Object.assign(disks[1] ?? {}, { contents: old() });
+    await assert.rejects(change(volume("a", {})), /volume a can overwrite \/dev\/sdb.*wipe disk sdb`/);
+    rig.installedWith("node21", volume("a", {}));
+    assert.deepEqual(await readVolumeCauses(rig.options.cluster, ["node21"]), []);
+    assert.equal(disks[1]?.contents, undefined);
+    disks.push({ name: "sdc", sizeGiB: 200, contents: old() });
+    assert.deepEqual(await change(volume("a", { minSize: "5GiB" })), [200]);
+  });
+
   it("are a cause, and end the wait of an add-on, while the disk has another file system", async () => {
     const { cluster } = rig.options;
     const disk = rig.machineOf("node21").hardware.disks[1] ?? assert.fail();

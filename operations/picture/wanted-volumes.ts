@@ -1,0 +1,46 @@
+import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
+import { bytesIn } from "./install-disk.ts";
+
+export interface WantedVolume {
+  name: string;
+  /** Of its partition. */
+  label: string;
+  /** CEL expression that selects its disk. */
+  match: string;
+  /** In bytes, like `max`. */
+  min: number;
+  /** NaN if it is relative to the disk. */
+  max: number;
+  grows: boolean;
+}
+
+const prefixes: Record<string, string> = {
+  VolumeConfig: "",
+  UserVolumeConfig: "u-",
+  RawVolumeConfig: "r-",
+  SwapVolumeConfig: "s-",
+};
+
+/** Returns the volumes of a configuration by their labels. */
+export function wantedVolumesIn(documents: readonly Plain[]): Map<string, WantedVolume> {
+  const ephemeral: Plain = { kind: "VolumeConfig", name: "EPHEMERAL" };
+  const entries = [ephemeral, ...documents].flatMap((document): [string, WantedVolume][] => {
+    const prefix = prefixes[String(document.kind)];
+    if (prefix === undefined) return [];
+    const [name, label] = [String(document.name), `${prefix}${document.name}`];
+    const [min, max, grow] = ["minSize", "maxSize", "grow"].map((key) => settingAt(document, `provisioning.${key}`));
+    const match = String(settingAt(document, "provisioning.diskSelector.match") ?? (prefix ? "" : "system_disk"));
+    const grows = Boolean(grow ?? label === "EPHEMERAL");
+    return [
+      [
+        label,
+        { name, label, match, min: bytesOf(min ?? 0), max: max ? bytesOf(max) : Number.POSITIVE_INFINITY, grows },
+      ],
+    ];
+  });
+  return new Map(entries);
+}
+
+function bytesOf(size: unknown): number {
+  return /^-|%/.test(String(size)) ? Number.NaN : bytesIn(String(size));
+}
