@@ -23,12 +23,14 @@ export interface SiteCommit extends Commit {
 
 /** The parts of a file that have changed since the default branch. They survive a rebase or a squash. */
 export interface FileEdits {
-  /** Last commit of the default branch that has changed the file. */
+  /** Last commit of the default branch that has changed the file, or for a new file, any last one. */
   base: string;
   /** Keys of settings in a stack file, and ranges of lines in other files. */
   paths: string[][];
   /** Hash of their values and of the whole file in `base`, so that a single value cannot be guessed from it. */
   hash: string;
+  /** Hash of the whole file without its layout. @default it is a stack file */
+  unformatted?: string;
   /** Versions of the file since `base` that the deployed one has replaced. */
   replaced: string[];
 }
@@ -41,6 +43,8 @@ export interface DeployedFile {
    * file has got it, and the versions that have followed it before.
    */
   revert?: { count: number; undone: string[] };
+  /** How often earlier commits have deleted a file that is now untracked. @default 0 */
+  deletions?: number;
   /** @default the default branch has this version */
   edits?: FileEdits;
 }

@@ -4,6 +4,7 @@ import type { StackPlan } from "../components/stack-plan.ts";
 import type { TalosCluster } from "../components/talos-cluster.ts";
 import type { StackFiles } from "../config/load.ts";
 import type { CheckMemory } from "./charts/check-memory.ts";
+import type { GitHistory } from "./read/git-history.ts";
 
 /** Returns inputs of a resource to add or replace and changes to ignore, or undefined to leave it unchanged. */
 export type Transform = (resource: {
@@ -84,6 +85,8 @@ export interface ProgramOptions extends Purpose {
   source?: string;
   /** Checked stack files. @default read from the folder */
   files?: StackFiles;
+  /** The checkout when `files` were read. @default as it is now */
+  git?: GitHistory;
   /** Environment with the credentials for Proxmox VE. @default not checked here */
   env?: Record<string, string | undefined>;
   /** Set unless the program returns the outputs of the run as those of the stack. @default none */

@@ -15,7 +15,7 @@ export async function compareWithState(
   isRecovery = false,
 ): Promise<CheckoutComparison | undefined> {
   const stored = storedCheckout(resourcesOf(opened));
-  return stored && compareCheckout(name, engine.folders.project, stored, { isRecovery });
+  return stored && compareCheckout(name, engine.folders.project, stored, { isRecovery, git: engine.settings.git });
 }
 
 export async function checkoutVerdicts(stack: OpenedStack, isRecovery = false): Promise<Verdict[]> {

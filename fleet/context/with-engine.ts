@@ -1,4 +1,5 @@
 import type { StackFiles } from "../../config/load.ts";
+import type { GitHistory } from "../../stacks/read/git-history.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { Engine } from "../engine/engine.ts";
 import { copyStackFiles } from "../engine/work-copy.ts";
@@ -10,6 +11,8 @@ interface EngineOptions extends LabSettings {
   files?: StackFiles;
   /** Whether the program deploys `files`, even if they are edited meanwhile. @default false */
   pinsFiles?: boolean;
+  /** The checkout when `files` were read. @default read for each comparison */
+  git?: GitHistory;
   /** Folder from which the stack files are copied. @default the project's folder */
   source?: string;
   /** Invalid stack files, whose earlier copies are used. @default none */
@@ -22,14 +25,14 @@ interface EngineOptions extends LabSettings {
  */
 export async function withEngine<T>(
   request: ProjectRequest,
-  { files, pinsFiles, source, skipped, ...settings }: EngineOptions,
+  { files, pinsFiles, git, source, skipped, ...settings }: EngineOptions,
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> {
   const folders = foldersOf(projectFolder(request), request.lab);
   if (request.lab && !files) throw new TypeError("the lab needs the stack files");
   copyStackFiles(folders, request.lab, source, skipped);
   const lab = request.lab && files ? await enterLab(folders, files, settings) : undefined;
-  const engine = new Engine(folders, { lab, files: pinsFiles ? files : undefined });
+  const engine = new Engine(folders, { lab, git, files: pinsFiles ? files : undefined });
   try {
     return await work(engine);
   } finally {

@@ -8,6 +8,7 @@ import type { Lab } from "../../lab/lab.ts";
 import { isExpired } from "../../operations/rotation/valid-credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Purpose } from "../../stacks/options.ts";
+import type { GitHistory } from "../../stacks/read/git-history.ts";
 import { backendFolder, runCli } from "../backend/cli.ts";
 import { userAgent } from "../backend/cloud-locks.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
@@ -43,6 +44,8 @@ interface EngineSettings {
   lab?: Pick<Lab, "env" | "secretsProvider">;
   /** Stack files to deploy, even if they are edited meanwhile. @default read each time the program runs */
   files?: StackFiles;
+  /** The checkout when `files` were read. @default read for each comparison */
+  git?: GitHistory;
 }
 
 /** Secrets provider in a state. Those of clouds and of Vault have a URL. */
@@ -197,7 +200,7 @@ export class EngineStack {
 
   private async select(how: "select" | "create"): Promise<automation.Stack> {
     const { folders, settings } = this.engine;
-    const options = { folder: folders.work, files: settings.files, env: process.env };
+    const options = { folder: folders.work, files: settings.files, git: settings.git, env: process.env };
     const workspace = await openWorkspace({
       program: () => runEntry(folders.project, { ...options, ...this.purpose }),
       workDir: folders.work,

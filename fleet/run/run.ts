@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { netbootServers } from "../../config/netboot.ts";
+import { pinCheckout } from "../../stacks/checks/checkout/compare-site.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
 import { downstreamMovesOf, movesOf } from "../../stacks/summary/moves.ts";
@@ -49,7 +50,8 @@ export async function runFleet(
   if (request.verb === "destroy" && !request.yes && !(await (options.confirm?.(selection.stacks) ?? true))) {
     return undefined;
   }
-  return withEngine(request, { ...options, source, files: selection.files, pinsFiles: true }, async (engine) => {
+  const git = request.verb === "up" ? await pinCheckout(project, selection.stacks) : undefined;
+  return withEngine(request, { ...options, source, git, files: selection.files, pinsFiles: true }, async (engine) => {
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();
     if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);

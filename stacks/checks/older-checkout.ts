@@ -5,6 +5,7 @@ import { printable } from "../../config/printable.ts";
 import { type Checkout, describeCommit, rollBackTargets, rollBackVariable, shortId } from "../../facts/checkout.ts";
 import { decided } from "../../facts/guards.ts";
 import { allowed, refused, type Verdict } from "../../facts/verdict.ts";
+import { GitHistory } from "../read/git-history.ts";
 import { compareSite } from "./checkout/compare-site.ts";
 
 export const ownVersion: string = JSON.parse(
@@ -28,6 +29,8 @@ interface ComparisonOptions {
   isRecovery?: boolean;
   /** @default that of this process */
   env?: NodeJS.ProcessEnv;
+  /** The checkout at the start of the run. @default as it is now */
+  git?: GitHistory;
 }
 
 /** @param site folder with the user's stack files */
@@ -35,9 +38,9 @@ export async function compareCheckout(
   stack: string,
   site: string,
   stored: Checkout | undefined,
-  { isRecovery = false, env = process.env }: ComparisonOptions = {},
+  { isRecovery = false, env = process.env, git = new GitHistory(site) }: ComparisonOptions = {},
 ): Promise<CheckoutComparison> {
-  const { record, lacking = [], doubt, needsRecord = false } = await compareSite(stack, site, stored, env);
+  const { record, lacking = [], doubt, needsRecord = false } = await compareSite(stack, git, stored, env);
   const head = record.commit;
   const isDowngrade = stored !== undefined && semver.lt(ownVersion, stored.version);
   const isBehind = head !== undefined && lacking.length > 0 && !isRecovery;
@@ -51,10 +54,13 @@ export async function compareCheckout(
   const origin = stored?.commit && printable(`stack ${stack} was deployed from ${describeCommit(stored.commit)}`);
   const uncommitted = stored?.commit?.isDirty ? " with uncommitted changes" : "";
   const files = printable(lacking.slice(0, 3).join(", ")) + (lacking.length > 3 ? " and other files" : "");
+  const again = stored?.content?.clone
+    ? ". If they were edited again or abandoned, run `up` in the clone that has deployed them"
+    : "";
   const ofCommit = isBehind
     ? verdictOn(
         `${origin}${uncommitted}, and this checkout is behind it`,
-        `run \`git pull\` to get the deployed changes of ${files}, or have them committed and merged first`,
+        `run \`git pull\` to get the deployed changes of ${files}, or have them committed and merged first${again}`,
         targets.some((target) => target.length >= 7 && head.id.startsWith(target)),
       )
     : allowed;

@@ -21,11 +21,14 @@ const workCopy = /\/\.orrery(\/lab)?\/work$/;
 export async function guardCheckout(
   stack: string,
   state: State,
-  { folder, recovery, correctsState, importing }: ProgramOptions,
+  { folder, git, recovery, correctsState, importing }: ProgramOptions,
 ): Promise<Checkout | string> {
   const stored = storedCheckout(Object.values(state));
   const site = folder.replace(workCopy, "");
-  const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, { isRecovery: Boolean(recovery) });
+  const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, {
+    isRecovery: Boolean(recovery),
+    git,
+  });
   const problems = reasonsIn(verdicts);
   if (problems && !pulumi.runtime.isDryRun()) throw new pulumi.RunError(problems);
   if (problems && !correctsState && !importing) watchRefusals();

@@ -21,10 +21,16 @@ export class GitError extends Error {}
 export class GitHistory {
   readonly folder: string;
   /** An instance describes one moment, so it runs each command once. */
-  private readonly results = new Map<string, Promise<ToolResult>>();
+  private readonly results = new Map<string, unknown>();
 
   constructor(folder: string) {
     this.folder = folder;
+  }
+
+  /** Returns what `read` has returned the first time, so that files belong to the same moment as the commands. */
+  once<T>(key: string, read: () => T): T {
+    if (!this.results.has(key)) this.results.set(key, read());
+    return this.results.get(key) as T;
   }
 
   /** Returns undefined without Git, and for a site that only lies inside another repository, such as a home folder. */
@@ -118,15 +124,12 @@ export class GitHistory {
   private call(...args: string[]): Promise<ToolResult> {
     // Forbid all protocols, because a partial clone would otherwise fetch missing commits.
     const options = ["-c", "protocol.allow=never"];
-    const key = args.join("\0");
-    const result =
-      this.results.get(key) ??
+    return this.once(args.join("\0"), () =>
       gitInSite(this.folder, [...options, ...args]).catch((error) => ({
         code: -1,
         stdout: "",
         stderr: messageOf(error),
-      }));
-    this.results.set(key, result);
-    return result;
+      })),
+    );
   }
 }

@@ -25,18 +25,32 @@ const jobVariables = ["GITHUB_ACTIONS", "GITLAB_CI", "JENKINS_URL"];
 const recentCommits = 20;
 const unknown = "so Orrery cannot tell whether these files are older";
 
+/** Reads a checkout now. A run deploys the files that it has started with, even if the user edits or pulls meanwhile. */
+export async function pinCheckout(site: string, stacks: string[]): Promise<GitHistory> {
+  const git = new GitHistory(site);
+  await Promise.all(stacks.map((stack) => compareSite(stack, git, undefined, process.env)));
+  return git;
+}
+
 export async function compareSite(
   stack: string,
-  site: string,
+  git: GitHistory,
   stored: Checkout | undefined,
   env: NodeJS.ProcessEnv,
 ): Promise<SiteComparison> {
-  const git = new GitHistory(site);
   const head = await git.head();
   let problem = head ? undefined : await git.problem();
   try {
     const isJob = jobVariables.some((name) => env[name]);
-    if (head) return await compareFiles(git, head, ownPaths(stack, site), stored ?? {}, isJob);
+    if (head) {
+      const own = git.once(`paths ${stack}`, () => ownPaths(stack, git.folder));
+      return await compareFiles(git, head, own, stored ?? {}, isJob).catch(async (error: unknown) => {
+        if (!(error instanceof GitError)) throw error;
+        // A partial clone lacks earlier versions. With the earlier record, its next comparison would fail too.
+        const { record } = await compareFiles(git, head, own, {}, isJob);
+        return { record, doubt: `but Git cannot read earlier versions, ${unknown}: ${error.message}` };
+      });
+    }
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     problem = error.message;
@@ -67,7 +81,7 @@ async function compareFiles(
     commit: head.id,
     paths: [...own, ...former],
     folders,
-    withWorkingTree: true,
+    uncommitted: [own, former],
   });
   const deployed = content?.files ?? (commit && (await filesOfCommit(files, commit))) ?? {};
   const lacking = await lackingFiles(files, deployed);

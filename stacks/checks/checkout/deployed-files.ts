@@ -19,6 +19,7 @@ export async function recordFiles(
     record[path] = {
       version,
       ...(undone.length > 0 && { revert: { count: countOf(history, version), undone } }),
+      ...(version === untracked && { deletions: countOf(history, absent) }),
       ...(edits && { edits }),
     };
   }
@@ -35,9 +36,9 @@ export async function lackingFiles(files: FileVersions, deployed: DeployedFiles)
   return lacking;
 }
 
-function hasVersion(history: FileHistory, { version, revert }: DeployedFile): boolean {
+function hasVersion(history: FileHistory, { version, revert, deletions = 0 }: DeployedFile): boolean {
   if (history.current === version) return true;
-  if (version === untracked) return history.changes.length > 0;
+  if (version === untracked) return history.current !== absent || countOf(history, absent) > deletions;
   const count = countOf(history, version);
   if (revert?.undone.some((undone) => countOf(history, undone) > 0)) return count >= revert.count;
   return count > 0 || version === absent;

@@ -5,6 +5,7 @@ import { parseStackYaml } from "../../../config/stack-yaml.ts";
 import type { FileEdits } from "../../../facts/checkout.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { absent, type FileVersions, isStackFile, untracked } from "./file-versions.ts";
+import { unformattedHash } from "./unformatted.ts";
 
 /** Omits the keys that Pulumi adds by itself, such as `encryptionsalt`. An invalid file has no settings. */
 export function settingsIn(text: string): Record<string, unknown> {
@@ -20,26 +21,31 @@ export function settingsIn(text: string): Record<string, unknown> {
 /** @param shared newest commit that the checkout shares with the default branch */
 export async function editsOf(files: FileVersions, path: string, shared: string): Promise<FileEdits | undefined> {
   if ([absent, untracked].includes(files.of(path).current)) return undefined;
-  const base = await files.lastChange(path, shared);
-  const versions = base ? await files.since(path, base) : [];
-  if (!base || new Set(versions).size === 1) return undefined;
+  const base = (await files.lastChange(path, shared)) ?? shared;
+  const versions = await files.since(path, base);
+  if (new Set(versions).size === 1) return undefined;
   const first = versions.at(-1) ?? absent;
   const settings = await Promise.all(versions.map((version) => partsOf(files, path, first, version)));
   const paths = differingPaths(settings);
   const firstOther = settings.findIndex((each) => !isDeepStrictEqual(each, settings[0]));
   const replaced = firstOther < 0 ? [] : [...new Set(versions.slice(firstOther))];
-  return { base, paths, hash: hashOf(settings[0], paths, await files.text(path, first)), replaced };
+  const edits = { base, paths, hash: hashOf(settings[0], paths, await files.text(path, first)), replaced };
+  if (isStackFile(path)) return edits;
+  return { ...edits, unformatted: unformattedHash(path, await files.text(path, files.of(path).current)) };
 }
 
 /** Returns whether a file has all edits together, or has had them in a version that the deployment did not replace. */
 export async function hasEdits(files: FileVersions, path: string, edits: FileEdits): Promise<boolean> {
-  const { base, paths, hash, replaced } = edits;
+  const { base, paths, hash, unformatted, replaced } = edits;
   if (!(await files.git.isAncestor(base, files.selection.commit))) return false;
   const versions = await files.since(path, base);
   const first = versions.at(-1) ?? absent;
   const baseText = await files.text(path, first);
-  for (const version of versions.filter((each, index) => index === 0 || !replaced.includes(each)))
+  for (const version of versions.filter((each, index) => index === 0 || !replaced.includes(each))) {
     if (hashOf(await partsOf(files, path, first, version), paths, baseText) === hash) return true;
+    if (!unformatted || [absent, untracked].includes(version)) continue;
+    if (unformattedHash(path, await files.text(path, version)) === unformatted) return true;
+  }
   return false;
 }
 

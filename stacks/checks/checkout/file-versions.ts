@@ -1,5 +1,5 @@
 /** Reads the versions that files of a site have had in Git. */
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { GitHistory } from "../../read/git-history.ts";
 
@@ -26,8 +26,8 @@ export interface Selection {
   paths: string[];
   /** Path of the site in the repository, and then the path that it had before a move. */
   folders: [string, ...string[]];
-  /** Whether uncommitted changes count. @default false */
-  withWorkingTree?: boolean;
+  /** Groups of those paths whose uncommitted changes count. Git reads each group once. @default none */
+  uncommitted?: string[][];
 }
 
 export function isStackFile(path: string): boolean {
@@ -49,13 +49,13 @@ export class FileVersions {
     const versions = new FileVersions(git, selection);
     if (versions.pathspecs(selection.paths).length === 0) return versions;
     await versions.addCommitted();
-    if (selection.withWorkingTree) await versions.addUncommitted();
+    for (const paths of selection.uncommitted ?? []) await versions.addUncommitted(paths);
     return versions;
   }
 
   /** Returns the same files in another commit. */
   at(commit: string): Promise<FileVersions> {
-    return FileVersions.read(this.git, { ...this.selection, commit, withWorkingTree: false });
+    return FileVersions.read(this.git, { ...this.selection, commit, uncommitted: [] });
   }
 
   of(path: string): FileHistory {
@@ -76,13 +76,14 @@ export class FileVersions {
   async text(path: string, version: string): Promise<string> {
     if (version === absent) return "";
     const { current, isUncommitted } = this.of(path);
-    if (isUncommitted && version === current) return readFileSync(join(this.git.folder, path), "utf8");
+    if (isUncommitted && version === current)
+      return this.git.once(`text ${path}`, () => readFileSync(join(this.git.folder, path), "utf8"));
     return this.git.read("cat-file", "--filters", `--path=${posix.join(this.selection.folders[0], path)}`, version);
   }
 
   /** Returns the new lines of a version, by the range of lines that they replace in an earlier one. */
   async hunks(path: string, earlier: string, version: string): Promise<Record<string, string>> {
-    if ([earlier, version].includes(absent)) return { all: version };
+    if (earlier === absent || [absent, untracked].includes(version)) return { all: version };
     const { current, isUncommitted } = this.of(path);
     const target = isUncommitted && version === current ? ["--", path] : [version, "--"];
     const method = ["--unified=0", "--inter-hunk-context=0", "--diff-algorithm=myers", "--indent-heuristic"];
@@ -103,17 +104,20 @@ export class FileVersions {
   }
 
   /** Git decides what has changed, and computes the IDs, so that its line endings and filters apply. */
-  private async addUncommitted(): Promise<void> {
+  private async addUncommitted(paths: string[]): Promise<void> {
+    if (this.pathspecs(paths).length === 0) return;
     const options = ["--porcelain", "-z", "--no-renames", "--untracked-files=all"];
-    const status = await this.git.read("status", ...options, "--", ...this.pathspecs(this.selection.paths));
+    const status = await this.git.read("status", ...options, "--", ...this.pathspecs(paths));
     for (const line of status.match(/[^\0]+/g) ?? []) {
       const path = this.sitePath(line.slice(3));
-      const file = join(this.git.folder, path);
+      const file = this.git.once(`stat ${path}`, () =>
+        statSync(join(this.git.folder, path), { throwIfNoEntry: false }),
+      );
       const isNew = line.startsWith("??") && !isStackFile(path);
-      // Editors and file managers leave hidden files in the folders of charts.
-      if (isNew && posix.basename(path).startsWith(".")) continue;
-      if (existsSync(file) && !statSync(file).isFile()) continue;
-      let to = existsSync(file) ? untracked : absent;
+      // Editors and file managers leave hidden files and backups in the folders of charts.
+      if (isNew && /^[.#]|(~|\.(bak|orig|rej))$/.test(posix.basename(path))) continue;
+      if (file && !file.isFile()) continue;
+      let to = file ? untracked : absent;
       if (to !== absent && !isNew) to = versionOf(await this.git.read("hash-object", "--", path));
       const { current, changes } = this.of(path);
       if (to !== current)

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { storedCheckout } from "../../../facts/checkout.ts";
+import { plainDisplay } from "../../../fleet/progress/display.ts";
 import { resourcesOf } from "../../../fleet/state/format.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { git } from "../../support/dated-git.ts";
@@ -122,6 +123,19 @@ describe("a site that a team deploys from Git", () => {
       assert.equal(cores(), 6);
       await site.succeed("up --only --exclusive --push shared");
       inGit("merge try");
+    });
+
+    it("records the files that it deploys, although the user edits them during the run", async () => {
+      inGit("commit --allow-empty -m start");
+      const deployed = inGit("rev-parse HEAD:Pulumi.luna.yaml").slice(0, 16);
+      const display = () => {
+        set({ workers: { wk: { count: 2 } } });
+        return plainDisplay(() => undefined);
+      };
+      assert.equal((await run("up luna --only", { display }).finally(() => inGit("checkout ."))).failure, undefined);
+      await site.withEngine("luna", async ({ opened }) =>
+        assert.equal(storedCheckout(resourcesOf(opened)).content.files["Pulumi.luna.yaml"].version, deployed),
+      );
     });
 
     it("does not skip a stack whose recorded files will never be committed", async () => {

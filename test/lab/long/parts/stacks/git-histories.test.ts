@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { pinCheckout } from "../../../../../stacks/checks/checkout/compare-site.ts";
 import { compareCheckout } from "../../../../../stacks/checks/older-checkout.ts";
+import type { GitHistory } from "../../../../../stacks/read/git-history.ts";
 import { GitTeam } from "../../../../support/git-team.ts";
 
 const trial = "switch -c try; a=2; save; up";
@@ -34,6 +36,7 @@ const harmless = {
   "a change that is made again after its revert": `${reverted}; second; pull; a=2`,
   "a change that was reverted within a squashed branch": `${trial}; a=1; save; up; second; b=2; save`,
   "a trial of another stack and its add-on": "edit Pulumi.y.yaml; edit addons/other.ts; save; up; second",
+  "the backups of an editor and of a merge": "edit chart/values.yaml~; edit chart/values.yaml.orig; up; second",
   "a new template after its commit":
     "edit chart/templates/new.yaml; edit chart/.DS_Store; up; add *.yaml; commit -m new; push; fresh",
 };
@@ -70,6 +73,8 @@ const harmful = {
   "a missing change of the program": "edit index.ts; save; up; second",
   "a missing change of what an add-on imports": "edit addons/_helper.ts; up; second",
   "a missing new template": "edit chart/templates/new.yaml; up; second",
+  "a missing template that had existed before":
+    "rm */old.yaml; edit chart/x.yaml; save; rm */x.yaml; save; push; edit chart/x.yaml; up; second; pull",
   "a missing deletion of a template": "rm */old.yaml; save; up; second",
 };
 
@@ -108,6 +113,58 @@ describe("the Git history of a site", () => {
       assert.equal(await resultOf("pull"), "allowed");
     });
   }
+
+  for (const [file, deployed, formatted, other] of [
+    ["patch.yaml", "machine:  {a: '1'}", 'machine:\n  a: "1"\n', "machine: {a: 1}"],
+    ["addons/_helper.ts", "f({a:'b c'})", 'f({\n  a: "b c",\n});\n', "f({a:'bc'})"],
+    ["chart/templates/old.yaml", "a:\n  b: {{ .c }} ", "a:\n  b: {{ .c }}\n", "a:\nb: {{ .c }}"],
+  ]) {
+    it(`finds ${file} after a formatter has changed it for the commit`, async () => {
+      team.write(file, deployed);
+      await team.play("up; second");
+      team.write(file, other);
+      assert.equal(await resultOf("save"), "refused");
+      team.write(file, formatted);
+      assert.equal(await resultOf(`save; edit ${file}; save`), "allowed");
+    });
+  }
+
+  it("finds the settings of a new stack file that was extended before its first commit", async () => {
+    const text = team.read("Pulumi.x.yaml");
+    team.stack = "y";
+    team.write("Pulumi.y.yaml", text);
+    await team.play("up; second");
+    team.write("Pulumi.y.yaml", text.replace("count: 1", "count: 2"));
+    assert.equal(await team.up(), "refused");
+    team.write("Pulumi.y.yaml", `${text}    owner: ops\n`);
+    assert.equal(await resultOf("save"), "allowed");
+  });
+
+  it("sees neither a pull nor an edit that follows the start of a run", async () => {
+    await team.play("second; b=2; save; push; up; first; edit patch.yaml");
+    const compare = (git?: GitHistory) => compareCheckout("x", team.site, team.stored, { env: {}, git });
+    const [expected, pinned] = [await compare(), await pinCheckout(team.site, ["x"])];
+    await team.play("checkout .; pull; a=2; rm */patch.yaml");
+    assert.deepEqual(await compare(pinned), expected);
+  });
+
+  it("names the way out if another value was committed than deployed", async () => {
+    await team.play("a=2; up; a=3; save; push; fresh");
+    const { verdicts } = await compareCheckout("x", team.site, team.stored, { env: {} });
+    assert.match(JSON.stringify(verdicts), /run `up` in the clone that has deployed them/);
+    await team.play("first; up");
+    assert.equal(await resultOf("second; pull"), "allowed");
+  });
+
+  it("records the files of a partial clone that lacks the blobs for a comparison", async () => {
+    await team.play(
+      "-C ../origin config uploadpack.allowFilter true; a=2; up; b=2; save; push; fresh --filter=blob:none",
+    );
+    const { own, warnings } = await compareCheckout("x", team.site, team.stored, { env: {} });
+    assert.equal(warnings.length, 1);
+    team.stored = own;
+    assert.equal(await team.up(), "allowed");
+  });
 
   it("ignores the salt that Pulumi adds", async () => {
     team.append("Pulumi.x.yaml", "encryptionsalt: v1:abc\n");
