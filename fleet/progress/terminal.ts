@@ -34,7 +34,9 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
     // Scripts have never needed --yes for a replacement.
     confirmReplace: canAsk ? confirmReplace : undefined,
     announce: (lines) => lines.forEach(log),
-    askForGit: canAsk ? (question, isSecret) => askForText(question, isSecret, options.stop.run) : undefined,
+    askForGit: canAsk
+      ? (question, isSecret, ended) => askForText(question, isSecret, AbortSignal.any([options.stop.run, ended]))
+      : undefined,
     ask: canAsk ? (lines) => askToContinue(lines, options.stop.run) : undefined,
   };
   return { options, log };

@@ -12,7 +12,7 @@ export async function callGit(
   folder: string,
   args: string[],
   route: Partial<Route> = {},
-  askpass?: Askpass,
+  { askpass, signal }: { askpass?: Askpass; signal?: AbortSignal } = {},
 ): Promise<string> {
   const { site, tokenVariable, isLocal } = route;
   // The token stays out of arguments and files.
@@ -22,6 +22,7 @@ export async function callGit(
   const call = (variables: NodeJS.ProcessEnv): Promise<ToolResult> =>
     gitInClone(folder, [...login, ...args], {
       cwd: site?.top,
+      signal,
       env: {
         ...(site && configVariables(site.settings)),
         ...(isLocal && { GIT_ALLOW_PROTOCOL: "file" }),

@@ -29,6 +29,10 @@ export interface GitUser {
   askpass?: Askpass;
   /** Frees the terminal for another program. @default nothing else uses it */
   pause?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Stops reads and dry runs. A push that has begun is completed. @default never */
+  signal?: AbortSignal;
+  /** @default warnings are dropped */
+  warn?: (text: string) => void;
 }
 
 /** The clusters of a site can push to one branch at the same time. */
@@ -154,12 +158,21 @@ export class Clone {
     }
     await this.git("update-index", "--add", "--remove", "--", ...changes.keys());
     const tree = await this.git("write-tree");
-    return this.commitAsUser([...(this.head ? ["-p", this.head] : []), "-m", message, tree]);
+    const args = [...(this.head ? ["-p", this.head] : []), "-m", message, tree];
+    return this.commitAsUser(args, this.site).catch(async (error: unknown) => {
+      // A script cannot unlock the key with which a person signs in the same checkout.
+      if (!this.site || this.user.askpass) throw error;
+      const commit = await this.commitAsUser(args).catch(() => Promise.reject(error));
+      this.user.warn?.(
+        `cannot sign the commit for ${this.name} with the site's key, so only your global settings of Git apply to it; unlock that key in its agent: docs/gitops.md#credentials`,
+      );
+      return commit;
+    });
   }
 
-  private async commitAsUser(args: string[]): Promise<string> {
+  private async commitAsUser(args: string[], site?: SiteGit): Promise<string> {
     const git = (words: string[], asks = false): Promise<string> =>
-      callGit(this.folder, words, { site: this.site, asks }, this.user.askpass);
+      callGit(this.folder, words, { site, asks }, this.user);
     const isKnown = await git(["-c", "user.useConfigOnly=true", "var", "GIT_COMMITTER_IDENT"]).catch(() => "");
     const author = isKnown ? [] : configOptions("user.name=Orrery", "user.email=orrery@localhost");
     const signs = await git(["config", "--type=bool", "--default=false", "commit.gpgSign"]);
@@ -168,6 +181,7 @@ export class Clone {
     const sign = (): Promise<string> => git([...author, "commit-tree", "-S", ...args], isSsh);
     // The agent of GnuPG draws its own dialog in the terminal.
     return (isSsh || !this.user.pause ? sign() : this.user.pause(sign)).catch((error: unknown) => {
+      this.user.signal?.throwIfAborted();
       throw new Error(
         `cannot sign the commit for ${this.name}: ${messageOf(error)}; check user.signingKey, and unlock that key in its agent: docs/gitops.md#credentials`,
       );
@@ -194,14 +208,19 @@ export class Clone {
   /** Tries a command with each route, and keeps the first one that works for all later commands. */
   private async connect(access: keyof Routes, command: string[], ...refs: string[]): Promise<string> {
     const reasons = new Map<string, string>();
+    const signal = access === "read" || command.includes("--dry-run") ? this.user.signal : undefined;
     const silent = new Set<string>();
     for (const route of this.routes[access]) {
       if (silent.has(route.url) && !route.site?.settings.some(({ key }) => /proxy$|sshcommand$/.test(key))) continue;
       try {
-        const output = await callGit(this.folder, [...command, "--", route.url, ...refs], route, this.user.askpass);
+        const output = await callGit(this.folder, [...command, "--", route.url, ...refs], route, {
+          ...this.user,
+          signal,
+        });
         this.routes[access] = [route];
         return output;
       } catch (error) {
+        signal?.throwIfAborted();
         // Only another proxy is worth a second wait for the same URL.
         if (error instanceof ToolTimeout) silent.add(route.url);
         const url = withoutLogins(route.url);

@@ -45,10 +45,13 @@ export async function routesTo(url: string, site: SiteGit | undefined): Promise<
 
   // Git has already rewritten the URLs of remotes.
   const asUser = (own: string): Route => ({ url: own, site: without(site, isRewrite), asks: true });
-  const { reads, pushes } = ownUrls(name, site);
+  const { reads, pushes, uncertain, hasFork } = ownUrls(name, site);
   // The cluster's URL is often public, so reading it needs no key.
-  if (pushes.length > 0) return { read: [{ url }, ...reads.map(asUser)], push: [...pushes.map(asUser), { url }] };
-  const last = { url, site: without(site, isLoginForAnyHost), asks: true };
+  if (pushes.length + uncertain.length > 0)
+    return { read: [{ url }, ...reads.map(asUser)], push: [...pushes.map(asUser), { url }, ...uncertain.map(asUser)] };
+  const isOmitted = (each: Setting): boolean =>
+    isLoginForAnyHost(each) || (hasFork && each.key.endsWith(".pushinsteadof"));
+  const last = { url, site: without(site, isOmitted), asks: true };
   return always({ url }, ...siblingUrls(url, site).map(asUser), last);
 }
 
@@ -56,14 +59,32 @@ function always(...routes: Route[]): Routes {
   return { read: routes, push: routes };
 }
 
-/** Returns the URLs that the site's remotes have for a repository. A push URL with another path is that of a fork. */
-function ownUrls(name: string, site: SiteGit): { reads: string[]; pushes: string[] } {
-  const isSame = ({ names }: SiteUrl): boolean => names.includes(name);
-  const hasSamePath = ({ names }: SiteUrl): boolean => names.map(pathOf).includes(pathOf(name));
+interface OwnUrls {
+  reads: string[];
+  pushes: string[];
+  /** Push URLs with another host or form of path. They can be another way to the repository, or a mirror. */
+  uncertain: string[];
+  hasFork: boolean;
+}
+
+/** Returns the URLs that the site's remotes have for a repository, without those of forks. */
+function ownUrls(name: string, site: SiteGit): OwnUrls {
+  // The first name is the one before Git's rewrites.
+  const isSame = ({ names }: SiteUrl): boolean => names.slice(1).includes(name);
+  const formOf = (each: string): string => each.replace(/\/[^/]+/g, "/");
+  const isFork = (each: SiteUrl): boolean => !isSame(each) && each.names.slice(1).map(formOf).includes(formOf(name));
   const remotes = remotesFor(name, site);
-  const pushes = remotes.flatMap((each) => (each.pushes.find(isSame) ?? each.pushes.find(hasSamePath))?.url ?? []);
-  const fetches = remotes.flatMap(({ fetch }) => (isSame(fetch) ? fetch.url : []));
-  return { reads: [...new Set([...fetches, ...pushes])], pushes };
+  const all = remotes.flatMap((each) => each.pushes).filter(({ names }) => names.map(pathOf).includes(pathOf(name)));
+  const pushes = all.filter(isSame).map(({ url }) => url);
+  const uncertain =
+    pushes.length > 0
+      ? []
+      : all
+          .filter((each) => !isFork(each))
+          .slice(0, 1)
+          .map(({ url }) => url);
+  const fetches = remotes.flatMap(({ fetch }) => (fetch.names.includes(name) ? fetch.url : []));
+  return { reads: [...new Set([...fetches, ...pushes, ...uncertain])], pushes, uncertain, hasFork: all.some(isFork) };
 }
 
 /** Returns the URL of a separate repository in the form in which the site pushes to the same server. */

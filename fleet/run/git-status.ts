@@ -60,7 +60,7 @@ export async function reportGit(run: StackRun): Promise<string | undefined> {
       pushed: [],
       outdated: await outdatedFiles(run, clone),
     });
-    return withClone(remote, compare, { folder: run.fleet.engine.folders.project });
+    return withClone(remote, compare, { folder: run.fleet.engine.folders.project, signal: run.stopped });
   });
   if (seen.isKnown) outcome.git = seen.value;
   const files = outcome.git?.outdated ?? [];

@@ -26,7 +26,11 @@ export async function withRepository(
         outcome.git = { repository: clone.name, pushed: [], outdated: [] };
         return work(clone);
       },
-      userOf(fleet),
+      {
+        ...userOf(fleet),
+        signal: fleet.options.stop.run,
+        warn: (text) => void (outcome.warnings.includes(text) || outcome.warnings.push(text)),
+      },
     );
   } catch (error) {
     // Only warn if the clone fails and no add-on needs it. A repository with only the user's applications must not
@@ -62,6 +66,6 @@ function userOf(fleet: FleetRun): GitUser {
   const folder = fleet.engine.folders.project;
   if (!askForGit) return { folder };
   const pause = <T>(work: () => Promise<T>): Promise<T> => fleet.display.pause?.(work) ?? work();
-  fleet.askpass ??= new Askpass((question, isSecret) => pause(() => askForGit(question, isSecret)));
+  fleet.askpass ??= new Askpass((...question) => pause(() => askForGit(...question)));
   return { folder, askpass: fleet.askpass, pause };
 }

@@ -215,6 +215,8 @@ function stateOf({ tracker, isDestroy, during }: FailureContext): string {
   const failed = [...tracker.failed].map(nameOf);
   // The program can refuse to destroy a stack.
   if (isDestroy && failed.length === 0 && tracker.changes.length === 0) return untouched;
+  // A phase without the engine, such as a wait for Git, has no resources to count.
+  if (!isDestroy && failed.length === 0 && tracker.view.done === 0) return "the state is saved";
   const but = failed.length > 0 ? `; failed: ${failed.join(", ")}` : "";
   const done = isDestroy
     ? `deleted resources: ${tracker.changes.filter(({ operation }) => operation === "delete").length}`

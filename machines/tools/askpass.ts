@@ -5,8 +5,11 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { withPrivateFolder } from "./private-folder.ts";
 
-/** Returns what the user has typed. An empty answer declines. */
-export type Ask = (question: string, isSecret: boolean) => Promise<string>;
+/**
+ * Returns what the user has typed. An empty answer declines.
+ * @param ended aborts when Git no longer waits for the answer, as after its timeout
+ */
+export type Ask = (question: string, isSecret: boolean, ended: AbortSignal) => Promise<string>;
 
 /** With `SSH_ASKPASS_PROMPT=none`, OpenSSH only shows a notice, and expects no answer. */
 const program = `#!/bin/sh
@@ -37,23 +40,29 @@ export class Askpass {
       const file = await write("ask", program);
       await chmod(file, 0o700);
       const given = new Set<Promise<string>>();
+      const ended = new AbortController();
       const server = createServer({ allowHalfOpen: true }, (socket) => {
         const parts: Buffer[] = [];
         socket.on("error", () => socket.destroy());
         socket.on("data", (part: Buffer) => parts.push(part));
-        socket.on("end", async () => socket.end(await this.answer(Buffer.concat(parts).toString(), given)));
+        socket.on("end", async () =>
+          socket.end(await this.answer(Buffer.concat(parts).toString(), given, ended.signal)),
+        );
       });
       await once(server.listen(join(folder, "ask.socket")), "listening");
       const variables = { SSH_ASKPASS: file, SSH_ASKPASS_REQUIRE: "force", ORRERY_NODE_PROGRAM: process.execPath };
-      return call(variables).finally(() => server.close());
+      return call(variables).finally(() => {
+        ended.abort();
+        server.close();
+      });
     });
   }
 
   /** @param given the answers that this call has received. If it asks again, the answer was wrong */
-  private async answer(question: string, given: Set<Promise<string>>): Promise<string> {
+  private async answer(question: string, given: Set<Promise<string>>, ended: AbortSignal): Promise<string> {
     const isSecret = !/^Username for |\(yes\/no|^Please type 'yes'/.test(question);
     const known = this.answers.get(question);
-    const answer = known && !given.has(known) ? known : this.ask(question, isSecret).catch(() => "");
+    const answer = known && !given.has(known) ? known : this.ask(question, isSecret, ended).catch(() => "");
     this.answers.set(question, answer);
     given.add(answer);
     if (isSecret) this.secrets.push(await answer);

@@ -55,6 +55,7 @@ export function gitInClone(folder: string, args: string[], options: RunOptions =
     cwd: options.cwd ?? folder,
     env,
     isDetached: true,
+    endsChildren: true,
   });
 }
 

@@ -44,6 +44,8 @@ export interface RunOptions {
   signal?: AbortSignal;
   /** Whether the program must not be able to open a terminal. @default true if this process uses one */
   isDetached?: boolean;
+  /** Whether a timeout or the signal also terminates the children of a detached program. @default false */
+  endsChildren?: boolean;
   /** Working directory. @default that of this process */
   cwd?: string;
   /** @default {@link toolEnvironment} */
@@ -105,6 +107,14 @@ export async function run(program: string, args: string[], options: RunOptions =
   return result;
 }
 
+function terminateGroup(leader: number): void {
+  try {
+    process.kill(-leader);
+  } catch {
+    // The group is empty.
+  }
+}
+
 function runNow(program: string, args: string[], options: RunOptions): Promise<ToolResult> {
   const timeoutSeconds = options.timeoutSeconds ?? 60;
   const env = options.env ?? toolEnvironment();
@@ -115,6 +125,10 @@ function runNow(program: string, args: string[], options: RunOptions): Promise<T
     const detached = options.isDetached ?? (process.stdin.isTTY || process.stderr.isTTY);
     const child = spawn(program, args, { detached, cwd: options.cwd, env, signal, stdio: ["ignore", "pipe", "pipe"] });
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+    // Children keep the pipes open, and with them this process.
+    child.on("exit", () => {
+      if (options.endsChildren && child.killed && child.pid) terminateGroup(child.pid);
+    });
     const terminateAfter = (seconds: number, problem: string) =>
       setTimeout(() => {
         child.kill("SIGKILL");

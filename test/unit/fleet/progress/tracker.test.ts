@@ -194,6 +194,11 @@ describe("fleet/progress", () => {
     );
   });
 
+  it("counts no resources in a phase without the engine", () => {
+    const context = { ...failed, during: "waiting for the sync", tracker: track([]) };
+    assert.equal(failureOf(new Error("not synced"), context).state, "the state is saved");
+  });
+
   it("shows an error once that a bridged provider reports twice", () => {
     const text = "VM create: task failed with exit code: no space\ntask log:\n  TASK ERROR: no space";
     const tracker = track([

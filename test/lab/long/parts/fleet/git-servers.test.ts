@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { appendFileSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type Clone, withClone } from "../../../../../fleet/render/repository.ts";
+import { dirname, join } from "node:path";
+import { type Clone, type GitUser, withClone } from "../../../../../fleet/render/repository.ts";
 import { Askpass } from "../../../../../machines/tools/askpass.ts";
+import { testTool } from "../../../../../tools/test-tools.js";
 import { git } from "../../../../support/dated-git.ts";
 import {
   type GitServers,
@@ -39,8 +43,8 @@ describe("a push to Git servers", function () {
   const type = (...answers: string[]) => {
     askpass = new Askpass(async (_, isSecret) => answers[questions.push(isSecret ? "hidden" : "shown") - 1] ?? "");
   };
-  const open = <T>(work: (clone: Clone) => Promise<T>) =>
-    withClone({ url: clusterUrl, branch: "main" }, work, { folder: at("site/infra"), askpass });
+  const open = <T>(work: (clone: Clone) => Promise<T>, more: GitUser = {}) =>
+    withClone({ url: clusterUrl, branch: "main" }, work, { folder: at("site/infra"), askpass, ...more });
   const check = () => open((clone) => clone.requireWritable());
   const push = (cluster = "luna") =>
     open(async (clone) => {
@@ -103,6 +107,24 @@ describe("a push to Git servers", function () {
       });
     }
 
+    it("of an agent, also for the signature", async () => {
+      const bin = dirname(testTool("ssh"));
+      const agent = spawn(join(bin, "ssh-agent"), ["-D", "-a", at("agent")]);
+      try {
+        await once(agent.stdout, "data");
+        user.set({ SSH_AUTH_SOCK: at("agent") });
+        execFileSync(join(bin, "ssh-add"), ["-q", servers.key]);
+        origin(ssh);
+        copyFileSync(`${servers.key}.pub`, at("public"));
+        inSite(`${signing(at("public"))}\n[core]\nsshCommand=ssh -o IdentityAgent=SSH_AUTH_SOCK`);
+        type();
+        await pushesAs("ssh");
+        assert.match(git(bare, "cat-file commit main"), /SSH SIGNATURE/);
+      } finally {
+        agent.kill();
+      }
+    });
+
     it("that the repository names with a relative path", () => {
       origin(ssh);
       copyFileSync(servers.key, at("site/.git/key"));
@@ -159,6 +181,23 @@ describe("a push to Git servers", function () {
       return pushesAs("helper");
     });
 
+    it("to the cluster's repository, although the site's pushInsteadOf names a fork", () => {
+      git(bare, "clone --bare . ../fork.git");
+      origin(https);
+      inSite(helper());
+      inSite(`[url "${servers.https}/Acme/fork"]\npushInsteadOf=${servers.https}/Acme/site`);
+      return pushesAs("helper");
+    });
+
+    it("to the cluster's repository, although the site's pushurl names another host", () => {
+      useKey();
+      origin(https, "mirror:Acme/site.git");
+      globally(helper());
+      const command = user.write("other-host", '#!/bin/sh\n[ "$1" = -G ] || exec ssh "$@"\n');
+      inSite(`[core]\nsshCommand=${command}`);
+      return pushesAs("helper");
+    });
+
     it("but not with the credentials for the site's other server", async () => {
       origin(at("elsewhere"));
       inSite(`${helper()}\n[http]\n${header(`job:${password}`)}`);
@@ -174,6 +213,20 @@ describe("a push to Git servers", function () {
       await Promise.all(["luna", "sol", "terra"].map((name) => push(name)));
       assert.equal(git(bare, "ls-tree --name-only main"), "infra\nluna\nsol\nterra");
       assert.deepEqual(questions, ["shown", "hidden"]);
+    });
+
+    it("no longer when Git has ended", async () => {
+      origin(https);
+      const stop = new AbortController();
+      let question: AbortSignal | undefined;
+      askpass = new Askpass(async (_text, _isSecret, ended) => {
+        question = ended;
+        stop.abort(new Error("interrupted"));
+        await once(ended, "abort");
+        return "";
+      });
+      await assert.rejects(open(async () => undefined, { signal: stop.signal }));
+      assert.equal(question?.aborted, true);
     });
 
     it("about a new host, and for a passphrase until it is right", () => {
@@ -201,6 +254,16 @@ describe("a push to Git servers", function () {
         assert.equal(signer(), "U,work@example.net");
       });
     }
+
+    it("not at all, with a warning, if only the repository requires a key that a script cannot unlock", async () => {
+      inSite(signing(servers.lockedKey));
+      const warnings: string[] = [];
+      await open((clone) => clone.push(new Map([["a", "1"]]), "render", []), { warn: (text) => warnings.push(text) });
+      assert.equal(signer(), "N,admin@example.net");
+      assert.match(warnings.join(), /cannot sign .* global settings/);
+      type("");
+      await assert.rejects(check(), /cannot sign/);
+    });
 
     it("with a locked key in a terminal, and otherwise fails the check", async () => {
       globally(signing(servers.lockedKey));
@@ -264,6 +327,20 @@ describe("a push to Git servers", function () {
     useKey();
     writeFileSync(join(bare, "hooks/pre-receive"), "#!/bin/sh\necho protected; exit 1\n", { mode: 0o755 });
     await assert.rejects(push(), /protected.*allow this account/);
+  });
+
+  it("stops waiting for a silent server after Ctrl-C", async function () {
+    this.timeout(20_000);
+    const stop = new AbortController();
+    const server = createServer().listen(0, "127.0.0.1").unref();
+    await once(server, "listening");
+    clusterUrl = `https://127.0.0.1:${(server.address() as AddressInfo).port}/site.git`;
+    const opening = open(async () => undefined, { signal: stop.signal });
+    const [socket] = await once(server, "connection");
+    stop.abort(new Error("interrupted"));
+    await assert.rejects(opening, (error) => error === stop.signal.reason).finally(() => server.close());
+    // A child of Git has the connection.
+    await once(socket.resume(), "close");
   });
 
   it("never comes from the lab", async () => {
