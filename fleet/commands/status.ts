@@ -1,3 +1,4 @@
+import { orrery } from "../../config/command-name.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import { checkTimeout } from "../command-line/timeout.ts";
@@ -49,7 +50,8 @@ The Pulumi program does not run. Only with --wait or --strict does the exit code
       if (!wait) return strictStatus(request, terminal);
       return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal), strict);
     };
-    const hint = !request.lab && !request.json && forgottenLabHint(project, ["status", ...request.stacks].join(" "));
+    const inLab = orrery(["status", ...request.stacks].join(" "), { lab: true });
+    const hint = !request.lab && !request.json && forgottenLabHint(project, inLab);
     if (!hint) return perform(request, read);
     return perform(request, async (terminal) => {
       const outcome = await read(terminal);

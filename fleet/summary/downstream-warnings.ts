@@ -16,7 +16,7 @@ export function machineWarnings(
 ): string[] {
   const why =
     delivery === "git"
-      ? `run ${stackFileCommand(`render ${management} --to <folder>`)}, commit and push; if that commit is already applied, see`
+      ? `run ${stackFileCommand(`up ${management} --push`)}; if Git already has its files, see`
       : "see";
   return downstream
     .filter(({ machines }) => machines?.total === 0)

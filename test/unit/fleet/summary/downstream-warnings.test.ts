@@ -12,7 +12,7 @@ describe("warnings about downstream clusters after up", () => {
       "the downstream cluster media has no machines: see kubectl get clusters.cluster.x-k8s.io,events --namespace media",
     ]);
     assert.deepEqual(machineWarnings("sol", downstream, "git"), [
-      "the downstream cluster media has no machines: run `npm run fleet -- render sol --to <folder>`, commit and push; if that commit is already applied, see kubectl get clusters.cluster.x-k8s.io,events --namespace media",
+      "the downstream cluster media has no machines: run `npm run fleet -- up sol --push`; if Git already has its files, see kubectl get clusters.cluster.x-k8s.io,events --namespace media",
     ]);
   });
 
