@@ -1,6 +1,5 @@
 /**
  * Deploys examples/own-flux into an empty cluster with the real provider and charts; main.ts describes how to run it.
- * Not proved: pods, so the Flux Operator does not install Flux.
  */
 import assert from "node:assert/strict";
 import { CommandSite } from "./support/command-site.ts";

@@ -75,7 +75,7 @@ machine:
   nodeLabels:
     orrery/owner: family
     orrery/pool: metal
-    orrery/purpose: home
+    orrery/purpose: staging
 ---
 machine:
   sysctls:
