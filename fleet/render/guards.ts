@@ -12,6 +12,7 @@ import {
   formProblem,
   lostDigestsProblem,
   movedAddonProblem,
+  movedObjectsProblem,
   removedClustersProblem,
   removedDataProblem,
   versionsProblem,
@@ -36,7 +37,8 @@ export interface Commit {
 }
 
 const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Problem[] }) => string | undefined> = {
-  "render-delivery": ({ leaving, plan }) => deliveryProblem(leaving, plan.addons),
+  "render-delivery": ({ earlier, leaving, plan }) =>
+    deliveryProblem(leaving, plan.addons) ?? movedObjectsProblem(earlier, plan.addons),
   "render-data": ({ leaving, plan }) => removedDataProblem(leaving, plan.config, plan.facts),
   "render-clusters": ({ leaving, plan }) => removedClustersProblem(leaving, plan.config),
   "render-form": ({ again, next }) => formProblem(again, next),

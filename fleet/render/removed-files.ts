@@ -3,19 +3,21 @@
  * objects.
  */
 
+import { posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { Addon, AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { deletesDelivered } from "../../catalogue/delivery/from-git.ts";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
-import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
+import { downstreamData, shortened } from "../../catalogue/plan/lost-volumes.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { ClusterConfig } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { checksumsFile, imagesFolder } from "../../machines/tools/checksums.ts";
-import { isPruneDisabled, unpruned } from "../../operations/picture/git-readers.ts";
+import { idOfObject, isPruneDisabled, placeOf, unpruned } from "../../operations/picture/git-readers.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 import { keepsNodes } from "../../stacks/plan/downstream/fixed-addresses.ts";
@@ -35,6 +37,39 @@ export function deliveryProblem(leaving: Files, addons: readonly AddonPlan[]): s
     .map(({ metadata }) => metadata.name);
   if (lost.length === 0) return undefined;
   return `cannot change the delivery of ${lost.join(", ")}, because only Git manages it and would uninstall it; first set repository.takesOver of the engine to false, render, commit and run up`;
+}
+
+/**
+ * Rejects the move of objects that only Git manages, if Argo CD or Flux would prune them from their old place. Argo CD
+ * has one Application for the objects of all add-ons, and Flux has Kustomizations for each add-on.
+ */
+export function movedObjectsProblem(earlier: Files, addons: readonly AddonPlan[]): string | undefined {
+  const planned = addons.flatMap((addon) =>
+    [...addon.objectsBefore, ...addon.objects].map((object) => ({ addon, id: idOfObject(object) })),
+  );
+  const rendered = Object.entries(earlier)
+    .filter(([path]) => !path.includes("/downstream/"))
+    .flatMap(([path, text]) => objectsIn(text).map((object) => ({ path, object })));
+  const pruning = rendered.flatMap(({ object }) =>
+    object.kind === "Kustomization" && valueAt(object.spec, ["prune"]) === true ? object : [],
+  );
+  const lost = rendered.filter(({ path, object }) => {
+    const owners = planned.flatMap(({ addon, id }) => (id === idOfObject(object) ? addon : []));
+    const isUsedNamespace =
+      object.kind === "Namespace" && addons.some(({ namespace }) => namespace.name === object.metadata.name);
+    if (owners.length === 0 && !isUsedNamespace) return false;
+    const folder = pruning.find(({ spec }) => valueAt(spec, ["path"]) === `./${posix.dirname(path)}`);
+    const former = /^(.+)-(objects|before)$/.exec(folder?.metadata.name ?? "")?.[1];
+    if (former !== undefined) {
+      const stays = owners.some(({ name, delivery }) => name === former && delivery === "flux");
+      return !stays && !isPruneDisabled("flux", object);
+    }
+    const isPruned = object.metadata.annotations?.["argocd.argoproj.io/sync-options"]?.startsWith("Prune=true,");
+    return isPruned && !owners.some(({ delivery }) => delivery === "argocd");
+  });
+  if (lost.length === 0) return undefined;
+  const names = shortened(lost.map(({ object }) => `${object.kind} ${placeOf(object)}`));
+  return `cannot move ${names} to another add-on or delivery, because only Git manages it and would delete it; undo that edit, set repository.takesOver of the engine to false, run up --push, then repeat the edit`;
 }
 
 /**
