@@ -8,6 +8,7 @@ import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
+import { movedObjects } from "../catalogue/delivery/moved-objects.ts";
 import { inputsOfObject } from "../catalogue/delivery/new-definitions.ts";
 import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
 import { updatedProvider } from "../catalogue/delivery/provider-updates.ts";
@@ -39,7 +40,7 @@ export interface ComposedAddonsArgs extends ComposedArgs {
 }
 
 /** The complete arguments, which Orrery derives from {@link ComposedAddonsArgs}. */
-export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed"> {
+export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed" | "movedFrom"> {
   /** Names of removed add-ons whose volumes can be deleted. @default none */
   allowDataLoss?: readonly string[];
   /** State of the stack. @default empty */
@@ -91,6 +92,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private readonly opts: pulumi.CustomResourceOptions;
   private readonly hooks: DeliveryHooks;
   private readonly handed: ReadonlyMap<string, EngineObjects>;
+  /** Former names of resources, by their new names. */
+  private readonly moved: ReadonlyMap<string, string>;
   private readonly namespaces = new Map<string, pulumi.Resource>();
   /** By namespace and name, because add-ons can share a Secret. */
   private readonly secrets = new Map<string, Secret>();
@@ -110,7 +113,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.addons = addonSummaries(args.addons);
     this.opts = { parent: this, provider: this.kubernetes };
     const { allowDataLoss = [], deployed = new DeployedStack([], args.destroying) } = args;
-    this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed });
+    this.moved = movedObjects(name, args.addons, args.storedInputs);
+    // The engine reports no change for a new name.
+    if (this.moved.size > 0) sendReport({ kind: "outdated-records" });
+    this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed, movedFrom: [...this.moved.values()] });
     this.handed = engineObjectsOf(args.addons, args.facts);
 
     this.createNamespaces();
@@ -161,7 +167,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
       const resource = `${this.name}-namespace-${name}`;
       const made = isKeptNamespace(name, this.args.addons)
         ? this.useNamespace(name, resource)
-        : new Namespace(resource, { metadata: { name, labels } }, opts);
+        : new Namespace(resource, { metadata: { name, labels } }, { ...opts, aliases: this.aliasesOf(resource) });
       this.namespaces.set(name, made);
     }
   }
@@ -173,7 +179,11 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private useNamespace(name: string, owned: string): Namespace {
     // The engine reports no change for a new name and new options.
     if (this.args.deployed?.has(owned)) sendReport({ kind: "outdated-records" });
-    const kept = { retainOnDelete: true, ignoreChanges: ["metadata"], aliases: [{ name: owned }] };
+    const kept = {
+      retainOnDelete: true,
+      ignoreChanges: ["metadata"],
+      aliases: [{ name: this.moved.get(owned) ?? owned }],
+    };
     const opts = { ...this.opts, ...kept, hooks: this.hooks.keptNamespaces };
     return new Namespace(keptNamespaceResource(this.name, name), { metadata: { name } }, opts);
   }
@@ -221,7 +231,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private retainCiliumObjects(): void {
     const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec", "specs"] };
     for (const object of this.args.ciliumObjects ?? []) {
-      new KubernetesResource(`${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`, object, opts);
+      const resource = `${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`;
+      if (![...this.moved.values()].includes(resource)) new KubernetesResource(resource, object, opts);
     }
   }
 
@@ -363,7 +374,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
       inputsOfObject(updated ?? object, addon, { cluster: this.name, addons, stored }),
       {
         ...this.opts,
-        ...(wasFirstSecret && { aliases: [{ name: secret }] }),
+        aliases: wasFirstSecret ? [{ name: secret }] : this.aliasesOf(resource),
         hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource, updated !== undefined),
         dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
       },
@@ -371,6 +382,11 @@ export class PlatformAddons extends pulumi.ComponentResource {
     // Later objects of the add-on can be in this namespace.
     if (kind === "Namespace") this.namespaces.set(name, made);
     return made;
+  }
+
+  private aliasesOf(resource: string): pulumi.Alias[] {
+    const name = this.moved.get(resource);
+    return name === undefined ? [] : [{ name }];
   }
 
   private inNamespace(name: string): pulumi.Resource[] {

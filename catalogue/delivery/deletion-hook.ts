@@ -28,6 +28,7 @@ import {
 } from "../plan/lost-volumes.ts";
 import { isKeptNamespace } from "../plan/namespaces.ts";
 import { objectId, ownedByGit } from "./from-git.ts";
+import { isObjectResource, otherResourceOf, plannedObjects } from "./moved-objects.ts";
 import { isKeptNamespaceResource, keptNamespaceResource } from "./object-names.ts";
 
 export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
@@ -35,6 +36,8 @@ export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
   deployed: DeployedStack;
   namespaceOf?: Deployed["namespaceOf"];
   stored?: StoredObjects;
+  /** Former names of the resources whose objects move to another add-on. @default none */
+  movedFrom?: readonly string[];
 }
 
 /**
@@ -72,6 +75,7 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
   const isKept = (namespace: string): boolean =>
     isKeptNamespace(namespace, args.addons) || args.deployed.has(keptNamespaceResource(cluster, namespace));
   const lossOf = lossReader(isAhead, isKept);
+  const planned = plannedObjects(cluster, args.addons);
   const verdicts = new Map<string, Verdict>();
 
   return async (step) => {
@@ -91,6 +95,16 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     const deletion = deletionOf(resource, oldInputs);
     // The preflight does not follow the alias of a namespace that is kept from now on.
     if (step.early && resource === `${cluster}-namespace-${deletion.name}` && isKept(deletion.name)) return allowed;
+    if (args.movedFrom?.includes(resource)) {
+      if (step.early) return allowed;
+    } else if (isObjectResource(cluster, resource, oldInputs)) {
+      const other = otherResourceOf(resource, { ...oldInputs, ...step.oldOutputs }, planned);
+      if (other !== undefined) {
+        return refused(
+          `cannot delete ${deletion.kind} ${deletion.name}: the program still contains it as ${other}; remove the old resource from Pulumi's state instead: ${cli("pulumi")} state delete '${urn}' --target-dependents`,
+        );
+      }
+    }
     const risk = deletionRiskOf(deletion, {
       ...args,
       isKept,

@@ -92,6 +92,8 @@ export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   namespaceOf?: (addon: string) => string | undefined;
   /** What the stack has created, to find the user's objects in a namespace. @default only volumes are checked */
   stored?: StoredObjects;
+  /** Former names of the resources whose objects move to another add-on. @default none */
+  movedFrom?: readonly string[];
   /** Folder of the project, which has the charts. @default the current folder */
   folder?: string;
 }

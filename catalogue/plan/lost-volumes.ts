@@ -57,7 +57,17 @@ export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRi
   const owner = deletion.addon ?? addonOfResource(cluster, deletion.resource, deletion);
   const all = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)];
   const addon = all.find(({ name }) => name === owner);
-  return addon ? addonThreat(deletion, addon, context) : namespaceThreat(deletion, context);
+  if (!addon) return namespaceThreat(deletion, context);
+  if (!isRemovedNamespace(deletion, addon, context)) return addonThreat(deletion, addon, context);
+  const risk = namespaceThreat(deletion, context);
+  return risk && { ...risk, isAllowed: risk.isAllowed || context.allowDataLoss.includes(addon.name) };
+}
+
+/** Returns whether a further namespace was removed from the objects of an add-on. */
+function isRemovedNamespace({ kind, name }: Deletion, addon: Addon, { addons }: Context): boolean {
+  if (kind !== "Namespace" || name === addon.namespace.name) return false;
+  const objects = addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
+  return !objects.some((object) => object.kind === kind && object.metadata.name === name);
 }
 
 /** Deletion of a namespace, or of a Secret in a namespace that is deleted next. */

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { runCommand } from "../../support/command-line.ts";
 import { followPage, typeCommands } from "../../support/follow-page.ts";
+import { addBucket, loseEverything } from "../../support/recovery-site.ts";
 import { TestSite } from "../../support/site.ts";
 
 describe("examples/own-flux", function () {
@@ -18,6 +20,16 @@ describe("examples/own-flux", function () {
     rmSync(join(site.folder, "Pulumi.yaml"));
     assert.match(await followPage("examples/own-flux/README.md", site.folder), /luna: healthy/);
     assert.match(releases(0, "helm.install"), /monitoring-crds.*cilium.*coredns.*flux-operator$/);
+  });
+
+  it("is recovered in the same order, once it has backups", async () => {
+    const key = await addBucket(site);
+    await runCommand(site, 0, "up", "--yes");
+    await runCommand(site, 0, "backup", "luna");
+    await loseEverything(site);
+    await runCommand(site, 0, "recover", "--key", key);
+    await runCommand(site, 0, "status", "--strict");
+    assert.match(releases(0, "helm.install"), /monitoring-crds.*cilium.*coredns.*flux-operator/);
   });
 
   it("removes an add-on before one that a later edit has put into its `after`", async () => {

@@ -34,7 +34,7 @@ describe("the hook that keeps data of add-ons", () => {
   const snapshots = { name: "sol-snapshot-controller", oldInputs: { name: "snapshot-controller" } };
 
   async function run(
-    resource: { name: string; oldInputs: object },
+    resource: { name: string; oldInputs: object; oldOutputs?: object },
     { deployed = new DeployedStack([guard]), allowDataLoss = [] as string[], addons = {} } = {},
   ): Promise<void> {
     const { addons: planned } = planAddons(configOf({ addons }), factsOf("sol"));
@@ -55,6 +55,34 @@ describe("the hook that keeps data of add-ons", () => {
     });
     await run(minio, { allowDataLoss: ["minio"] });
   });
+
+  it("refuses to delete an object that another add-on still has", async () => {
+    const pool = { apiVersion: "example.net/v1", kind: "Pool", metadata: { name: "nas" } };
+    const old = { name: "sol-mine-pool-nas", oldInputs: { ...pool, metadata: { name: "nas", namespace: "mine" } } };
+    const addons = { reloader: { manifests: [pool] } };
+    await assert.rejects(run({ ...old, oldOutputs: pool }, { addons }), {
+      message:
+        "cannot delete Pool nas: the program still contains it as sol-reloader-pool-nas; remove the old resource from Pulumi's state instead: pulumi state delete 'urn:old' --target-dependents",
+    });
+    // With a namespace, these are two objects.
+    await run({ ...old, oldOutputs: old.oldInputs }, { addons });
+  });
+
+  for (const [addon, isEnabled] of [
+    ["cilium", true],
+    ["reloader", true],
+    ["reloader", false],
+  ] as const) {
+    it(`protects the PVCs of a Namespace in the manifests of ${addon}: ${isEnabled}`, async () => {
+      const remove = (name: string): Promise<void> =>
+        run(
+          { name: `sol-${addon}-namespace-${name}`, oldInputs: { ...namespace.oldInputs, metadata: { name } } },
+          { addons: { [addon]: isEnabled } },
+        );
+      await assert.rejects(remove("minio"), /cannot delete namespace minio: 1 claim would lose its volume/);
+      await remove("empty");
+    });
+  }
 
   const addons = { minio: { settings: { host: "s3.example.net" } } };
 

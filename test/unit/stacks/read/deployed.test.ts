@@ -22,6 +22,21 @@ const prefix = "urn:pulumi:luna::orrery::";
 const component = `${prefix}orrery:index:TalosCluster`;
 const release = { name: "stable", talos: "v1.12.0", kubernetes: "1.32.10" };
 
+describe("the objects that a disabled Cilium leaves", () => {
+  it("are only those of its own kinds", () => {
+    const entry = (type: string, name: string, outputs: State[string]["outputs"]): State => ({
+      [`${prefix}orrery:index:PlatformAddons$${type}::luna-${name}`]: { type, outputs },
+    });
+    const pool = { apiVersion: "cilium.io/v2", kind: "CiliumLoadBalancerIPPool", metadata: { name: "a" } };
+    const state = {
+      ...entry("kubernetes:helm.sh/v3:Release", "cilium", { name: "cilium" }),
+      ...entry(`kubernetes:cilium.io/v2:${pool.kind}`, "cilium-ciliumloadbalancerippool-a", pool),
+      ...entry("kubernetes:core/v1:Service", "cilium-service-a", { ...pool, apiVersion: "v1", kind: "Service" }),
+    };
+    assert.deepEqual(deployedIn(state).ciliumObjects, [pool]);
+  });
+});
+
 /** Returns the state of a cluster with these nodes, by name and VM ID. */
 function stateOf(vms: Record<string, number>, cluster = "luna"): State {
   const nodes = Object.entries(vms).flatMap(([name, vmId]): [string, State[string]][] => [
