@@ -8,7 +8,7 @@ import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
-import { movedObjects } from "../catalogue/delivery/moved-objects.ts";
+import { formerApiVersion, movedObjects } from "../catalogue/delivery/moved-objects.ts";
 import { inputsOfObject } from "../catalogue/delivery/new-definitions.ts";
 import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
 import { updatedProvider } from "../catalogue/delivery/provider-updates.ts";
@@ -374,7 +374,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
       inputsOfObject(updated ?? object, addon, { cluster: this.name, addons, stored }),
       {
         ...this.opts,
-        aliases: wasFirstSecret ? [{ name: secret }] : this.aliasesOf(resource),
+        aliases: wasFirstSecret
+          ? [{ name: secret }]
+          : [...this.aliasesOf(resource), ...formerApiVersion(object, stored.get(resource))],
         hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource, updated !== undefined),
         dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
       },

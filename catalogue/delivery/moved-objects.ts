@@ -2,6 +2,7 @@
  * Follows objects from one add-on to another. The name of a resource contains its add-on, so without an alias Pulumi
  * would apply the object under the new name, and then delete it under the old one.
  */
+import { groupOf } from "../../facts/facts.ts";
 import { idOfObject } from "../../operations/picture/git-readers.ts";
 import type { AddonPlan, KubernetesObject, Values } from "../addon.ts";
 import { isKeptNamespace, namespacesOf } from "../plan/namespaces.ts";
@@ -48,6 +49,16 @@ export function movedObjects(
     leaving.delete(objectId(object));
   }
   return moved;
+}
+
+/**
+ * Returns the alias for an object with a new version of its API, which is part of the type of its resource.
+ * @param stored inputs of the deployed resource with the same name
+ */
+export function formerApiVersion({ apiVersion, kind }: KubernetesObject, stored: Values = {}): { type: string }[] {
+  const former = stored.apiVersion;
+  const isNewVersion = typeof former === "string" && former !== apiVersion && groupOf(former) === groupOf(apiVersion);
+  return isNewVersion ? [{ type: `kubernetes:${former}:${kind}` }] : [];
 }
 
 /**

@@ -128,7 +128,7 @@ const objectShape = z.looseObject({
 });
 
 function replaced(key: string, olds: Properties, news: Properties): boolean {
-  if (key === "apiVersion" || key === "kind") return true;
+  if (key === "kind") return true;
   if (key === "metadata") {
     const place = ({ metadata }: Properties) => (isRecord(metadata) ? [metadata.name, metadata.namespace] : []);
     return !isDeepStrictEqual(place(olds), place(news));

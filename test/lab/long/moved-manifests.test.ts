@@ -45,4 +45,28 @@ describe("objects in manifests", function () {
   it("survive the move to an own add-on", async () => {
     assert.deepEqual(await deploy(own), first);
   });
+
+  it("survive a new version of their API", async () => {
+    const schema = { openAPIV3Schema: { type: "object" } };
+    const definition = {
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: { name: "shelves.example.net" },
+      spec: {
+        group: "example.net",
+        scope: "Namespaced",
+        names: { kind: "Shelf", plural: "shelves" },
+        versions: ["v1beta1", "v1"].map((name) => ({ name, served: true, storage: name === "v1", schema })),
+      },
+    };
+    const uids = [];
+    for (const apiVersion of ["example.net/v1beta1", "example.net/v1"]) {
+      const shelf = { apiVersion, kind: "Shelf", metadata: { name: "top", namespace: "shop" } };
+      await deploy({ openebs, shop: { manifests: [...own.shop.manifests, definition, shelf] } });
+      await byHand(site, "luna", ({ api }) => {
+        uids.push(api.get(apiVersion, "Shelf", "top", "shop")?.metadata.uid ?? assert.fail(`no ${apiVersion}`));
+      });
+    }
+    assert.equal(uids[1], uids[0]);
+  });
 });
