@@ -2,6 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
@@ -24,7 +25,8 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
   },
   async run({ options: { to, lab, folder } }) {
     const file = pageFile(to);
-    const hint = !lab && forgottenLabHint(projectFolder({ folder }), orrery(`report --to ${to}`, { lab: true }));
+    const hint =
+      !lab && forgottenLabHint(projectFolder({ folder }), orrery(`report --to ${shellWord(to)}`, { lab: true }));
     const [{ runFleet }, { openTerminal, print }] = await Promise.all([
       import("../run/run.ts"),
       import("../progress/terminal.ts"),

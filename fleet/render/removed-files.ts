@@ -12,6 +12,8 @@ import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { downstreamData, shortened } from "../../catalogue/plan/lost-volumes.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
@@ -69,7 +71,7 @@ export function movedObjectsProblem(earlier: Files, addons: readonly AddonPlan[]
   });
   if (lost.length === 0) return undefined;
   const names = shortened(lost.map(({ object }) => `${object.kind} ${placeOf(object)}`));
-  return `cannot move ${names} to another add-on or delivery, because only Git manages it and would delete it; undo that edit, set repository.takesOver of the engine to false, run up --push, then repeat the edit`;
+  return `cannot move ${names} to another add-on or delivery, because only Git manages it and would delete it; undo that edit, set repository.takesOver of the engine to false, run ${stackFileCommand(`up ${hintedStack()} --push`)}, then repeat the edit`;
 }
 
 /**
