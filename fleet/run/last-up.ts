@@ -11,6 +11,8 @@ import { hasOtherWriters } from "../../components/downstream-clusters/rollout-st
 import { namedTimeServers } from "../../config/default-time-servers.ts";
 import { stackFileName } from "../../config/load.ts";
 import { rollBackVariable } from "../../facts/checkout.ts";
+import { types } from "../../facts/resource-types.ts";
+import { revealed } from "../../facts/secret-marks.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { deployedSteps, missingItems } from "../../operations/backup/data/step-record.ts";
@@ -21,7 +23,8 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../engine/stack-secrets.ts";
 import { clusterFiles, hasClusterFiles } from "../picture/cluster-files.ts";
-import type { ExportedState } from "../state/format.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
 import type { StackRun } from "./stack-run.ts";
 
 const tag = "orrery:last-up";
@@ -75,7 +78,7 @@ export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boo
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
   const isSame = age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));
-  if (!isSame || (await waitsOf(run, stack))?.length !== 0) return false;
+  if (!isSame || (await awaitsGit(stack)) || (await waitsOf(run, stack))?.length !== 0) return false;
   // The hosts for downstream machines follow maintenances and outages.
   return !(run.plan?.downstream?.templates.length && (await run.fleet.conditions.hasUnavailableHost(stack)));
 }
@@ -100,7 +103,6 @@ function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): b
   if (usesEsc(fleet.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.
   if (name === sharedStack) return shared.retiredImages === "remove";
-  if (awaitsGit(stack)) return true;
   // A delayed release becomes due without any change of the files.
   const isDelayed = clusters[name]?.after !== undefined;
   // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
@@ -108,9 +110,17 @@ function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): b
 }
 
 /** Returns whether the last `up` has missed a volume, a database or a cluster, which Git can create at any time. */
-export function awaitsGit({ deployed }: EngineStack): boolean {
-  const lacksData = deployedSteps(deployed).some((step) => step.present && missingItems(step).length > 0);
-  return lacksData || [...savedKeys(deployed).values()].includes("");
+export async function awaitsGit(stack: EngineStack): Promise<boolean> {
+  const lacksData = deployedSteps(stack.deployed).some((step) => step.present && missingItems(step).length > 0);
+  return lacksData || lacksKeys(stack);
+}
+
+/** The copy of a downstream cluster's keys is encrypted even while it is empty. */
+async function lacksKeys({ opened, state }: EngineStack): Promise<boolean> {
+  const hasCopies = resourcesOf(opened).some(({ type, urn }) => type === types.localCommand && urn.endsWith("-keys"));
+  if (!hasCopies) return false;
+  const decrypted = revealed<ExportedState>(await state.read({ showSecrets: true }));
+  return [...savedKeys(deployedOf(decrypted)).values()].includes("");
 }
 
 export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {

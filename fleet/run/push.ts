@@ -235,5 +235,5 @@ async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: 
  */
 async function hasWorkFromGit(run: StackRun, stack: EngineStack): Promise<boolean> {
   if (!run.plan || !dependsOnGit(run.plan)) return false;
-  return awaitsGit(stack) || (await waitsOf(run, stack))?.length !== 0;
+  return (await awaitsGit(stack)) || (await waitsOf(run, stack))?.length !== 0;
 }

@@ -8,6 +8,7 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
+import { summaryOf } from "../summary/stack-summary.ts";
 import { reportGit } from "./git-status.ts";
 import { waitForAddons, waitForClusters } from "./git-waits.ts";
 import { awaitsGit } from "./last-up.ts";
@@ -23,8 +24,13 @@ export async function finishFromGit(
   if (!plan.addons.some(({ name }) => name === "argocd" || name === "flux") || (await isGitBehind(run))) return;
   const stack = await run.fleet.engine.openOrCreate(run.stack);
   await tolerate(run, () => waitForAddons(run, stack, plan));
-  if (!awaitsGit(stack)) return;
   await tolerate(run, () => waitForClusters(run, plan));
+  if (!(await awaitsGit(stack))) {
+    // The warnings about downstream clusters come from the summary, which is older than their machines.
+    if (plan.downstream?.delivery === "git")
+      run.outcome.summary = await summaryOf(run.fleet.engine.folders, run.stack, await stack.outputs());
+    return;
+  }
   await tolerate(run, () => waitForData(run, stack));
   // Steps that have finished do not repeat their warnings.
   const ofSteps = run.warnings.filter((text) => !isAboutPendingBackup(text));
