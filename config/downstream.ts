@@ -254,7 +254,7 @@ export const downstreamSchema = z.strictObject({
   provided: providedElsewhere.default([]),
   /**
    * Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`,
-   * and the output of `orrery render` in its repository. `argocd` is experimental.
+   * and the files of `up --push` in its repository. `argocd` is experimental.
    * @default sveltos
    */
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),
@@ -297,7 +297,7 @@ export const downstreamSchema = z.strictObject({
    */
   tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
   /**
-   * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the output of `orrery render`
+   * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the files of `up --push`
    * from Git.
    * @default direct
    */

@@ -18,7 +18,7 @@ import { missingPathWarnings } from "../url-paths.ts";
 
 const settings = z.strictObject({
   /**
-   * Git repository with the output of `orrery render`.
+   * Git repository with the files of `up --push`.
    * @default none: Pulumi creates the objects that Flux applies
    */
   repository: z

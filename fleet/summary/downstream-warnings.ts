@@ -43,7 +43,7 @@ export function folderWarnings(management: string, text: string, paths: readonly
   if (!first) return [];
   const names = missing.map(({ name }) => name).sort();
   return [
-    `Argo CD cannot read the files of ${names.join(", ")} from the repository (${first.message}): if they were not pushed yet, run ${stackFileCommand(`render ${management} --to <folder>`)}, commit and push`,
+    `Argo CD cannot read the files of ${names.join(", ")} from the repository (${first.message}): if they were not pushed yet, run ${stackFileCommand(`up ${management} --push`)}`,
   ];
 }
 

@@ -40,7 +40,7 @@ describe("warnings about downstream clusters after up", () => {
       application("dev-cilium-objects", ofCilium),
       { metadata: { name: "x" } },
     ];
-    const push = "if they were not pushed yet, run `npm run fleet -- render sol --to <folder>`, commit and push";
+    const push = "if they were not pushed yet, run `npm run fleet -- up sol --push`";
     assert.deepEqual(folderWarnings("sol", list(...others), paths), []);
     assert.deepEqual(folderWarnings("sol", list(cilium, ...others), paths), [
       `Argo CD cannot read the files of media-cilium-objects from the repository (${told(ofCilium)}): ${push}`,
