@@ -2,16 +2,31 @@
  * Gives the lab two costs that it normally avoids, and that a default site has: a passphrase, and Pulumi's log files.
  * Released versions have no switch for this, so the benchmark edits the lab in its own installation of each package.
  */
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-export const passphraseEnv = { PULUMI_CONFIG_PASSPHRASE: "benchmark" };
+const passphrase = Buffer.alloc(32).toString("base64url");
+export const passphraseEnv = { PULUMI_CONFIG_PASSPHRASE: passphrase };
 
 /** @param folder in which the package is installed */
 export function useDefaultCosts(folder: string): void {
   const lab = join(folder, "node_modules/orrery/dist/lab");
   replaceIn(join(lab, "vault/transit.js"), /(?<=const secretsProvider = ).*;/, '"passphrase";');
   replaceIn(join(lab, "pulumi-home.js"), /writeFileSync\(join\(home, "logs"\), ""\);/, "");
+  // The lab itself encrypts the secrets that it generates for add-ons.
+  replaceIn(join(lab, "../fleet/lab/random-secrets.js"), /file\.encryptedkey/, "file.encryptionsalt");
+  replaceIn(join(lab, "vault/transit.js"), /(?<=const dataKey = ).*;/, `derivedKey("${passphrase}", encryptedKey);`);
+  replaceIn(
+    join(lab, "vault/transit.js"),
+    /^/,
+    'import { derivedKey } from "../../fleet/recovery-file/passphrase.js";\n',
+  );
+}
+
+/** The recovery files of a lab save its key as their passphrase, so both must be the same. */
+export function writeLabKey(site: string): void {
+  mkdirSync(join(site, ".orrery/lab"), { recursive: true });
+  writeFileSync(join(site, ".orrery/lab/vault.key"), passphrase);
 }
 
 /** @throws Error unless the stacks of a deployed site have a passphrase, and Pulumi has written logs */

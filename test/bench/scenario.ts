@@ -5,6 +5,7 @@ import { parse, stringify } from "yaml";
 import { imageLocations } from "../../components/talos-image/locations.ts";
 import { sharedSchema } from "../../config/index.ts";
 import type * as Templates from "../../fleet/init/templates.ts";
+import { writeLabKey } from "./default-site.ts";
 
 const project = resolve(import.meta.dirname, "../..");
 const stackFiles = join(project, "examples", "fleet");
@@ -32,6 +33,7 @@ export function writeScenario(folder: string, clusters: number, nodes: number): 
   writeFileSync(join(folder, "index.ts"), entryText);
   for (const name of ["package.json", "package-lock.json"]) cpSync(join(folder, "..", name), join(folder, name));
   symlinkSync("../node_modules", join(folder, "node_modules"));
+  writeLabKey(folder);
   const shared = sharedFile();
   writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify(shared));
   const stacks = Array.from({ length: clusters }, (_, index) => `c${String(index + 1).padStart(3, "0")}`);
