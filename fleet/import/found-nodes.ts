@@ -58,7 +58,7 @@ function locateNode(node: DiscoveredCluster["nodes"][number], vms: ExistingVm[])
   return { ...node, schematic: node.image.schematic, documents, main, link, vm };
 }
 
-/** @param etcdAddress undefined if the node is no member of etcd */
+/** @param etcdAddress undefined if the node is not a member of etcd */
 function requireEtcdOnNodeAddress({ name, link }: FoundNode, etcdAddress: string | undefined): void {
   const nodeAddress = link.addresses[0]?.address;
   if (!etcdAddress || canonicalAddress(etcdAddress) === nodeAddress) return;

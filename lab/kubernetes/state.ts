@@ -90,7 +90,7 @@ export interface MachineState {
   talos?: string;
   /** @default it has no Talos */
   address?: string;
-  /** What the node of a machine without Talos reports. @default nothing */
+  /** Details that the node of a machine without Talos reports. @default nothing */
   versions?: { talosVersion: string; kubeletVersion: string };
   /** Whether its Talos has registered a node. @default false */
   hasJoined?: true;

@@ -36,7 +36,7 @@ export interface LabDisk {
   isData?: boolean;
   /** Further fields of Talos' resource `Disk`. @default none */
   properties?: object;
-  /** What another system has left: a partition table (`gpt`, `dos`) or a file system. @default nothing */
+  /** Contents from another system: a partition table (`gpt`, `dos`) or a file system. @default nothing */
   contents?: { format: string; label?: string; partitions?: Partition[] };
 }
 

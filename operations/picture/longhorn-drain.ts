@@ -16,7 +16,7 @@ export interface LonghornState {
   nodes: LonghornNode[];
 }
 
-/** What an operator does with its disruption budget during a drain. */
+/** The behavior of an operator's disruption budget during a drain. */
 export interface BudgetOutlook {
   /** True if the operator is expected to allow the eviction once the node is cordoned. */
   isReleased: boolean;

@@ -44,7 +44,7 @@ describe("Crossplane with provider-helm", () => {
   const release = (name: string): Yaml => get(servers, `${releases} ${name} -n team`);
   let repository: ChartRepository;
 
-  /** Returns the documents that Sveltos makes of a ConfigMap. */
+  /** Returns the documents that Sveltos builds from a ConfigMap. */
   function delivered(name: string): Yaml[] {
     const [template = ""] = Object.values<string>(objectOf(downstream.platform, "ConfigMap", name).data as Yaml);
     const text = execute(template, ["missingkey=error"], { Cluster: named(downstream.clusters, "dev").cluster });

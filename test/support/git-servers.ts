@@ -111,7 +111,7 @@ export async function startGitServers(folder: string, repositories: string) {
   return servers;
 }
 
-/** Makes a repository record the login of its last push, and returns a function that reads it. */
+/** Sets up a repository to record the login of its last push, and returns a function that reads it. */
 export function recordPusher(repository: string): () => string {
   writeFileSync(join(repository, "hooks/post-receive"), '#!/bin/sh\nprintf "$REMOTE_USER" >pusher\n', { mode: 0o755 });
   return () => readFileSync(join(repository, "pusher"), "utf8");

@@ -1,4 +1,4 @@
-/** What Crossplane and provider-helm report for a `PlatformService`. The real programs and the lab must both match it. */
+/** The states of a `PlatformService`. The real programs and the lab must both match it. */
 import type { Yaml } from "../../lab/talos/interface.ts";
 
 export interface ServiceState {

@@ -1,4 +1,4 @@
-/** What the objects of all providers share. Source: github.com/crossplane/crossplane-runtime: pkg/reconciler/managed. */
+/** Common behavior of managed resources. Source: github.com/crossplane/crossplane-runtime: pkg/reconciler/managed. */
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { condition } from "../fields.ts";
 

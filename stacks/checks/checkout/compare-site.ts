@@ -14,7 +14,7 @@ interface Difference {
 }
 
 interface SiteComparison extends Difference {
-  /** What an `up` from this checkout stores. */
+  /** The record that an `up` from this checkout stores. */
   record: Omit<Checkout, "version">;
   needsRecord?: boolean;
 }

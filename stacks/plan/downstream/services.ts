@@ -27,7 +27,7 @@ import { Sources } from "./services/sources.ts";
 import { planVaultRegistration, planVaultServer } from "./services/vault.ts";
 
 export interface Services {
-  /** What all clusters use together. Undefined if no cluster needs the namespace of the services. */
+  /** Secrets and objects for all clusters. Undefined if no cluster needs the namespace of the services. */
   shared?: SharedServices;
   /** Objects that come and go with a cluster. */
   byCluster: Record<string, KubernetesObject[]>;

@@ -15,7 +15,7 @@ describe("own charts in the lab", () => {
   });
   after(() => publishOwnCharts([]));
 
-  it("have the kinds that they provide, and are no network plugin because they precede it", () => {
+  it("have the kinds that they provide, and do not count as a network plugin just because they precede it", () => {
     const { definitions, workloads } = findChart("crds", chart.version, chart.repository);
     assert.deepEqual([definitions["monitoring.coreos.com/v1/ServiceMonitor"], workloads({})], [true, []]);
   });

@@ -33,7 +33,7 @@ const harmless = {
   "a checkout that only lacks an edit of the README": "edit README.md; save; push; up; second; b=2",
   "a branch that was extended before its squash": `${trial}; b=2; save; switch main; ${squash}`,
   "several attempts without a commit": "a=2; up; a=3; up; checkout .",
-  "a change that is made again after its revert": `${reverted}; second; pull; a=2`,
+  "a change that is repeated after its revert": `${reverted}; second; pull; a=2`,
   "a change that was reverted within a squashed branch": `${trial}; a=1; save; up; second; b=2; save`,
   "a trial of another stack and its add-on": "edit Pulumi.y.yaml; edit addons/other.ts; save; up; second",
   "the backups of an editor and of a merge": "edit chart/values.yaml~; edit chart/values.yaml.orig; up; second",
