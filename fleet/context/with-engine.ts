@@ -11,7 +11,7 @@ interface EngineOptions extends LabSettings {
   files?: StackFiles;
   /** Whether the program deploys `files`, even if they are edited meanwhile. @default false */
   pinsFiles?: boolean;
-  /** The checkout when `files` were read. @default read for each comparison */
+  /** The checkout that all stacks of the run share. @default read for each comparison */
   git?: GitHistory;
   /** Folder from which the stack files are copied. @default the project's folder */
   source?: string;

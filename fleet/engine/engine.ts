@@ -44,7 +44,7 @@ interface EngineSettings {
   lab?: Pick<Lab, "env" | "secretsProvider">;
   /** Stack files to deploy, even if they are edited meanwhile. @default read each time the program runs */
   files?: StackFiles;
-  /** The checkout when `files` were read. @default read for each comparison */
+  /** The checkout that all stacks of the run share. @default read for each comparison */
   git?: GitHistory;
 }
 

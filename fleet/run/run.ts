@@ -4,6 +4,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { pinCheckout } from "../../stacks/checks/checkout/compare-site.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { GitHistory } from "../../stacks/read/git-history.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
 import { downstreamMovesOf, movesOf } from "../../stacks/summary/moves.ts";
 import { countChanges } from "../../stacks/summary/plan-text.ts";
@@ -50,7 +51,7 @@ export async function runFleet(
   if (request.verb === "destroy" && !request.yes && !(await (options.confirm?.(selection.stacks) ?? true))) {
     return undefined;
   }
-  const git = request.verb === "up" ? await pinCheckout(project, selection.stacks) : undefined;
+  const git = request.verb === "up" ? await pinCheckout(project, selection.stacks) : new GitHistory(project);
   return withEngine(request, { ...options, source, git, files: selection.files, pinsFiles: true }, async (engine) => {
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { storedCheckout } from "../../../facts/checkout.ts";
 import { plainDisplay } from "../../../fleet/progress/display.ts";
@@ -73,6 +73,15 @@ describe("a site that a team deploys from Git", () => {
     } finally {
       inGit("checkout main");
     }
+  });
+
+  it("runs each Git command once for the `status` of all stacks", async () => {
+    const trace = join(site.folder, ".orrery/git-trace");
+    process.env.GIT_TRACE = trace;
+    await site.run("status").finally(() => delete process.env.GIT_TRACE);
+    const commands = readFileSync(trace, "utf8").match(/(?<=built-in: git ).*/g);
+    assert.ok(commands.some((command) => command.includes("Pulumi.luna.yaml")));
+    assert.deepEqual(commands, [...new Set(commands)]);
   });
 
   it("reverts a resize that was killed after the VM had changed", async () => {
