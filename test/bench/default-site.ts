@@ -2,7 +2,7 @@
  * Gives the lab two costs that it normally avoids, and that a default site has: a passphrase, and Pulumi's log files.
  * Released versions have no switch for this, so the benchmark edits the lab in its own installation of each package.
  */
-import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const passphrase = Buffer.alloc(32).toString("base64url");
@@ -27,6 +27,13 @@ export function useDefaultCosts(folder: string): void {
 export function writeLabKey(site: string): void {
   mkdirSync(join(site, ".orrery/lab"), { recursive: true });
   writeFileSync(join(site, ".orrery/lab/vault.key"), passphrase);
+}
+
+/** Runs `work`, which opens the site with the repository's lab. That lab puts a file in the place of the logs. */
+export async function withUneditedLab<T>(site: string, work: () => Promise<T>): Promise<T> {
+  const removeLogs = (): void => rmSync(join(site, ".orrery/lab/pulumi/logs"), { recursive: true, force: true });
+  removeLogs();
+  return work().finally(removeLogs);
 }
 
 /** @throws Error unless the stacks of a deployed site have a passphrase, and Pulumi has written logs */

@@ -19,7 +19,7 @@ import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 import { measureStatus, type StatusCosts } from "./status.ts";
 import { measureUpgrade } from "./upgrade.ts";
 
-const help = `Measures the packed package in sites in the lab. Takes more than 20 minutes on two cores.
+const help = `Measures the packed package in sites in the lab. Takes about an hour on two cores.
 
 Usage
   npm run bench [-- options]

@@ -1,6 +1,7 @@
 /** Measures `status` with few and with many pods. */
 import type { ClusterApi } from "../../lab/kubernetes/api.ts";
 import { byHand } from "../lab/support/by-hand.ts";
+import { withUneditedLab } from "./default-site.ts";
 import { counters, type FleetRun, runFleet } from "./fleet-run.ts";
 import { median } from "./numbers.ts";
 import { type Scenario, writeScenario } from "./scenario.ts";
@@ -26,7 +27,7 @@ export async function measureStatus(folder: string, runs: number): Promise<Statu
   // The first run fills the compile cache.
   await runStatus(site);
   const few = await medianCost(site, runs);
-  await byHand(site, site.stacks[0] ?? "", ({ api }) => addPods(api));
+  await withUneditedLab(site.folder, () => byHand(site, site.stacks[0] ?? "", ({ api }) => addPods(api)));
   return { few, many: await medianCost(site, runs), pods: applications * replicas };
 }
 
