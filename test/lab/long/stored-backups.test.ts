@@ -1,4 +1,4 @@
-/** The backups and the recovery files that versions 1.2 and 1.4 have written. */
+/** The backups and the recovery files that versions 1.2, 1.4 and 1.5 have written. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { recover } from "../../../fleet/recover/recover.ts";
@@ -7,7 +7,7 @@ import { neverStopped, silent } from "../support/site.ts";
 import { readData, storedData } from "../support/stored-data.ts";
 import { storedSite } from "../support/stored-site.ts";
 
-for (const commit of ["7c8a3405", "aed55744"]) {
+for (const commit of ["7c8a3405", "aed55744", "d6f2a041"]) {
   describe(`the bucket of ${commit} after a total loss`, () => {
     const { site } = storedSite(commit);
 

@@ -1,4 +1,4 @@
-/** An update from version 1.4 changes nothing. If a test fails, fix Orrery; do not add a list of expected changes. */
+/** An update from version 1.4 or 1.5 changes nothing. If a test fails, fix Orrery; do not add a list of expected changes. */
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -14,6 +14,11 @@ const archives = [
   { name: "aed55744-argocd", hasGit: true },
   { name: "aed55744-flux", hasGit: true },
   { name: "aed55744-sveltos", hasGit: true },
+  { name: "d6f2a041", isDeployedAgain: true },
+  { name: "d6f2a041-catalogue" },
+  { name: "d6f2a041-argocd", hasGit: true },
+  { name: "d6f2a041-flux", hasGit: true },
+  { name: "d6f2a041-sveltos", hasGit: true },
 ];
 
 for (const { name, isDeployedAgain, hasGit } of archives) {
