@@ -1,5 +1,6 @@
 /** Exports of the package `orrery`. */
 import "./compile-cache.ts";
+import "./direct-engine.ts";
 
 export * from "../catalogue/public.ts";
 export { DownstreamClusters, type DownstreamClustersArgs } from "../components/downstream-clusters.ts";

@@ -4,6 +4,7 @@
  */
 import module from "node:module";
 import path from "node:path";
+import { exemptLoopback } from "../setup/network/loopback.js";
 
 if (!process.features.typescript) {
   const orrery = import.meta.url.includes("/node_modules/") ? "npx orrery" : "npm run fleet --";
@@ -13,6 +14,9 @@ if (!process.features.typescript) {
   );
   process.exit(1);
 }
+
+// Pulumi's SDK connects to the engine before it loads the program.
+exemptLoopback();
 
 const folder = path.join(import.meta.dirname, "..", "node_modules", ".cache", "node");
 module.enableCompileCache(folder);

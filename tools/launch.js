@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import path from "node:path";
 import { isatty } from "node:tty";
 import { setUpNode, setUpTools } from "../setup/index.js";
+import { exemptLoopback } from "../setup/network/loopback.js";
 import { projectFolder } from "../setup/places.js";
 import { SetupError } from "../setup/run-quietly.js";
 import { nodeFlags } from "./node-flags.js";
@@ -19,6 +20,7 @@ const firstParent = process.ppid;
  * @param {NodeJS.ProcessEnv} [variables] for the file, but not for the set-up
  */
 export async function launch(entry, args, stackFolders, forLab = true, variables = {}) {
+  exemptLoopback();
   const stopped = new AbortController();
   const stop = () => stopped.abort();
   process.on("SIGINT", stop).on("SIGTERM", stop);

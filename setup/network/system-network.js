@@ -1,10 +1,11 @@
 /** Written in plain JavaScript, because set-up uses it before it has installed a newer Node.js. */
 import { BlockList, isIP } from "node:net";
+import { loopback } from "./loopback.js";
 
 let used = false;
 
 /** Requested hosts that `NO_PROXY` covers. Node.js gets them by name, because it knows no ranges. */
-const directHosts = new Set();
+const directHosts = new Set(["[::1]"]);
 
 /**
  * Uses the proxy settings from the environment and the system's certificate authorities for all requests, as Helm and
@@ -14,7 +15,8 @@ const directHosts = new Set();
  */
 export function useSystemNetwork(url) {
   if (/^http:\/\/(127\.0\.0\.1|localhost|\[::1\])([:/]|$)/.test(url)) return;
-  const entries = (process.env.no_proxy || process.env.NO_PROXY || "").split(/[,\s]+/).filter(Boolean);
+  const listed = (process.env.no_proxy || process.env.NO_PROXY || "").split(/[,\s]+/).filter(Boolean);
+  const entries = [...listed, ...loopback];
   const host = URL.canParse(url) ? new URL(url).hostname : "";
   const isNew = !directHosts.has(host) && entries.some((entry) => covers(entry, withoutBrackets(host)));
   if (used && !isNew) return;

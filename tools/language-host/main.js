@@ -7,10 +7,14 @@
 import { promisify } from "node:util";
 import grpc from "@grpc/grpc-js";
 import { LanguageRuntimeService, messages, PluginInfo } from "../../operations/sdk-patches/language-protocol.js";
+import { exemptLoopback } from "../../setup/network/loopback.js";
 import { runProgram } from "./run-program.js";
 
 /** @import { sendUnaryData, ServerUnaryCall, ServerWritableStream } from "@grpc/grpc-js" */
 /** @import { RunRequest, RunResponse } from "../../operations/sdk-patches/language-protocol.js" */
+
+// For programs that do not load `orrery/compile-cache`.
+exemptLoopback();
 
 /** The address follows the CLI's flags for logging and tracing. */
 const engine = process.argv.at(-1) ?? "";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -10,7 +10,13 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { planNode } from "../../../../../../setup/node.js";
-import { certificate, key } from "../../../../../unit/machines/proxmox/test-certificate.ts";
+
+// 0.0.0.0 reaches this machine, but is not a loopback address.
+const request =
+  "req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=test -addext subjectAltName=IP:0.0.0.0,IP:127.0.0.1";
+const [key, certificate] = execFileSync("openssl", request.split(" "), { encoding: "utf8", stdio: "pipe" }).split(
+  /(?=-----BEGIN)/,
+);
 
 const content = "<ListBucketResult/>";
 
@@ -62,7 +68,7 @@ describe("the proxy and the system's certificate authorities", () => {
     rmSync(folder, { recursive: true });
   });
 
-  async function usesProxy(code: string, noProxy: string, host = "127.0.0.1"): Promise<boolean> {
+  async function usesProxy(code: string, noProxy: string, host = "0.0.0.0"): Promise<boolean> {
     tunnels = 0;
     const env = {
       SERVER: `https://${host}:${portOf(server)}`,
@@ -77,9 +83,10 @@ describe("the proxy and the system's certificate authorities", () => {
   }
 
   for (const [name, code] of Object.entries(clients)) {
-    it(`apply to ${name}, except in a range of NO_PROXY`, async () => {
-      assert.equal(await usesProxy(code, "127.0.1.0/24,127.0.0.0/99,127.0.0.0/,::/0"), true);
-      assert.equal(await usesProxy(code, "example.net, 127.0.0.0/8"), false);
+    it(`apply to ${name}, except in a range of NO_PROXY and for loopback`, async () => {
+      assert.equal(await usesProxy(code, "0.0.1.0/24,0.0.0.0/99,0.0.0.0/,::/0"), true);
+      assert.equal(await usesProxy(code, "example.net, 0.0.0.0/8"), false);
+      assert.equal(await usesProxy(code, "", "127.0.0.1"), false);
     });
   }
 
@@ -91,6 +98,14 @@ describe("the proxy and the system's certificate authorities", () => {
       try { ${clients["Proxmox VE"]} } catch {}`;
     assert.equal(await usesProxy(code, "fd00::/8", "[::ffff:127.0.0.1]"), true);
     assert.equal(await usesProxy(code, "::ffff:7f00:0/104", "[::ffff:127.0.0.1]"), false);
+  });
+
+  it("skip plain HTTP to this machine, also after a request to another host", async () => {
+    const code = `
+      process.env.HTTP_PROXY = process.env.HTTPS_PROXY;
+      (await import("./setup/network/system-network.js")).useSystemNetwork("https://example.net");
+      await fetch(process.env.SERVER.replace("https", "http"), { signal: AbortSignal.timeout(5000) }).catch(() => {});`;
+    for (const host of ["127.0.0.1", "localhost", "[::1]"]) assert.equal(await usesProxy(code, "", host), false, host);
   });
 
   it("make set-up choose a Node.js that supports a proxy", () => {

@@ -1,0 +1,4 @@
+/** An inline program of the Automation API connects to its engine after it has imported Orrery, but before it calls it. */
+import { exemptLoopback } from "../setup/network/loopback.js";
+
+exemptLoopback();

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { exemptLoopback } from "../../../setup/network/loopback.js";
+import { projectFolder } from "../../../setup/places.js";
+
+describe("the exceptions from a proxy", () => {
+  const own = "localhost,127.0.0.1,127.0.0.0/8,::1";
+  const https_proxy = "http://127.0.0.1:9";
+
+  for (const [given, expected] of [
+    [{}, { no_proxy: own, NO_PROXY: own }],
+    [
+      { NO_PROXY: "pve.lan", no_proxy: "" },
+      { no_proxy: `pve.lan,${own}`, NO_PROXY: `pve.lan,${own}` },
+    ],
+    [
+      { NO_PROXY: "a", no_proxy: "b, 127.0.0.1" },
+      { no_proxy: `b, 127.0.0.1,${own}`, NO_PROXY: `a,${own}` },
+    ],
+    [{ no_proxy: "*" }, { no_proxy: "*", NO_PROXY: "*", no_grpc_proxy: own }],
+    [{ no_grpc_proxy: "a" }, { no_proxy: own, NO_PROXY: own, no_grpc_proxy: `a,${own}` }],
+  ]) {
+    it(`get this machine once, with ${JSON.stringify(given)}`, () => {
+      const env = { https_proxy, ...given };
+      exemptLoopback(env);
+      exemptLoopback(env);
+      assert.deepEqual(env, { https_proxy, ...expected });
+    });
+  }
+
+  it("stay unset without a proxy", () => {
+    const env = { https_proxy: "" };
+    exemptLoopback(env);
+    assert.deepEqual(env, { https_proxy: "" });
+  });
+
+  it("are set before Pulumi's own language host or an inline program connects", () => {
+    for (const file of ["./tools/compile-cache.js", "./stacks/public.ts"]) {
+      const args = ["--no-warnings", `--import=${file}`, "--print", "process.env.no_proxy"];
+      assert.equal(
+        execFileSync(process.execPath, args, { cwd: projectFolder, env: { https_proxy }, encoding: "utf8" }),
+        `${own}\n`,
+      );
+    }
+  });
+});
