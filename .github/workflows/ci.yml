@@ -46,10 +46,7 @@ jobs:
           node-version: 20
           cache: npm
       - run: npm ci --ignore-scripts --no-audit --no-fund
-      - name: Test the code that depends on the operating system
-        run: >-
-          node tools/run.js node_modules/mocha/bin/mocha.js
-          "test/unit/catalogue/charts/*.test.ts" test/unit/fleet/init/neighbors.test.ts
+      - run: npm test
       - run: npm pack --pack-destination "$RUNNER_TEMP"
       - name: Create a site, and run a cluster in the lab
         working-directory: ${{ runner.temp }}

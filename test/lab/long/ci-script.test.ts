@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -24,10 +24,12 @@ describe(".ci/run", () => {
 
   beforeEach(() => {
     cwd = mkdtempSync(join(tmpdir(), "orrery-ci-"));
+    // Root runs the short tests as another user.
+    chmodSync(cwd, 0o755);
     // The real number of shards grows with the tests.
     const script = readFileSync(join(projectFolder, ".ci/run"), "utf8").replace(/^shards=\d+$/m, "shards=8");
     writeAtomically(join(cwd, ".ci/run"), script);
-    for (const file of [...files, "Pulumi.x.yaml", "examples/fleet/Pulumi.x.yaml"])
+    for (const file of [...files, ".nvmrc", "Pulumi.x.yaml", "examples/fleet/Pulumi.x.yaml"])
       writeAtomically(join(cwd, file), "");
     for (const name of ["npm", "npx"]) program(name, 'echo "$@"; echo "  2 passing (1s)"');
     writeAtomically(join(cwd, ".ci/core"), "# The core\n\nb  # a law\nparts/h\n");

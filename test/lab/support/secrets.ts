@@ -1,11 +1,12 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 import type { Display } from "../../../fleet/progress/display.ts";
 
-/** Collects the arguments of all new processes while a stack is processed. */
+/** Collects the arguments of all new processes while a stack is processed. Without `/proc`, it only sees its own children. */
 export function argumentsSeen(): Display & { lines: Set<string> } {
   const lines = new Set<string>();
-  const running = () => readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+  const running = () => (existsSync("/proc/self") ? readdirSync("/proc") : []).filter((name) => /^\d+$/.test(name));
   const earlier = new Set(running());
   const look = () => {
     for (const pid of running()) {
@@ -17,6 +18,8 @@ export function argumentsSeen(): Display & { lines: Set<string> } {
       }
     }
   };
+  const onChild = ({ process: child }) => child.once("spawn", () => lines.add(child.spawnargs.join("\0")));
+  subscribe("child_process", onChild);
   const timer = setInterval(look, 10);
   return {
     lines,
@@ -24,6 +27,7 @@ export function argumentsSeen(): Display & { lines: Set<string> } {
     finish() {},
     async close() {
       clearInterval(timer);
+      unsubscribe("child_process", onChild);
     },
   };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
@@ -123,8 +123,8 @@ describe("the lab's docker and crane", () => {
         close();
       }
       assert.deepEqual(seen, [
-        { tool: "docker", args: ["one", "two three"], cwd: folder },
-        { tool: "crane", args: ["one", "two three"], cwd: folder },
+        { tool: "docker", args: ["one", "two three"], cwd: realpathSync(folder) },
+        { tool: "crane", args: ["one", "two three"], cwd: realpathSync(folder) },
       ]);
     });
 

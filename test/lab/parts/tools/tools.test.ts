@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
@@ -13,6 +13,7 @@ import type { ToolServer } from "../../../../lab/tools/server.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { bootstrapState } from "../../../../operations/clients/bootstrap-state.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
+import { planNode } from "../../../../setup/node.js";
 import {
   addNode,
   address,
@@ -485,7 +486,16 @@ describe("lab/tools", () => {
 
     it("open the folder of a stopped lab, with a Node.js that supports TypeScript", async () => {
       writeFileSync(join(lab.folder, "world.json"), JSON.stringify(lab.world.state));
-      const env = { ORRERY_LAB: "", ORRERY_LAB_FOLDER: lab.folder, NODE_OPTIONS: "--no-experimental-strip-types" };
+      const env = {
+        ORRERY_LAB: "",
+        ORRERY_LAB_FOLDER: lab.folder,
+        ORRERY_TOOLS: join(folder, "tools"),
+        NODE_OPTIONS: "--no-experimental-strip-types",
+      };
+      // Set-up only installs a Node.js for users whose own is too old.
+      const { file } = planNode({ typescript: false, authorities: true, proxy: true }, env);
+      mkdirSync(dirname(file), { recursive: true });
+      symlinkSync(process.execPath, file);
       const { stdout, stderr } = await run("talosctl", ["etcd", "members"], env);
       assert.match(stdout, /node11/, stderr);
     });

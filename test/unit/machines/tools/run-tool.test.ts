@@ -30,8 +30,8 @@ describe("tools", () => {
     const before = [stdin.isTTY, stderr.isTTY];
     const hasOwnGroup = async (isTTY: boolean) => {
       stdin.isTTY = stderr.isTTY = isTTY;
-      const [pid, group] = (await run("cut", ["-d ", "-f1,5", "/proc/self/stat"])).stdout.trim().split(" ");
-      return group === pid;
+      // Only the leader of a process group has a group with its own ID.
+      return (await run(process.execPath, ["-e", "process.kill(-process.pid, 0)"])).code === 0;
     };
     assert.deepEqual([await hasOwnGroup(true), await hasOwnGroup(false)], [true, false]);
     [stdin.isTTY = false, stderr.isTTY = false] = before;
