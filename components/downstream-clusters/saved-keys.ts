@@ -2,6 +2,7 @@
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../config/command-name.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import { type KeysEnvironment, putKeysBack, readKeys } from "../../operations/downstream/saved-keys.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
@@ -35,7 +36,11 @@ export class SavedKeys {
       const { namespace } = (newInputs as { metadata: { namespace: string } }).metadata;
       // A cluster that Git manages entirely gets its credentials from a Secret that all clusters share.
       for (const { name: cluster } of saved.filter((plan) => plan.fromGit || plan.name === namespace)) {
-        await putKeysBack(await whenKnown(args.kubeconfig), cluster, args.keys?.get(cluster) ?? "");
+        await putKeysBack(
+          await whenKnown(args.kubeconfig),
+          cluster,
+          requireCredential(args.keys?.get(cluster), "saved PKI"),
+        );
       }
     });
   }

@@ -1,5 +1,6 @@
 /** Lists each PVC and database of a cluster, with the age of its last complete backup. */
 import { orrery } from "../../config/command-name.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Coverage } from "../../operations/backup/data/coverage.ts";
 import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
@@ -50,9 +51,14 @@ export function listedItems(
     cluster: dataOwner(cluster, downstream),
     kubectl,
     access,
-    password: downstream
-      ? dataPassword(String(outputs.snapshotPassword ?? ""), downstream)
-      : String(outputs.backupPassword ?? ""),
+    // Only some methods need it.
+    get password(): string {
+      const stored = requireCredential(
+        downstream ? outputs.snapshotPassword : outputs.backupPassword,
+        "password for backups",
+      );
+      return downstream ? dataPassword(stored, downstream) : stored;
+    },
     earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, downstream)),
     progress() {},
   };

@@ -1,4 +1,6 @@
 /** Reboots nodes of a downstream cluster. Cluster API is paused meanwhile, because its health check would replace them. */
+
+import { requireCredential } from "../../facts/credentials.ts";
 import { whilePaused } from "../../operations/downstream/pause.ts";
 import { Reboot } from "../../operations/gate/reboot.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -25,7 +27,7 @@ export async function rebootDownstream(
     if (!downstream) return false;
     const known = cluster.nodes.map((node) => node.name);
     for (const node of request.nodes) requireKnown(`node of cluster ${cluster.name}`, node, known);
-    const endpoint = /^\s*server: (\S+)/m.exec((await found.kubeconfig()) ?? "")?.[1] ?? "";
+    const endpoint = /^\s*server: (\S+)/m.exec(requireCredential(await found.kubeconfig(), "kubeconfig"))?.[1] ?? "";
     const options = { ...config.rollout, cluster, endpoint, log, progress: (message: string) => log(`  ${message}`) };
     await whilePaused(downstream.management.kubectl, cluster.name, "reboot", () =>
       Reboot.onRequest(options, request.nodes, steps),

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { stringify } from "yaml";
 import type { ClusterConfig } from "../../config/cluster.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { revealed } from "../../facts/secret-marks.ts";
@@ -138,6 +139,8 @@ export class ClusterPicture {
 
   /** Returns the cluster for operations on its nodes. */
   running(): ReturnType<typeof locatedCluster> {
-    return locatedCluster(this.stack.name, this.stored, async () => (await this.talosconfig()) ?? "");
+    return locatedCluster(this.stack.name, this.stored, async () =>
+      requireCredential(await this.talosconfig(), "talosconfig"),
+    );
   }
 }

@@ -1,5 +1,6 @@
 /** Asks the clusters which data has come back. An `up` that succeeds does not show that: other tools can create an item first. */
 import { orrery } from "../../config/command-name.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import { type ItemSight, isSameObject, sightsOf } from "../../operations/backup/data/after-loss.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
@@ -70,7 +71,7 @@ async function lookAtItems({ request, terminal }: Session, stack: string, ids: s
       withStoredCluster(name ? `${stack}/${name}` : stack, request, terminal, async (found) =>
         sightsOf(
           items.map(({ item }) => item),
-          (await found.kubeconfig()) ?? "",
+          requireCredential(await found.kubeconfig(), "kubeconfig"),
         ),
       ),
     );

@@ -41,8 +41,9 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.
-  const access = stack.deployed.isBootstrapped ? await talosconfig() : "";
-  enforce(await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name));
+  const access = stack.deployed.isBootstrapped ? await talosconfig() : undefined;
+  if (access)
+    enforce(await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name));
   const isNew = !stack.deployed.isBootstrapped;
   const replacement = new MetalReplacement({
     ...config.rollout,

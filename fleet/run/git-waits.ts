@@ -3,6 +3,7 @@ import { expectedAddon } from "../../catalogue/delivery/expected-addons.ts";
 import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { controlPlaneOf } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { orrery } from "../../config/command-name.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import type { SyncGoal } from "../../operations/addons/git-sync.ts";
@@ -100,7 +101,7 @@ async function waitFor(run: StackRun, what: string, poll: (rollout: GitRollout) 
   run.begin(`waiting for ${what}`);
   const { engine } = run.fleet;
   const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;
-  const kubeconfig = (await readerOf(engine)(run.stack)).kubeconfig?.() ?? "";
+  const kubeconfig = requireCredential((await readerOf(engine)(run.stack)).kubeconfig?.(), "kubeconfig");
   const { line } = foreignText(await secretsOf(await engine.openOrCreate(run.stack)));
   await withGitRollout(kubeconfig, `stopped waiting for ${what}`, async (rollout) => {
     const seen = new Set<string>();

@@ -90,7 +90,8 @@ export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: Eng
   const { folders } = fleet.engine;
   const kubeconfig = hasClusterFiles(folders, name, stack.opened)
     ? textOf(clusterFiles(folders, name).kubeconfig)
-    : String((await stack.outputs()).kubeconfig);
+    : (await stack.outputs()).kubeconfig;
+  if (typeof kubeconfig !== "string") return undefined;
   return waitsIn(kubeconfig, Object.keys(downstream.clusters)).catch(() => undefined);
 }
 

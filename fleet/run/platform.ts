@@ -1,8 +1,11 @@
 /** Adds to the outcome of a stack what runs in its cluster and in its downstream clusters. */
+
+import { readFile } from "node:fs/promises";
 import { expectedDownstreamAddon } from "../../catalogue/delivery/expected-addons.ts";
 import type { HealthCheck } from "../../config/health-check.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { nodesWithVolumes } from "../../machines/config/planned-volumes.ts";
@@ -45,10 +48,12 @@ export async function addPlatform(
     return;
   }
   const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
+  // `up` reads the state without its secrets.
+  const cluster = { ...clusterInState(deployed), talosconfig: () => readFile(summary.talosconfig, "utf8") };
   const [platform, failed, ofVolumes] = await Promise.all([
     observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
-    readVolumeCauses(clusterInState(deployed), withVolumes.filter(readyAmong(summary.nodes))),
+    readVolumeCauses(cluster, withVolumes.filter(readyAmong(summary.nodes))),
   ]);
   // Without a plan, a silent node may have no volume at all.
   summary.platform = withFailed(platform, [...ofVolumes.filter(({ state }) => plan || state !== "unknown"), ...failed]);
@@ -85,7 +90,7 @@ export async function addDownstreamPlatforms(
     if (!run.plan) return unknownPlatform(expected, "they are unknown without a valid stack file");
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
-      const file = await write("kubeconfig", (await cluster.storedKubeconfig?.()) ?? "");
+      const file = await write("kubeconfig", requireCredential(await cluster.storedKubeconfig?.(), "kubeconfig"));
       const [platform, ofTalos, ofVolumes, failed, expiring] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),

@@ -1,4 +1,5 @@
 import type { HealthCheck } from "../../config/health-check.ts";
+import { MissingCredential, noContexts } from "../../facts/credentials.ts";
 import type { WarningLog } from "../../facts/effects.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
@@ -7,6 +8,7 @@ import { bootstrapState } from "./bootstrap-state.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode, queryControlPlanes } from "./cluster-nodes.ts";
 import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
+import { MaintenanceTalosctl } from "./maintenance-talosctl.ts";
 import type { Progress } from "./progress.ts";
 import { Talosctl } from "./talosctl.ts";
 
@@ -26,6 +28,7 @@ export interface RunningCluster {
   allowsPluginChange?: boolean;
   /** Whether this run changes the endpoint. @default false */
   hasNewEndpoint?: boolean;
+  /** @throws MissingCredential if the state has none, or was read without its secrets */
   talosconfig: () => Promise<string>;
   /** Access to Kubernetes that needs no Talos API. @default none */
   storedKubeconfig?: () => Promise<string | undefined>;
@@ -89,10 +92,9 @@ export class ClusterTools {
 
   /** Runs `work` with the tools, and deletes the files with credentials afterwards. */
   async use<T>(work: (tools: Tools) => Promise<T>): Promise<T> {
-    const { talos, talosconfig } = this.cluster;
-    requireTools(talos);
+    requireTools(this.cluster.talos);
     return withPrivateFolder(async ({ write }) => {
-      const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal);
+      const talosctl = await this.talosctl(write);
       // Writing the file again would empty it for calls that are in progress.
       let api: Promise<KubernetesNodes> | undefined;
       const kubectl = () => {
@@ -112,6 +114,16 @@ export class ClusterTools {
       (await bootstrapState([node], talosctl)) === "empty" ||
       ["maintenance", "installing"].includes(await talosctl.stage(node).catch(() => ""));
     return (await Promise.all(controlPlanesOf(this.cluster.nodes).map(isEmpty))).every(Boolean);
+  }
+
+  private async talosctl(write: Tools["write"]): Promise<Talosctl> {
+    const { talos, talosconfig } = this.cluster;
+    try {
+      return new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal);
+    } catch (error) {
+      if (!(error instanceof MissingCredential)) throw error;
+      return new MaintenanceTalosctl(talos, await write("talosconfig", noContexts), this.signal);
+    }
   }
 
   private async kubectl(talosctl: Talosctl, write: Tools["write"]): Promise<KubernetesNodes> {

@@ -1,5 +1,6 @@
 /** Turns the Machines and Secrets of a downstream cluster into the `RunningCluster` that all operations take. */
 
+import { requireCredential } from "../../facts/credentials.ts";
 import { type BootstrapConfig, installedTalos } from "../../facts/downstream-talos.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -96,6 +97,6 @@ export function downstreamKubeconfig(
 
 /** Needs no Talos API. */
 export async function readDownstreamNodes({ storedKubeconfig }: RunningCluster): Promise<KubernetesNode[]> {
-  const access = (await storedKubeconfig?.()) ?? "";
+  const access = requireCredential(await storedKubeconfig?.(), "kubeconfig");
   return withKubectl(access, "cannot read its nodes", (kubectl) => new KubernetesNodes(kubectl).nodes());
 }

@@ -28,7 +28,7 @@ export async function locateNodes(cluster: RunningCluster, { nodes, talosconfig 
   const locate = async (node: GateNode) => {
     const { address = node.address } = nodes.get(node.name) ?? {};
     if (address === node.address || !talosconfig) return;
-    const isBehind = await runsAt(address, cluster.talos, talosconfig());
+    const isBehind = await runsAt(address, cluster.talos, talosconfig);
     if (isBehind) Object.assign(node, { address, nextAddress: node.address });
   };
   await Promise.all(cluster.nodes.map(locate));

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import { separation } from "../../config/host-groups.ts";
 import type { Canaries } from "../../facts/canaries.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { PlannedChange } from "../../facts/effects.ts";
 import type { UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -363,7 +364,8 @@ export class NodeHooks {
     const { cluster } = (await this.operations()).options;
     const node = cluster.nodes.find((each) => each.name === name);
     // The preview of a new cluster has no credentials, and maintenance mode needs none.
-    const talosconfig = async (): Promise<string> => (await this.args.state).talosconfig?.() ?? "";
+    const talosconfig = async (): Promise<string> =>
+      requireCredential((await this.args.state).talosconfig?.(), "talosconfig");
     return node?.installDisk ? previewInstallation(node, { ...cluster, talosconfig }) : undefined;
   }
 

@@ -17,7 +17,7 @@ export async function locatedCluster(
   const nodes = configured.map(
     async ({ name, role = "controlplane", addresses: [old = ""], nextAddress = old, isOffline }) => {
       if (isOffline) return { name, role, address: old, isOffline };
-      const isBehind = nextAddress !== old && (await runsAt(old, talos, await talosconfig()));
+      const isBehind = nextAddress !== old && (await runsAt(old, talos, talosconfig));
       return { name, role, address: isBehind ? old : nextAddress };
     },
   );
@@ -25,8 +25,8 @@ export async function locatedCluster(
 }
 
 /** Returns whether a machine at an address accepts the credentials of the cluster. */
-export function runsAt(address: string, talos: string, talosconfig: string): Promise<boolean> {
-  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig })
+export function runsAt(address: string, talos: string, talosconfig: () => string | Promise<string>): Promise<boolean> {
+  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig() })
     .use(({ talosctl }) => talosctl.machineStatus({ name: address, address }))
     .then(
       () => true,

@@ -1,5 +1,6 @@
 /** Queries the nodes in the state of a stack, before the program registers resources. */
 import { compareVersions } from "../../config/compatibility.ts";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { splitOffline } from "../../facts/offline.ts";
@@ -25,7 +26,7 @@ export function clusterInState(deployed: Deployed, name = ""): RunningCluster {
     name,
     talos: release?.talos ?? "",
     ...splitOffline(configured),
-    talosconfig: async () => talosconfig?.() ?? "",
+    talosconfig: async () => requireCredential(talosconfig?.(), "talosconfig"),
   };
 }
 
@@ -36,7 +37,12 @@ export function withTalosctl<T>(
   work: (talosctl: Talosctl) => Promise<T>,
   otherwise?: T,
 ): Promise<T> {
-  const cluster = { name: "", talos, nodes: [], talosconfig: async () => talosconfig?.() ?? "" };
+  const cluster = {
+    name: "",
+    talos,
+    nodes: [],
+    talosconfig: async () => requireCredential(talosconfig?.(), "talosconfig"),
+  };
   const result = new ClusterTools(cluster).use(({ talosctl }) => work(talosctl));
   return result.catch((error: unknown) => {
     if (otherwise !== undefined && error instanceof ToolError) return otherwise;

@@ -1,5 +1,6 @@
 /** Repeats a check during `up`, if the cluster has not answered before. That run can be the one that repairs it. */
 import * as pulumi from "@pulumi/pulumi";
+import { requireCredential } from "../../facts/credentials.ts";
 import type { GuardName } from "../../facts/guards.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
@@ -16,11 +17,11 @@ interface LateCheck {
 }
 
 export function checkLater(cluster: string, { name: check, event, appliesTo, problemOf }: LateCheck): void {
-  let kubeconfig: pulumi.Input<string> = "";
+  let kubeconfig: pulumi.Input<string> | undefined;
   let problem: Promise<string | undefined> | undefined;
   const hook = refusalHook(check, `${cluster}-late-${check}`, async ({ urn }) => {
     if (!appliesTo(urn)) return undefined;
-    problem ??= whenKnown(pulumi.output(kubeconfig)).then(problemOf);
+    problem ??= whenKnown(pulumi.output(kubeconfig)).then((text) => problemOf(requireCredential(text, "kubeconfig")));
     return problem;
   });
   pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {

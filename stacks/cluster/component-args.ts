@@ -1,6 +1,7 @@
 /** Derives the arguments of each component from the plan and from the components before it. */
 
 import { join } from "node:path";
+import type { Input } from "@pulumi/pulumi";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { withResetProfiles } from "../../catalogue/delivery/release-options.ts";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
@@ -14,6 +15,7 @@ import type { TalosCluster, TalosClusterArgs } from "../../components/talos-clus
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
+import { missingCredential } from "../../facts/credentials.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
@@ -71,7 +73,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   const { facts, config, shared, published, downstream, secrets, apiContext } = plan;
   const router = routerOf(config, shared);
   const downstreamRouter = downstreamRouterOf(config, shared);
-  const privateKey = secrets[routerKey] ?? "";
+  const privateKey = (): Input<string> => secrets[routerKey] ?? missingCredential("key for the router");
   return {
     addresses: facts.addresses,
     nodes: facts.nodes,
@@ -82,9 +84,9 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
     hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
     groups: plan.groups,
     proxmox: { ...apiContext, controller: shared.sdn?.controller },
-    ...(router ? { router: { config: router, privateKey } } : {}),
+    ...(router ? { router: { config: router, privateKey: privateKey() } } : {}),
     ...(downstream && downstreamRouter
-      ? { downstreamRouter: { config: downstreamRouter, privateKey, plan: downstream.routerPlan } }
+      ? { downstreamRouter: { config: downstreamRouter, privateKey: privateKey(), plan: downstream.routerPlan } }
       : {}),
   };
 }

@@ -18,7 +18,7 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     machines.map(async ([name, node]) => {
       const { address, nextAddress = address } = node;
       if (!address || !nextAddress) return;
-      const isAt = (wanted: string) => runsAt(wanted, release.talos, talosconfig());
+      const isAt = (wanted: string) => runsAt(wanted, release.talos, talosconfig);
       if (!subnetWith(plan, address)) {
         // The old subnet often has no route, or belongs to other machines, which have no Talos API.
         const { kind } = await withTalosctl(release.talos, deployed, (talosctl) =>

@@ -1,5 +1,6 @@
 import type { StackFiles } from "../../../config/load.ts";
 import { ConfigError } from "../../../config/problems.ts";
+import { requireCredential } from "../../../facts/credentials.ts";
 import { reasonsIn } from "../../../facts/guards.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { offlineNames } from "../../../facts/offline.ts";
@@ -75,7 +76,7 @@ function withSettings({ settings, stack: { name } }: ClusterPicture, files: Stac
 
 async function readDeletion(picture: ClusterPicture, plan: ClusterPlan, discard: readonly string[]): Promise<Deletion> {
   const { stack, stored, outputs } = picture;
-  const kubeconfig = (await picture.kubeconfig()) ?? "";
+  const kubeconfig = requireCredential(await picture.kubeconfig(), "kubeconfig");
   const clusters = () => withClusterAccess(kubeconfig, {}, ({ kubectl }) => readClusters(kubectl));
   return {
     name: stack.name,

@@ -64,7 +64,9 @@ describe("a machine with used disks", () => {
   it("reports a volume that fails later, and still accepts changes", async () => {
     change(({ hardware }) => Object.assign(hardware.disks[0] ?? {}, { isData: true }));
     set({ addons: { openebs: { settings: { ...openebs.settings, defaultClass: false } } } });
-    assert.match(String((await site.succeed("up home --only")).home?.warnings), failure);
+    const { home } = await site.succeed("up home --only");
+    assert.match(String(home?.warnings), failure);
+    assert.match(JSON.stringify(home?.summary.platform.causes), failure);
     for (const line of ["status home", "doctor"]) assert.match(await printed(line), failure);
   });
 });
@@ -105,7 +107,11 @@ describe("a VM whose user volume finds no disk", () => {
     await site.succeed("up x --only");
     assert.deepEqual(sizes(), [99]);
     set({ controlPlanes: { count: 1, dataDisksGiB: [200], userVolumes: [{ ...volume, maxSizeGiB: 199 }] } });
-    await site.succeed("up x --only");
+    const { x } = await site.succeed("up x --only");
+    assert.deepEqual(
+      x?.summary.platform.causes.filter(({ object }) => object.startsWith("Node")),
+      [],
+    );
     assert.deepEqual(sizes(), [199]);
   });
 });

@@ -1,0 +1,19 @@
+/** A missing credential must not become an empty text: tools then report misleading errors, or use their defaults. */
+
+export class MissingCredential extends Error {}
+
+/** A talosconfig that opens no cluster. Without a file, `talosctl` would use `~/.talos/config`. */
+export const noContexts = "contexts: {}\n";
+
+/**
+ * @param value can also be an encrypted value of a state
+ * @param name such as `kubeconfig`
+ * @throws MissingCredential unless the value is a text with content
+ */
+export function requireCredential(value: unknown, name: string): string {
+  return typeof value === "string" && value !== "" ? value : missingCredential(name);
+}
+
+export function missingCredential(name: string): never {
+  throw new MissingCredential(`the cluster's ${name} is not available`);
+}
