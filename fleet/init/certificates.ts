@@ -7,12 +7,12 @@ import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { checkServerIdentity, type TLSSocket } from "node:tls";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
+import { localNetworkHint } from "../../machines/proxmox/macos.ts";
 import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
 import { agrees } from "../command-line/dialog.ts";
 import type { Get } from "../doctor/findings.ts";
-import { canSaveAuthorities } from "../project/saved-access.ts";
 
 /** Returns the certificate of an endpoint, and whether this machine trusts it. */
 export function readCertificate(endpoint: string): Promise<{ certificate: X509Certificate; isTrusted: boolean }> {
@@ -30,7 +30,9 @@ export function readCertificate(endpoint: string): Promise<{ certificate: X509Ce
     sent.on("timeout", () => sent.destroy(new Error("no response")));
     sent.on("error", ({ code, message }: NodeJS.ErrnoException) =>
       reject(
-        new Error(`cannot connect to ${endpoint}: ${code ?? message}; use the address of the host's web interface`),
+        new Error(
+          `cannot connect to ${endpoint}: ${code ?? message}${localNetworkHint(code)}; use the address of the host's web interface`,
+        ),
       ),
     );
     sent.end();
@@ -60,7 +62,6 @@ export async function confirmCertificate(
 
 /** Returns why no authority would make later commands accept a certificate. */
 export function obstacleOf(endpoint: string, certificate: X509Certificate): string | undefined {
-  if (!canSaveAuthorities()) return "this system only trusts its own authorities; add /etc/pve/pve-root-ca.pem to them";
   if (Date.parse(certificate.validTo) < Date.now())
     return "it has expired; run `pvecm updatecerts --force` on the host";
   const name = hostOfEndpoint(endpoint);

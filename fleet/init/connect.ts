@@ -1,15 +1,18 @@
 /** Logs in to the endpoints of a new site. */
 
 import { isIPv6 } from "node:net";
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { messageOf } from "../../facts/message.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { keychainSteps } from "../../machines/proxmox/macos.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
 import { agrees } from "../command-line/dialog.ts";
 import type { Get } from "../doctor/findings.ts";
 import { accountOf } from "../doctor/needs.ts";
+import { canSaveAuthorities } from "../project/saved-access.ts";
 import { authorityOf, confirmCertificate, obstacleOf, readCertificate } from "./certificates.ts";
 
 export interface Session {
@@ -57,6 +60,12 @@ export async function connect(endpoint: string, trust: Trust, env: Variables, di
     !isTrusted && !insecure && trust.fingerprints.length === 0 && /^(1|true)$/i.test(env.PROXMOX_VE_INSECURE ?? "");
   const obstacle = isTrusted || insecure || needsVariable ? undefined : obstacleOf(endpoint, certificate);
   if (obstacle) insecure = await skipVerification(obstacle);
+  if (!isTrusted && !insecure && !needsVariable && !canSaveAuthorities()) {
+    if (process.platform === "darwin") for (const line of keychainSteps(hostOfEndpoint(endpoint))) dialog.tell(line);
+    insecure = await skipVerification(
+      "this system only trusts its own authorities; add /etc/pve/pve-root-ca.pem to them",
+    );
+  }
   const isPinned = !isTrusted && !insecure && !needsVariable;
   if (isPinned || (!isTrusted && trust.fingerprints.length > 0)) {
     await confirmCertificate(endpoint, certificate, trust.fingerprints, dialog);

@@ -8,7 +8,10 @@ import { runQuietly } from "../../setup/run-quietly.js";
 import { manifestOf, textOf } from "./existing-project.ts";
 
 const sdk = "@pulumi/pulumi";
-const installTimeoutMs = 300_000;
+const installTimeoutMs = 120_000;
+
+/** By default, npm repeats each failed request for 70 seconds, and waits 5 minutes for a silent server. */
+const impatient = ["--prefer-offline", "--fetch-retries=0", "--fetch-timeout=10000", "--no-update-notifier"];
 
 type Manifest = Partial<Record<"dependencies" | "devDependencies", Record<string, string>>>;
 
@@ -72,7 +75,7 @@ export async function installTestedSdk(folder: string, env: NodeJS.ProcessEnv = 
   const options = { cwd: folder, env, signal: AbortSignal.timeout(installTimeoutMs), what: "npm install" };
   process.stderr.write(`installing ${spec}, the SDK that Orrery was tested with\n`);
   try {
-    await runQuietly(npm.file, [...npm.args, "install", "--save-exact", spec, ...flags], options);
+    await runQuietly(npm.file, [...npm.args, "install", "--save-exact", spec, ...flags, ...impatient], options);
     return ["changed  package-lock.json"];
   } catch (error) {
     return ["", messageOf(error), `${warning}; run: npm install --save-exact ${spec}`];

@@ -5,6 +5,7 @@ import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../../facts/request-error.ts";
 import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
+import { localNetworkHint } from "./macos.ts";
 
 type Headers = Record<string, string>;
 export type Reply = Record<string, unknown>;
@@ -111,7 +112,9 @@ export class Connection {
       // This limit replaces the first one once the connection exists.
       sent.setTimeout(30_000);
       sent.on("timeout", () => sent.destroy(new RequestError("no response", { code: "ETIMEDOUT" })));
-      sent.on("error", (error: NodeJS.ErrnoException) => fail(error.message || String(error.code), error));
+      sent.on("error", (error: NodeJS.ErrnoException) =>
+        fail(`${error.message || error.code}${localNetworkHint(error.code)}`, error),
+      );
       sent.end(body);
     });
   }

@@ -40,6 +40,9 @@ export const omittedCommands: Record<string, Record<string, string>> = {
     "export PROXMOX_VE_ENDPOINT=https://pve01.example.net:8006": needsHosts,
     "export PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'": needsHosts,
     "export PROXMOX_VE_API_TOKEN='orrery@pve!pulumi=<secret>'": needsHosts,
+    "ssh root@pve01 cat /etc/pve/pve-root-ca.pem > pve-root-ca.pem": needsHosts,
+    "sudo security add-trusted-cert -d -r trustRoot -k /Library/Keychains/System.keychain pve-root-ca.pem":
+      "needs macOS",
     "pvenode cert info": needsHosts,
     "pveum user token add root@pam setup --privsep 0": needsHosts,
     "ssh root@pve01 cat /etc/pve/pve-root-ca.pem >> proxmox-ca.pem": needsHosts,

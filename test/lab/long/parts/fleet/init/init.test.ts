@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import {
   existsSync,
   mkdirSync,
@@ -10,6 +11,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
@@ -17,7 +19,7 @@ import { readStackFiles } from "../../../../../../config/load.ts";
 import { completeAnswers } from "../../../../../../fleet/init/answers.ts";
 import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../../../fleet/init/existing-project.ts";
 import { projectName, stackFilesFor } from "../../../../../../fleet/init/new-site.ts";
-import { missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
+import { installTestedSdk, missingNpmSettings, withPinnedSdk } from "../../../../../../fleet/init/npm-settings.ts";
 import { renovateFiles } from "../../../../../../fleet/init/renovate.ts";
 import { localPackageProblem } from "../../../../../../fleet/project/local-package.ts";
 import { pinnedPulumi, projectFolder } from "../../../../../../setup/places.js";
@@ -175,6 +177,17 @@ describe("fleet/init", function () {
     it("keeps the version of the lock file if npm fails, and prints the command", () => {
       assert.ok(init(1).stdout.includes(`\n${warning}; run: npm install --save-exact ${spec}\n`));
       assert.match(readFileSync(join(folder, "package.json"), "utf8"), /"3\.999\.0"/);
+    });
+
+    it("does not let the real npm repeat a request to a silent registry", async () => {
+      const sockets = [];
+      const registry = createServer((socket) => sockets.push(socket.on("error", () => {})));
+      await once(registry.listen(0, "127.0.0.1"), "listening");
+      const npm_config_registry = `http://127.0.0.1:${registry.address().port}`;
+      const lines = await installTestedSdk(folder, { PATH: process.env.PATH, HOME: folder, npm_config_registry });
+      registry.close();
+      assert.match(lines.join("\n"), /timeout.*run: npm install --save-exact/is);
+      assert.ok(sockets.length <= 2, `${sockets.length} requests`);
     });
 
     it("does not run npm in the project of another package manager", () => {
