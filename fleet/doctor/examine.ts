@@ -2,9 +2,11 @@
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
+import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { plainKeys } from "../../stacks/checks/plain-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
@@ -17,7 +19,7 @@ import { checkAddresses, probeInLab } from "./addresses.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
 import { checkEtcd } from "./etcd.ts";
-import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
+import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warning } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
@@ -56,13 +58,16 @@ async function runChecks(
   const secrets = Object.entries(plans).flatMap(([stack, plan]) =>
     secretProblems(stack, texts[stack] ?? "", plan, folder),
   );
+  const plain = Object.entries(texts)
+    .flatMap(([stack, text]) => plainKeys(stack, parseStackYaml(text)?.config ?? {}))
+    .map(({ message, fix }) => warning(message, fix));
   const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, probes?.port ?? probeInLab));
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
   const checks = [
     resultOf("tools", [...checkTools(selection), ...(await checkDownloads(folder))]),
     resultOf("backend", backend),
-    lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),
+    lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", [...secrets.map(findingOf), ...plain]),
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
     ...(await checkClusters(selection, { probes, api, secretOf: secretReader(texts, folder) })),

@@ -13,6 +13,7 @@ import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { registerStorageHooks } from "../../operations/nodes/storage-hooks.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
+import { plainKeys } from "../checks/plain-keys.ts";
 import { recordOf } from "../cluster/record.ts";
 import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
@@ -41,6 +42,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing, own } = options;
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) hookLog("warn")(warning);
+  for (const { message, fix } of plainKeys(stack, writtenConfig(folder, stack))) hookLog("warn")(`${message}; ${fix}`);
   const state = await readOwnState();
   const resources = collectResources(Object.keys(state));
   // The checks can need what the component depends on.

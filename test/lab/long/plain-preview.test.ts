@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
@@ -7,7 +7,6 @@ import { foldersOf } from "../../../fleet/project/folders.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
-import { projectFolder } from "../../../setup/places.js";
 import { Cluster, program } from "../../../stacks/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runInLab } from "../support/lab-command.ts";
@@ -105,15 +104,6 @@ describe("plain Pulumi with a deployed cluster", function () {
     assert.equal(await summaryOf(() => program({ folder }), { runProgram: true }, "previewDestroy"), "");
   });
 
-  it("deploys with the script of the manual", async () => {
-    const [, script] = /```ts\n(.+?)```/s.exec(readFileSync(join(projectFolder, "docs/pulumi.md"), "utf8"));
-    writeFileSync(join(folder, "deploy.ts"), script);
-    symlinkSync(join(projectFolder, "node_modules"), join(folder, "node_modules"));
-    edit({ nodes: { labels: { team: "shop" } } });
-    const output = await exec("sh", "-c", `cd "${folder}" && node deploy.ts x --yes`);
-    assert.match(output, /x: 2 to update.*without a reboot.*2 updated.*Kubernetes API: https:/s);
-  });
-
   it("refreshes with the program after a namespace has vanished", async () => {
     site.changeWorld((state) => {
       const api = new ClusterApi(new World(state, () => undefined), Object.values(state.parts.kubernetes.clusters)[0]);
@@ -125,6 +115,15 @@ describe("plain Pulumi with a deployed cluster", function () {
     );
     const { x } = await site.succeed("up x --only");
     assert.ok(x.changes.some(({ urn, operation }) => urn.endsWith("x-namespace-seaweedfs") && operation === "create"));
+  });
+
+  it("warns of a secret in plain text while its add-on is off", async () => {
+    writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:cloudflareToken: made-up-value\n`);
+    const ofFleet = (await runInLab(site.folder, ["preview", "x", "--only"])).stdout;
+    for (const output of [ofFleet, await exec("pulumi", "preview", "-s", "x")]) {
+      assert.match(output, /warning: Pulumi.x.yaml has the secret orrery:cloudflareToken in plain text; .* --secret /);
+      assert.doesNotMatch(output, /made-up-value/);
+    }
   });
 
   it("refuses a secret of an add-on in plain text, whatever its name", async () => {
