@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { siteFolder } from "../../setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
+import { installLabPrograms } from "../context/install-tools.ts";
 import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
 
 export default defineCommand({
@@ -19,6 +20,7 @@ export default defineCommand({
     const { skipHelmInstallation } = await import("../../machines/tools/helm.ts");
     skipHelmInstallation();
     useInHints({ ...options, lab: true, stacks });
+    await installLabPrograms("up", options, stacks);
     return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },
 });

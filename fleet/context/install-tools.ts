@@ -35,12 +35,31 @@ export function usesPlugins(command: string, [program, ...args]: readonly string
  * Installs Helm, for which other commands only wait when they have a chart to render.
  * @throws SetupInterrupted
  */
-export async function installHelm(): Promise<void> {
+export function installHelm(): Promise<void> {
+  return interruptible((signal) => setUpHelm(process.env, signal));
+}
+
+/**
+ * Builds what the lab needs for this site, before a command that can create objects in it.
+ * @throws SetupError if a deployment cannot succeed without it
+ */
+export async function installLabPrograms(
+  command: string,
+  request: Partial<ProjectRequest>,
+  stacks: string[],
+): Promise<void> {
+  const deploys = ["setup", "up", "upgrade"].includes(command);
+  if (!deploys && !["exec", "recover", "restore"].includes(command)) return;
+  const { setUpCrossplane } = await import("../lab/crossplane-program.ts");
+  await interruptible((signal) => setUpCrossplane(projectFolder(request), stacks, deploys, signal));
+}
+
+async function interruptible(install: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const stopped = new AbortController();
   const stop = (): void => stopped.abort();
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
-    await setUpHelm(process.env, stopped.signal);
+    await install(stopped.signal);
   } catch (error) {
     throw stopped.signal.aborted ? new SetupInterrupted("interrupted") : error;
   } finally {

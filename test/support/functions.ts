@@ -1,7 +1,13 @@
-import { prepareFunctions } from "../../lab/kubernetes/crossplane/functions.ts";
+import { buildFunctions, hasFunctions } from "../../lab/kubernetes/crossplane/functions.ts";
 import { needsOf } from "../../tools/test-tools.js";
 
-/** Builds the program for the lab's Crossplane. Mocha calls it before it starts workers, which would all build it. */
-export function mochaGlobalSetup(): void {
-  if (needsOf(process.argv.slice(2)).includes("Crossplane's functions")) prepareFunctions();
+/**
+ * Builds the program for the tests that use the lab's Crossplane without a command line. Mocha calls it before it starts
+ * workers. The commands of the manual do not get this program.
+ */
+export async function mochaGlobalSetup(): Promise<void> {
+  if (hasFunctions() || !needsOf(process.argv.slice(2)).includes("Crossplane's functions")) return;
+  await buildFunctions(new AbortController().signal).catch(({ message }) =>
+    console.error(`set-up: ${message}; the tests that need it will fail`),
+  );
 }

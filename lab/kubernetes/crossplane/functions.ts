@@ -1,14 +1,16 @@
 /**
- * Evaluates templates of compositions and CEL queries with a Go program. The program is built on first use, and results
- * are cached.
+ * Evaluates templates of compositions and CEL queries with a Go program. Set-up builds the program, and results are
+ * cached.
  */
 
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { orrery } from "../../../config/command-name.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
-import { refuseInTests } from "../../../setup/in-tests.js";
+import { buildFromModule } from "../../../setup/go.js";
 import { toolsFolder } from "../../../setup/places.js";
+import { runTasks, type Task } from "../../../setup/progress.js";
 
 const source = join(import.meta.dirname, "functions");
 const cache = new Map<string, Answer>();
@@ -20,15 +22,22 @@ interface Answer {
   failed?: string;
 }
 
-/** Returns whether the program is available or can be built with Go. */
-export function canRunFunctions(): boolean {
-  return existsSync(binary()) || spawnSync("go", ["version"]).status === 0;
+export function hasFunctions(): boolean {
+  return existsSync(binary());
 }
 
-/** Builds the program if it is missing and Go is installed. */
-export function prepareFunctions(): void {
-  const file = binary();
-  if (!existsSync(file) && canRunFunctions()) build(file);
+/** @throws SetupError without Go, or if the build fails */
+export function buildFunctions(signal: AbortSignal): Promise<void> {
+  const build = { module: source, package: ".", target: binary(), alternative: "rehearse without Crossplane" };
+  const task: Task = {
+    title: "Go program for the lab's Crossplane",
+    expected: "a build of about a minute",
+    run(report, stopped) {
+      report("building");
+      return buildFromModule(build, process.env, stopped);
+    },
+  };
+  return runTasks([task], process.stderr, signal);
 }
 
 /**
@@ -57,8 +66,9 @@ function evaluate(question: Record<string, unknown>): Answer {
 function run(input: string): Answer {
   const file = binary();
   if (!existsSync(file)) {
-    refuseInTests("the Go program for the lab's Crossplane", process.env);
-    build(file);
+    throw new Error(
+      `the lab's Crossplane lacks its Go program; install Go 1.26 or newer, and run ${orrery("setup", { lab: true })}`,
+    );
   }
   const { status, stdout, stderr, error } = spawnSync(file, { input, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
   if (status !== 0) throw new Error(`${file}: ${error?.message ?? stderr}`);
@@ -69,21 +79,4 @@ function run(input: string): Answer {
 function binary(): string {
   const files = ["main.go", "go.mod", "go.sum"].map((name) => readFileSync(join(source, name)));
   return join(toolsFolder(process.env), "crossplane-functions", sha256(Buffer.concat(files)).slice(0, 12), "functions");
-}
-
-/** Moves the file to its path only when it is complete. */
-function build(file: string): void {
-  mkdirSync(dirname(file), { recursive: true });
-  const temporary = `${file}.${process.pid}.tmp`;
-  const env = { ...process.env, CGO_ENABLED: "0", GOWORK: "off", GOFLAGS: "-mod=readonly -buildvcs=false" };
-  const args = ["build", "-trimpath", "-ldflags", "-s -w", "-o", temporary, "."];
-  const { status, stderr, error } = spawnSync("go", args, { cwd: source, env, encoding: "utf8" });
-  try {
-    if (status !== 0) {
-      throw new Error(`the lab's Crossplane needs Go 1.26 or newer on the PATH: ${error?.message ?? stderr.trim()}`);
-    }
-    renameSync(temporary, file);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
 }

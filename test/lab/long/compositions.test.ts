@@ -11,7 +11,7 @@ import {
 import { downstreamSchema } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import { canRunFunctions, execute, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { execute, hasFunctions, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
 import { placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
@@ -77,7 +77,7 @@ function compositionFor(args: DownstreamCluster): KubernetesObject {
 describe("Crossplane: TenantCluster", function () {
   this.timeout(120_000);
   before(function () {
-    if (!canRunFunctions()) this.skip();
+    if (!hasFunctions()) this.skip();
   });
 
   const media = tenantCluster(exampleCluster("media"));
@@ -311,7 +311,7 @@ describe("Crossplane: TenantCluster", function () {
 describe("Crossplane: PlatformService", function () {
   this.timeout(120_000);
   before(function () {
-    if (!canRunFunctions()) this.skip();
+    if (!hasFunctions()) this.skip();
   });
 
   it("installs a chart in the cluster of its namespace by default", () => {

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { settledMark } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { canRunFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { hasFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
 import type { KubernetesObject } from "../../../lab/talos/interface.ts";
 import { planned, TenantRig } from "../parts/kubernetes/tenant-rig.ts";
 
@@ -13,7 +13,7 @@ describe("Crossplane in the lab", function () {
   // The program that runs the functions is built once.
   this.timeout(120_000);
   before(function () {
-    if (!canRunFunctions()) this.skip();
+    if (!hasFunctions()) this.skip();
   });
 
   const plan = (media: Record<string, unknown> = {}) =>

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { connection } from "../../../components/downstream-clusters/registration.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import { canRunFunctions, execute } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { execute, hasFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
 import { plan, specOf } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
 
 function requireGo(this: Mocha.Context): void {
-  if (!canRunFunctions()) this.skip();
+  if (!hasFunctions()) this.skip();
 }
 
 describe("services of tenants", () => {

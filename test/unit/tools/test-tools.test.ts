@@ -74,12 +74,13 @@ describe("tools while tests run", () => {
     assert.match(stderr, /^set-up: Pulumi CLI \S+ is not installed, and a test must not install it; .*\n$/);
     const [task] = planTalosctl(env, [exampleFolder]);
     await assert.rejects(task.run(assert.fail, AbortSignal.abort()), /talosctl v\S+ is not installed, and a test must/);
-    for (const script of [
-      'import("./tools/test-tools.js").then(({ testTool }) => testTool("etcd"))',
-      'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))',
-    ]) {
-      assert.match(node("--eval", script).stderr, /is not installed, and a test must not install it/);
-    }
+    const etcd = 'import("./tools/test-tools.js").then(({ testTool }) => testTool("etcd"))';
+    assert.match(node("--eval", etcd).stderr, /is not installed, and a test must not install it/);
+    const query = 'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))';
+    assert.match(
+      node("--eval", query).stderr,
+      /lacks its Go program; install Go 1.26 or newer, and run .* setup --lab/,
+    );
     assert.deepEqual(readdirSync(home), []);
   });
 
