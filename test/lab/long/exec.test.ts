@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { withToolAccess } from "../../../fleet/access/exec-variables.ts";
 import { projectFolder } from "../../../setup/places.js";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("exec in a site that has deployed nothing", function () {
   this.timeout(180_000);
@@ -26,6 +27,7 @@ describe("exec in a site that has deployed nothing", function () {
     };
     const args = [join(projectFolder, "fleet/main.ts"), "--folder", site, ...line.split(" "), ...words];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    checkOutput(stdout + stderr);
     return `${status} ${stdout}${stderr}`;
   }
 

@@ -6,6 +6,7 @@ import { credentialsIn, withCredentials } from "../../../operations/rotation/cer
 import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("hints in the lab", () => {
   const site = new TestSite();
@@ -14,6 +15,7 @@ describe("hints in the lab", () => {
   async function fleet(line: string, ...words: string[]): Promise<string> {
     const args = ["fleet/main.ts", "--lab", "--folder", site.folder, ...line.split(" "), ...words];
     const { code, stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
+    checkOutput(stdout + stderr);
     return `${code} ${stdout}${stderr}`;
   }
 

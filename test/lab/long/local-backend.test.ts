@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { passphraseRemedy } from "../../../fleet/backend/local-backend.ts";
 import { saveToken } from "../../../fleet/project/saved-access.ts";
 import { projectFolder } from "../../../setup/places.js";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("a site with the local backend", function () {
   this.timeout(180_000);
@@ -38,6 +39,7 @@ describe("a site with the local backend", function () {
     };
     const args = [join(projectFolder, "fleet/main.ts"), "--folder", folder, ...line.split(" ")];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    checkOutput(stdout + stderr);
     return `${status} ${stdout}${stderr}`;
   }
 

@@ -23,6 +23,7 @@ import { LabBucket } from "../../../lab/s3/buckets.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 const key = await generateIdentity();
 const publicKey = await identityToRecipient(key);
@@ -55,6 +56,7 @@ describe("a site whose laptop is lost", function () {
       timeoutSeconds: 500,
     });
     assert.equal(answer.code, code, answer.stdout + answer.stderr);
+    checkOutput(answer.stdout + answer.stderr);
     return answer.stdout + answer.stderr;
   }
 

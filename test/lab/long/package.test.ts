@@ -19,11 +19,13 @@ import { projectText } from "../../../fleet/init/templates.ts";
 import { pinnedPulumi, projectFolder } from "../../../setup/places.js";
 import { copyToRepository, userShell as env, installArguments, npmLine } from "../../support/package.ts";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 function run(cwd: string, line: string | string[]): string {
   const [file = "", ...args] = typeof line === "string" ? line.split(" ") : line;
   const { status, stdout, stderr } = spawnSync(file, args, { cwd, env, encoding: "utf8" });
   assert.equal(status, 0, `${line} failed:\n${stdout}\n${stderr}`);
+  checkOutput(stdout + stderr);
   return stdout;
 }
 

@@ -2,6 +2,7 @@ import type { automation } from "@pulumi/pulumi";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { withPlainStack } from "./plain-stack.ts";
 import type { TestSite } from "./site.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 /** Errors of an operation with their resources; empty if it succeeded. */
 export type Errors = string[];
@@ -30,5 +31,6 @@ export async function withPulumi(
   } catch (error) {
     if (errors.length === 0) throw error;
   }
+  checkOutput(errors.join("\n"));
   return errors;
 }

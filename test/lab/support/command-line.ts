@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { resolve } from "node:path";
 import { runInLab } from "./lab-command.ts";
 import type { TestSite } from "./site.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
@@ -31,5 +32,6 @@ export async function runUntil({ folder }: TestSite, words: string[], isReached:
     process.kill(-child.pid, "SIGKILL");
   }, 100);
   const [code] = await once(child, "close").finally(() => clearInterval(watch));
+  checkOutput(output);
   return { code: code as number | null, output };
 }

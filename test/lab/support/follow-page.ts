@@ -2,12 +2,15 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { nodeFlags } from "../../../tools/node-flags.js";
 import { userShell } from "../../support/package.ts";
 import { labCommandsOf } from "../../support/page-commands.ts";
+import { runFolder } from "../../support/run-folder.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 /** A reader has an identity for Git, and answers the questions of Pulumi. */
 const env: NodeJS.ProcessEnv = {
@@ -18,6 +21,13 @@ const env: NodeJS.ProcessEnv = {
   GIT_COMMITTER_EMAIL: "test@example.net",
   PULUMI_SKIP_CONFIRMATIONS: "true",
 };
+
+/** Returns a new folder of tools. It has what set-up would download, and nothing that was built for tests. */
+function readersTools(): string {
+  const folder = mkdtempSync(join(runFolder(), "tools-"));
+  for (const name of ["node", "talosctl"]) symlinkSync(join(toolsFolder(process.env), name), join(folder, name));
+  return folder;
+}
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
@@ -36,7 +46,9 @@ export function linkOrrery(site: string): void {
   writeFileSync(join(installed, "package.json"), JSON.stringify({ name: "orrery", type: "module", exports }));
   writeFileSync(join(site, "package.json"), "{}");
   // Without --folder, the sources use the stack files of their repository.
-  const program = [process.execPath, join(projectFolder, "fleet/main.ts"), "--folder", site].map(quoted).join(" ");
+  const program = [process.execPath, ...nodeFlags, join(projectFolder, "fleet/main.ts"), "--folder", site]
+    .map(quoted)
+    .join(" ");
   writeFileSync(join(bin, "orrery"), `#!/bin/sh\nORRERY_COMMAND='npx orrery' exec ${program} "$@"\n`, { mode: 0o755 });
 }
 
@@ -48,9 +60,14 @@ export async function typeCommands(cwd: string, commands: readonly string[]): Pr
   // `set -e` would ignore a failure on the left of `&&`.
   const lines = commands.map((command) => `echo ${quoted(`$ ${command}`)}\n{ ${command}\n} || exit`);
   const script = ["exec 2>&1", "set -o pipefail", ...lines].join("\n");
-  const shell = spawn("bash", ["-c", script], { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
+  const shell = spawn("bash", ["-c", script], {
+    cwd,
+    env: { ...env, ORRERY_TOOLS: readersTools() },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const [transcript, [code]] = await Promise.all([text(shell.stdout), once(shell, "close")]);
   assert.equal(code, 0, transcript);
+  checkOutput(transcript);
   return transcript;
 }
 

@@ -4,6 +4,7 @@ import { setInvocation } from "../../../config/hint-context.ts";
 import { dispatch } from "../../../fleet/dispatch/dispatch.ts";
 import { run, type ToolResult } from "../../../machines/tools/run-tool.ts";
 import { projectFolder } from "../../../setup/places.js";
+import { checkJson, checkOutput } from "./unexpected-output.ts";
 
 /** These end their process, or pass its output on to other programs. */
 const needOwnProcess = ["shutdown", "exec", "update-hosts"];
@@ -24,8 +25,15 @@ for (const name of ["stdout", "stderr"] as const) {
   };
 }
 
-/** Does what `orrery --lab --folder <folder> <words>` does without a terminal. */
-export function runInLab(folder: string, words: string[]): Promise<ToolResult> {
+/** Does what `orrery --lab --folder <folder> <words>` does without a terminal, and fails on unexpected output. */
+export async function runInLab(folder: string, words: string[]): Promise<ToolResult> {
+  const result = await start(folder, words);
+  (words.includes("--json") ? checkJson : checkOutput)(result.stdout);
+  checkOutput(result.stderr);
+  return result;
+}
+
+function start(folder: string, words: string[]): Promise<ToolResult> {
   const args = ["--lab", "--folder", folder, ...words];
   const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
   if (!hasTerminal && !needOwnProcess.includes(words[0] ?? "")) return runHere(args);

@@ -3,6 +3,7 @@ import { type Change, Tracker } from "../../../fleet/progress/tracker.ts";
 import { failureOf } from "../../../fleet/summary/failure.ts";
 import { withPlainStack } from "./plain-stack.ts";
 import type { Mishaps } from "./site.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 /** Commands of the Pulumi CLI. */
 export type PulumiCommand = "up" | "preview" | "refresh" | "destroy";
@@ -48,6 +49,7 @@ export async function runPulumi(
     const context = { during: command, tracker, touched: true, command, interrupted: false };
     const { causes } = failureOf(error, context);
     const failure = causes.map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)).join("\n");
+    checkOutput(failure);
     return { changes: tracker.changes, failure };
   }
 }

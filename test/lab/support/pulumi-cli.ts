@@ -8,6 +8,7 @@ import { withEngine } from "../../../fleet/context/with-engine.ts";
 import type { Engine } from "../../../fleet/engine/engine.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { TestSite } from "./site.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 interface CliOptions {
   faults?: FaultRule[];
@@ -55,5 +56,6 @@ export default () => program({ folder: import.meta.dirname, env: process.env });
     });
   }
   const [code] = await once(child, "close");
+  checkOutput(output);
   return { code: code as number, output, diagnostics: output.split("Diagnostics:")[1] ?? "" };
 }

@@ -8,6 +8,7 @@ import { parse } from "yaml";
 import { githubWorkflows } from "../../../fleet/init/workflows.ts";
 import { inTests } from "../../../setup/in-tests.js";
 import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { checkOutput } from "./unexpected-output.ts";
 
 export const fleetProgram = `node '${join(projectFolder, "fleet/main.ts")}' --folder .`;
 
@@ -73,6 +74,7 @@ export class Runner {
     const args = [pipefail ? "-eo" : "-e", ...(pipefail ? ["pipefail"] : []), "-c", script];
     const child = spawn("bash", args, { cwd: this.clone, env: this.env, detached: true });
     this.process = child;
+    const start = this.log.length;
     for (const output of [child.stdout, child.stderr]) {
       output.on("data", (text) => {
         this.log += text;
@@ -81,6 +83,7 @@ export class Runner {
     const [code] = await once(child, "close");
     // The last step deletes the engine's folder.
     process.chdir(this.home);
+    checkOutput(this.log.slice(start));
     return code ?? 137;
   }
 

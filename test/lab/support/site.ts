@@ -16,6 +16,7 @@ import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
 import { requestOf } from "../../support/fleet-request.ts";
 import { deployOrCopy } from "./deployed-labs.ts";
 import { withPlainStack } from "./plain-stack.ts";
+import { checkOutcome } from "./unexpected-output.ts";
 
 /** Faults during a run. */
 export type Mishaps = Pick<
@@ -80,6 +81,7 @@ export class TestSite {
       previewFirst: mishaps.faults === undefined,
       ...mishaps,
     });
+    checkOutcome(outcome);
     if (!outcome) throw new Error("the run was refused");
     return outcome;
   }
@@ -96,6 +98,7 @@ export class TestSite {
   async replace(stack: string, node: string): Promise<void> {
     const request = { verb: "replace", stack, node, lab: true, json: false, parallel: 2, folder: this.folder } as const;
     const outcome = await runReplace(request, { display: () => silent, stop: neverStopped });
+    checkOutcome(outcome);
     if (!outcome?.ok)
       throw new Error(JSON.stringify(outcome?.stacks.map(({ failure, skipped }) => failure ?? skipped)));
   }
@@ -104,6 +107,7 @@ export class TestSite {
   async pruneImages(): Promise<void> {
     const request = { verb: "images", prune: true, lab: true, json: false, parallel: 2, folder: this.folder } as const;
     const outcome = await runImages(request, { display: () => silent, stop: neverStopped });
+    checkOutcome(outcome);
     if (!outcome?.ok) throw new Error(JSON.stringify(outcome?.stacks.map(({ failure }) => failure)));
   }
 
@@ -113,6 +117,7 @@ export class TestSite {
     const steps: string[] = [];
     const options = { display: () => silent, stop: neverStopped, ...mishaps };
     const outcome = await runUpgrade(request, options, (step) => steps.push(step));
+    checkOutcome(outcome);
     if (!outcome?.ok)
       throw new Error(JSON.stringify(outcome?.stacks.map(({ failure, skipped }) => failure ?? skipped)));
     return steps;
