@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
+import { backendNote } from "../backend/asked-backend.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { unfinishedUp } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
@@ -30,7 +31,7 @@ export async function collectAccess(
       const config = files.clusters[stack];
       if (error) problems.push(`cannot read stack ${stack}: ${messageOf(error)}`);
       else if (!picture?.isDeployed && request.stacks.includes(stack))
-        problems.push(`cluster ${stack} is not deployed`);
+        problems.push(`cluster ${stack} is not deployed${await backendNote(folders.project, request.lab)}`);
       if (!picture?.isDeployed) continue;
       const paths = clusterFiles(folders, stack);
       if (!existsSync(paths.kubeconfig)) {

@@ -2,21 +2,18 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
+import { noContexts } from "../../facts/credentials.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { readCredentialsWith } from "../../operations/downstream/running-cluster.ts";
 import { isExpired } from "../../operations/rotation/valid-credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { backendNote } from "../backend/asked-backend.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
-
-/**
- * If the file in `TALOSCONFIG` does not exist, `talosctl` uses `~/.talos/config`, which can belong to another cluster.
- */
-const noContexts = "contexts: {}\n";
 
 /** Returns the variables for the files that `up` and `status` write; undefined if one is missing or has expired. */
 export function savedToolAccess(folders: Folders, name: string): NodeJS.ProcessEnv | undefined {
@@ -49,12 +46,13 @@ export async function withToolAccess(
     if (engine.folders.root !== lab.root && stacksInBackend(lab.state).includes(name)) {
       throw new Error(`cluster "${name}" is only deployed in the lab; put --lab before the word ${program}`);
     }
-    throw new Error(`cluster "${name}" is not deployed; ${next}`);
+    const note = await backendNote(engine.folders.project, engine.settings.lab !== undefined);
+    throw new Error(`cluster "${name}" is not deployed${note}; ${next}`);
   }
   // Other commands take the usual files as a sign that the cluster is deployed.
   return withPrivateFolder(async ({ write }) =>
     run({
-      KUBECONFIG: await write("kubeconfig", String(credentials.kubeconfig ?? "")),
+      KUBECONFIG: await write("kubeconfig", String(credentials.kubeconfig ?? "contexts: []\n")),
       TALOSCONFIG: await write("talosconfig", String(credentials.talosconfig ?? noContexts)),
     }),
   );

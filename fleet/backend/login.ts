@@ -18,6 +18,11 @@ export function backendUrl(project: string, env: NodeJS.ProcessEnv = process.env
   return typeof url === "string" && url !== "" ? url : undefined;
 }
 
+/** Returns the URL of a backend without credentials and parameters. */
+export function shownUrl(url: string | undefined): string {
+  return (url ?? "Pulumi Cloud").replace(/\?.*/, "").replace(/\/\/[^/]*@/, "//");
+}
+
 /** Returns whether a backend can be Pulumi Cloud, which is the default. */
 export function canBeCloud(url: string | undefined): boolean {
   return url === undefined || /^https?:/.test(url);

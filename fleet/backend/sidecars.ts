@@ -2,25 +2,37 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * Deletes incomplete metadata files of a killed engine. A file backend stores one next to every state file, and an
- * incomplete one makes the state unreadable ("failed to load checkpoint: EOF"). They do not contain required data.
+ * Deletes the incomplete files around a state that a killed engine or a full disk has left. Each makes the CLI fail with
+ * the error of a parser, and none has required data. A lock is only incomplete if its process has failed to get it.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `loadStackTags`, `getHistory`).
  */
 export function removeTornSidecars(folder: string, project: string, stack: string): string[] {
-  const stacks = join(folder, ".pulumi", "stacks", project);
-  if (!existsSync(stacks)) return [];
-  const torn = readdirSync(stacks)
-    .filter((name) => name.startsWith(`${stack}.json`) && name.endsWith(".attrs"))
-    .map((name) => join(stacks, name))
-    .filter((file) => !isWhole(readFileSync(file, "utf8")));
-  for (const file of torn) rmSync(file);
+  const filesIn = (path: string, isWanted: (name: string) => boolean): string[] => {
+    const place = join(folder, ".pulumi", path);
+    return existsSync(place)
+      ? readdirSync(place)
+          .filter(isWanted)
+          .sort()
+          .map((name) => join(place, name))
+      : [];
+  };
+  const isSidecar = (name: string): boolean =>
+    name.startsWith(stack) && /^\.(json.*\.attrs|pulumi-tags(\.attrs)?)$/.test(name.slice(stack.length));
+  const torn = [
+    ...filesIn(join("stacks", project), isSidecar),
+    ...filesIn(join("locks", "organization", project, stack), (name) => name.endsWith(".json")),
+    ...filesIn(join("history", project, stack), (name) => name.endsWith(".history.json")).slice(-1),
+  ].filter(isTorn);
+  for (const file of torn) rmSync(file, { force: true });
   return torn;
 }
 
-function isWhole(text: string): boolean {
+function isTorn(file: string): boolean {
   try {
-    JSON.parse(text);
-    return true;
-  } catch {
+    JSON.parse(readFileSync(file, "utf8"));
     return false;
+  } catch (error) {
+    // Another process can have released its lock.
+    return error instanceof SyntaxError;
   }
 }

@@ -3,6 +3,7 @@ import { messageOf } from "../../facts/message.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
+import { NotDeployed } from "../backend/asked-backend.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
 import { type ClusterCommand, withStoredCluster } from "../context/with-cluster.ts";
@@ -29,7 +30,7 @@ export async function fullBackup(
   if (cluster === undefined) {
     const recoveryFile = await saveRecoveryFile(request);
     if (recoveryFile) return { recoveryFile };
-    throw new UsageError("the site has no bucket or no deployed stack; name a cluster, or add --to <path>");
+    throw new NotDeployed("the site has no bucket or no deployed stack; name a cluster, or add --to <path>");
   }
   const errors: string[] = [];
   const failed = (error: unknown): undefined => {

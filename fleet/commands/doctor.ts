@@ -7,7 +7,7 @@ export default defineCommand({
     "Checks tools, the Pulumi backend, secrets, the privileges of the API token, hosts, storages, bridges, VM IDs and",
     "addresses, and changes nothing. It opens one connection to port 50000 of each address that a new node gets.",
     "It asks the name servers of the nodes, and for a site with downstream clusters checks the steps of docs/platform.md.",
-    "For a deployed site, it warns if the recovery file is missing or outdated.",
+    "For a deployed site, it finds a damaged state or a wrong backend, and warns if the recovery file is missing or outdated.",
     "The exit code is 1 if a check finds an error; warnings do not count.",
   ].join("\n"),
   examples: [
@@ -23,6 +23,8 @@ export default defineCommand({
       import("../progress/terminal.ts"),
     ]);
     const checks = await examine({ stacks: names, lab, folder });
+    if (!checks.some(({ name, result }) => name === "backend" && result === "failed"))
+      checks.push(...(await (await import("../doctor/states.ts")).checkStates({ lab, folder }, names)));
     checks.push(...(await (await import("../doctor/recovery-file.ts")).checkRecoveryFile({ lab, folder })));
     const ok = checks.every(({ result }) => result !== "failed");
     await print(

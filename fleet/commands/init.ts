@@ -12,6 +12,7 @@ import { type Answers, questions } from "../init/answers.ts";
 import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
 import { nextSteps } from "../init/next-steps.ts";
 import { hasUntestedSdk, installTestedSdk, missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
+import { teamBackend, teamBackendText } from "../init/team-backend.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { placeNotes, workflowPlace } from "../init/workflow-place.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
@@ -68,8 +69,9 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     ...answerOptions,
     backend: {
       type: "string",
-      choices: ["local", "login"],
-      description: "keep the state in ~/.orrery/sites, or in the backend of your Pulumi login",
+      value: "local|login|url",
+      description:
+        "keep the state in ~/.orrery/sites, in the backend of your Pulumi login, or at a URL that Pulumi.yaml names",
     },
     ci: { type: "string", choices: ["github"], description: "also write workflows for review, deployment and drift" },
     yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
@@ -94,6 +96,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const hasProject = existsSync(join(folder, "Pulumi.yaml"));
     const ofProject = firstGiven({ name, backend });
     if (hasProject && ofProject) throw new UsageError(`--${ofProject} has no effect, because Pulumi.yaml exists`);
+    const teamUrl = teamBackend(backend);
     if (backend === "local") requireLocalState(folder, ci !== undefined);
     const project = projectName(folder, name, existing !== undefined);
     const repository = ci && (await workflowPlace(folder));
@@ -120,7 +123,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       Object.entries(generated).map(([file, text]) => [relative(folder, join(root, file)), text]),
     );
     const files = {
-      "Pulumi.yaml": projectText(project, url),
+      "Pulumi.yaml": projectText(project, url) + teamBackendText(teamUrl),
       "index.ts": entryText,
       ...site?.files,
       ...renovateFiles(folder),

@@ -5,6 +5,7 @@ import { orrery } from "../../config/command-name.ts";
 import { collectAccess } from "../access/collect.ts";
 import { canBeConfig, editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
+import { backendNote } from "../backend/asked-backend.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { interruptible } from "../progress/result.ts";
 import { openTerminal, print } from "../progress/terminal.ts";
@@ -50,7 +51,8 @@ export default defineCommand({
       { stacks: names, lab, folder },
       interruptible(openTerminal(options)).options,
     );
-    if (found.length === 0 && problems.length === 0) problems.push(`no cluster is deployed; run ${orrery("up")} first`);
+    if (found.length === 0 && problems.length === 0)
+      problems.push(`no cluster is deployed${await backendNote(folders.project, lab)}; run ${orrery("up")} first`);
     const clusters = found.map((access) => ({ ...access, name: prefix + access.name }));
     const files = [
       editConfig(kubeconfig, (document) => mergeKubeconfig(document, clusters, replace, others)),

@@ -1,5 +1,7 @@
+import { backendNote } from "../backend/asked-backend.ts";
 import { commonOptions, defineCommand, verbose } from "../command-line/command.ts";
 import { checkTimeout } from "../command-line/timeout.ts";
+import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[clusters...]",
@@ -35,10 +37,11 @@ export default defineCommand({
       confirm: options.yes || options.lab ? undefined : ask,
     };
     const outcome = await shutDown(request, interruptible(openTerminal(options)));
+    const note = outcome.ok && outcome.done.length === 0 ? await backendNote(projectFolder(options), options.lab) : "";
     const code = await printResult(
       outcome,
       options.json,
-      `off: ${outcome.done.join(", ") || "no cluster is deployed"}`,
+      `off: ${outcome.done.join(", ") || "no cluster is deployed"}${note}`,
     );
     // A request to a silent backend can still be open, and a UPS script must continue.
     setTimeout(() => process.exit(code), 1000).unref();

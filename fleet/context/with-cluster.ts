@@ -15,6 +15,7 @@ import { identityIn } from "../../operations/backup/identity.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { NotDeployed } from "../backend/asked-backend.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
 import { ConditionReader, requireAllowed } from "../conditions/condition-reader.ts";
@@ -25,8 +26,9 @@ import { downstreamCommand } from "../picture/downstream-command.ts";
 import { readPictures } from "../picture/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../picture/program-clusters.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { type DownstreamName, findAnyDownstream, fullName, refuseDownstream } from "../project/downstream-names.ts";
+import { type DownstreamName, findAnyDownstream, fullName } from "../project/downstream-names.ts";
 import { projectFolder } from "../project/folders.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 import { withGivenKey } from "../recovery-file/destination.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
@@ -165,7 +167,7 @@ export function requireAnyCluster(project: string, name: string): string {
 export function requireCluster(project: string, name: string): void {
   const known = clusterStacksIn(project);
   if (known.includes(name)) return;
-  refuseDownstream(project, name);
+  refuseOtherName(project, name);
   const problem =
     name === sharedStack
       ? `"${name}" is not a cluster`
@@ -181,5 +183,5 @@ export function unfinishedUp(cluster: string): UsageError {
 }
 
 export function notDeployed(cluster: string): never {
-  throw new UsageError(`cluster "${cluster}" is not deployed`);
+  throw new NotDeployed(`cluster "${cluster}" is not deployed`);
 }

@@ -4,11 +4,13 @@ import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { projectFolder } from "../../setup/places.js";
 import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
+import { backendNote, NotDeployed } from "../backend/asked-backend.ts";
 import { type EngineRequest, UsageError } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { printError } from "../command-line/screen-text.ts";
-import { usesPlugins } from "../context/install-tools.ts";
+import { installLabPrograms, usesPlugins } from "../context/install-tools.ts";
 import { prepare } from "../context/prepare.ts";
+import { projectFolder as siteOf } from "../project/folders.ts";
 import { remedyFor } from "../summary/failure.ts";
 import { commandTable } from "./command-table.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./parser.ts";
@@ -35,7 +37,11 @@ export async function dispatch(argv: string[]): Promise<number> {
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];
     await prepare({ ...request, stacks }, command.tools, usesPlugins(name, call.names));
-    return await command.run(call);
+    if (request.lab) await installLabPrograms(name, request, stacks);
+    return await command.run(call).catch(async (error: unknown) => {
+      if (error instanceof NotDeployed) error.message += await backendNote(siteOf(request), request.lab);
+      throw error;
+    });
   } catch (error) {
     return report(error, entry && name);
   }
@@ -64,7 +70,7 @@ function report(error: unknown, command?: string): number {
     return exitCodes.wrong;
   }
   const text = textOf(error);
-  const remedy = remedyFor([{ message: text }]);
+  const remedy = remedyFor([{ message: text }], error);
   printError(`${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
   return exitCodes.failed;
 }

@@ -11,6 +11,7 @@ import type { Purpose } from "../../stacks/options.ts";
 import type { GitHistory } from "../../stacks/read/git-history.ts";
 import { backendFolder, runCli } from "../backend/cli.ts";
 import { userAgent } from "../backend/cloud-locks.ts";
+import { type Damage, DamagedState, damagedStates } from "../backend/damaged-states.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { removeTornSidecars } from "../backend/sidecars.ts";
@@ -111,10 +112,23 @@ export class Engine {
     return this.reported;
   }
 
-  /** Deletes the incomplete files of a killed engine, with which the CLI cannot read the state of a stack. */
+  /** Deletes the incomplete files of a killed engine or a full disk, with which the CLI cannot read the state of a stack. */
   async removeTornSidecars(stack: string): Promise<void> {
     const folder = await this.backendFolder();
     if (folder) removeTornSidecars(folder, this.project, stack);
+  }
+
+  /** Returns the states of a file backend that the CLI cannot read. @param stack @default all */
+  async damagedStates(stack?: string): Promise<Damage[]> {
+    const folder = await this.backendFolder();
+    return folder ? damagedStates(folder, this.project, stack) : [];
+  }
+
+  /** Replaces the error of the CLI's parser, which names neither the file nor a way out. */
+  private async explain(error: unknown, stack?: string): Promise<never> {
+    const isOfParser = /checkpoint|JSON|invalid character|EOF/.test(messageOf(error));
+    const [damage] = isOfParser ? await this.damagedStates(stack) : [];
+    throw damage ? new DamagedState(damage) : error;
   }
 
   /** Returns a reader that needs no CLI; undefined if only the CLI can read the backend. */
@@ -128,7 +142,9 @@ export class Engine {
   async stackNames(): Promise<string[]> {
     const stored = (await this.stateFolder())?.names();
     if (stored) return stored;
-    const text = await runCli(["stack", "ls", "--json"], this.folders.work, await this.connect());
+    const text = await runCli(["stack", "ls", "--json"], this.folders.work, await this.connect()).catch(
+      (error: unknown) => this.explain(error),
+    );
     return (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
   }
 
@@ -139,7 +155,7 @@ export class Engine {
       return folder?.state(stack) ?? JSON.parse(await this.run(stack, ["stack", "export"]));
     } catch (error) {
       if (error instanceof Error && /no stack named .* found/.test(error.message)) return undefined;
-      throw error;
+      return this.explain(error, stack);
     }
   }
 

@@ -27,6 +27,7 @@ import { adoptedNodes, findStrayVms, withoutCopies } from "../../operations/host
 import type { StoredNode } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { NotDeployed } from "../backend/asked-backend.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { readConditions } from "../conditions/condition-reader.ts";
 import { withEngine } from "../context/with-engine.ts";
@@ -37,8 +38,8 @@ import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import { listStacks, readPictures, timeLimit } from "../picture/many-stacks.ts";
 import { missingCluster, withoutSettings } from "../picture/program-clusters.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { refuseDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 import { type UsableFiles, usableFiles } from "../project/usable-files.ts";
 
 export interface ClustersRequest extends ProjectRequest {
@@ -144,7 +145,7 @@ async function readDeployed(
   const others = listed.filter((stack) => !files.stacks.includes(stack));
   const known = [...files.stacks, ...others];
   for (const name of named) {
-    if (!known.includes(name)) refuseDownstream(engine.folders.project, name);
+    if (!known.includes(name)) refuseOtherName(engine.folders.project, name);
     requireKnown("cluster", name, known);
   }
   const withoutFiles = await read(others.filter((stack) => named.length === 0 || named.includes(stack)));
@@ -162,7 +163,7 @@ async function readDeployed(
     if (picture || error) deployed.set(stack, picture);
   }
   const missing = named.find((name) => !deployed.has(name));
-  if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
+  if (missing) throw new NotDeployed(`cluster "${missing}" is not deployed`);
   return deployed;
 }
 

@@ -2,8 +2,9 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
+import { backendSource } from "../backend/asked-backend.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
-import { backendUrl, canBeCloud, hasLogin } from "../backend/login.ts";
+import { backendUrl, canBeCloud, hasLogin, shownUrl } from "../backend/login.ts";
 import type { NewSite } from "./interview.ts";
 
 /** The work that `init` does itself if it has an endpoint. */
@@ -32,9 +33,7 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
       ? []
       : [`First install Orrery in ${folder}, because index.ts imports it: docs/site.md#installation`, ""]),
     ...(isUnconnected ? [...lab, "", ...beforeRealHosts] : []),
-    local
-      ? `Back up ${local}: the state in it will have the keys of your clusters.`
-      : `The state will be in the backend of your Pulumi login${hasLogin(folder, env) ? "" : ", once you have one"}: node_modules/orrery/docs/state.md`,
+    local ? `Back up ${local}: the state in it will have the keys of your clusters.` : statePlace(folder, env),
     ...(local && !existsSync(join(local, "passphrase"))
       ? [
           "Also back up the passphrase that your environment has now: it is not in that folder, and every command needs it.",
@@ -45,6 +44,17 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
     ...steps.map((step) => `  ${step}`),
     ...(isUnconnected ? [] : ["", ...lab]),
   ];
+}
+
+function statePlace(folder: string, env: NodeJS.ProcessEnv): string {
+  const page = "node_modules/orrery/docs/state.md";
+  const source = backendSource(folder);
+  if (source !== "pulumi login")
+    return `The state will be in ${shownUrl(backendUrl(folder, env))}, which ${source} names: ${page}`;
+  return (
+    `The state will be in the backend of your Pulumi login${hasLogin(folder, env) ? "" : ", once you have one"}: ${page}\n` +
+    "Set its URL as backend.url in Pulumi.yaml, so that a login for another project does not hide your clusters."
+  );
 }
 
 /** With `--folder`, `init` can run from a clone or from another site. */

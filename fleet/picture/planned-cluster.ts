@@ -3,7 +3,7 @@ import { ConfigError } from "../../config/problems.ts";
 import type { SharedConfig } from "../../config/shared.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import { refuseDownstream } from "../project/downstream-names.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 import { withoutPlan } from "./program-clusters.ts";
 
 /**
@@ -16,7 +16,7 @@ export function planFromFiles(folder: string, stack: string): { plan: ClusterPla
   const missing = missingClusters.get(stack);
   if (missing) throw new ConfigError([withoutPlan(missing)]);
   if (!(stack in clusters)) {
-    refuseDownstream(folder, stack);
+    refuseOtherName(folder, stack);
     const available = Object.keys(clusters).join(", ");
     const reason = stack === "shared" ? "it has no nodes" : `${stackFileName(stack)} does not exist`;
     throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);

@@ -9,8 +9,8 @@ import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import { sidesOf } from "../../stacks/plan/site.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { environmentProblems, secretProblems } from "../engine/stack-secrets.ts";
-import { refuseDownstream } from "../project/downstream-names.ts";
 import { foldersOf } from "../project/folders.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { emptyFileHint, withoutPlan } from "./program-clusters.ts";
 
@@ -88,7 +88,7 @@ function stacksOf(project: string, request: SelectionRequest, clusters: string[]
   const invalidFiles = problems.map(({ file }) => file);
   for (const stack of request.stacks) {
     if (known.includes(stack) || invalidFiles.includes(stackFileName(stack))) continue;
-    refuseDownstream(project, stack);
+    refuseOtherName(project, stack);
     const file = stackFileName(stack);
     const way =
       request.verb === "destroy" ? `destroying a cluster requires its stack file; restore ${file}` : undefined;

@@ -41,7 +41,7 @@ import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
 import { seenPlatform } from "./seen-platform.ts";
 import type { RecoverRequest, Session } from "./session.ts";
-import { existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
+import { damageWarnings, existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
 /** Asks the user to accept the plan that was just printed. */
 type Confirm = () => Promise<boolean>;
@@ -151,6 +151,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     if (isUnchecked) warnings.push(`the backend is newer than the recovery file, and ${reason}`);
     if (staleStack) warnings.push(`${reason}, but has changed since; ${removalHint(staleStack)}`);
   }
+  warnings.push(...(await damageWarnings(engine, file)));
   const backend = backendName(engine);
   if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:") && !isRehearsal()) {
     warnings.push(`the states were in ${file.backend}; if that backend still has them, log in to it instead`);

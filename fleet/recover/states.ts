@@ -1,12 +1,13 @@
 /** Brings back the states and the credentials of a recovery file. The site's own files decide all paths. */
-import { existsSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, renameSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parseEnv } from "node:util";
 import { cliWithoutStack } from "../../config/command-name.ts";
-import { stackFileName } from "../../config/load.ts";
+import { clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { hasCredentials, tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
 import { fileBackend } from "../backend/cli.ts";
+import { copyCommand, DamagedState } from "../backend/damaged-states.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
@@ -16,6 +17,7 @@ import { authoritiesFile, passphraseFile, saveToken, useSavedAccess } from "../p
 import type { RecoveryFile, SavedStack } from "../recovery-file/archive.ts";
 import { readStates, type States, usedState } from "../recovery-file/backend-states.ts";
 import { readRecord, textIfAny, writePrivate, writeRecord } from "../recovery-file/records.ts";
+import { versionOf } from "../recovery-file/versions.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { writeNotes } from "../state-repair/pending-creations.ts";
 import { stateStep } from "./decide.ts";
@@ -34,7 +36,30 @@ export async function existingStates(engine: Engine, file: RecoveryFile): Promis
       `the states were in ${file.backend}; log in to that backend or to a new one with ${cliWithoutStack("pulumi")} login`,
     );
   }
-  return missingFolder(engine) ? {} : readStates(engine);
+  if (missingFolder(engine)) return {};
+  const damaged = (await engine.damagedStates()).map(({ stack }) => stack);
+  if (damaged.length === 0) return readStates(engine);
+  // The CLI cannot list the stacks now. A damaged state counts as lost, if the file has another one.
+  const names = new Set([...Object.keys(file.stacks), ...clusterStacksIn(engine.folders.project)]);
+  return readStates(
+    engine,
+    [...names].filter((name) => !(damaged.includes(name) && file.stacks[name])),
+  );
+}
+
+/** Names the damaged states that the file replaces, and newer copies of them. */
+export async function damageWarnings(engine: Engine, { stacks }: RecoveryFile): Promise<string[]> {
+  if (missingFolder(engine)) return [];
+  return (await engine.damagedStates()).flatMap((damage) => {
+    const saved = stacks[damage.stack];
+    if (!saved) return [];
+    const kept = `${new DamagedState(damage).message}; recover keeps that file in ${dirname(damage.keptAs)}`;
+    if (!damage.copy || damage.copy.timeMs <= versionOf(saved.state).timeMs) return kept;
+    return [
+      kept,
+      `Pulumi has a newer copy of that state than the recovery file; to use it instead, run \`${copyCommand(damage)}\``,
+    ];
+  });
 }
 
 /**
@@ -95,6 +120,7 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   const recovered = join(folders.root, "recovered");
   const copy = join(folders.work, stackFileName(name));
   await engine.removeTornSidecars(name);
+  for (const { file, keptAs } of await engine.damagedStates(name)) renameSync(file, keptAs);
   const found = await engine.readState(name);
   const step = stateStep(saved.state, await usedState(engine, name, found));
   if (step === "destroyed" || step === "unrelated") return;

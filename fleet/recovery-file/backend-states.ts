@@ -1,6 +1,6 @@
 /** Reads all states of a site. */
 import { Readable } from "node:stream";
-import { backendUrl } from "../backend/login.ts";
+import { backendUrl, shownUrl } from "../backend/login.ts";
 import type { HistoryEntry } from "../backend/state-folder.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
@@ -12,9 +12,9 @@ export type States = Record<string, ExportedState>;
 /** Number of stacks that are read at the same time. */
 const parallel = 4;
 
-/** Reads the states of all stacks in the backend, also of those without a stack file. */
-export async function readStates(engine: Engine): Promise<States> {
-  const names = await engine.stackNames();
+/** @param wanted @default all stacks in the backend, also those without a stack file */
+export async function readStates(engine: Engine, wanted?: string[]): Promise<States> {
+  const names = wanted ?? (await engine.stackNames());
   return mapStacks(names, async (name) => usedState(engine, name, await engine.readState(name)));
 }
 
@@ -31,7 +31,7 @@ export function versionsOf(states: States): Versions {
 
 /** Returns the URL of the backend without credentials and parameters. */
 export function backendName({ folders }: Engine): string {
-  return (backendUrl(folders.work) ?? "Pulumi Cloud").replace(/\?.*/, "").replace(/\/\/[^/]*@/, "//");
+  return shownUrl(backendUrl(folders.work));
 }
 
 export async function mapStacks<T>(names: string[], read: (name: string) => Promise<T>): Promise<Record<string, T>> {

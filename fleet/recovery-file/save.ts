@@ -8,6 +8,7 @@ import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
+import { NotDeployed } from "../backend/asked-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
@@ -96,7 +97,7 @@ export async function saveInPath(engine: Engine, path: string, given?: string): 
   const file = isFolder ? join(path, `${siteName(engine)}-${fileTime()}.tar.age`) : path;
   if (existsSync(file)) throw new UsageError(`--to ${file} already exists; name a new file, or a folder`);
   const content = await collect(engine, states, Object.keys(states));
-  if (Object.keys(content.stacks).length === 0) throw new UsageError("no stack is deployed");
+  if (Object.keys(content.stacks).length === 0) throw new NotDeployed("no stack is deployed");
   writeAtomically(file, Buffer.from(await seal(content, publicKey)), 0o600);
   recordExport(engine.folders, { stacks: versionsOf(states), publicKey, location: file, time: content.time });
   return file;

@@ -8,6 +8,8 @@ import { GitHistory } from "../../stacks/read/git-history.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
 import { downstreamMovesOf, movesOf } from "../../stacks/summary/moves.ts";
 import { countChanges } from "../../stacks/summary/plan-text.ts";
+import { askedBackend } from "../backend/asked-backend.ts";
+import { DamagedState } from "../backend/damaged-states.ts";
 import type { FleetRequest, Verb } from "../command-line/arguments.ts";
 import { ConditionReader } from "../conditions/condition-reader.ts";
 import { withEngine } from "../context/with-engine.ts";
@@ -79,6 +81,8 @@ export async function runFleet(
         seconds: (performance.now() - startedMs) / 1000,
         stacks,
         state,
+        ...(!request.lab &&
+          stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
         ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),
       };
     } finally {
@@ -143,7 +147,9 @@ async function runStack(run: StackRun): Promise<boolean> {
     await fleet.afterStack?.(run);
   } catch (error) {
     const restore = orrery(`restore ${stack} --from <snapshot>`);
+    const [damage] = run.touched ? await fleet.engine.damagedStates(stack) : [];
     const failure = failureOf(error, {
+      damaged: damage && new DamagedState(damage),
       during: run.phase,
       tracker: run.tracker,
       touched: run.touched || Boolean(outcome.git?.pushed.length),

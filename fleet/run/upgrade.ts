@@ -13,6 +13,7 @@ import { irreversibleSteps, versionsInState } from "../../stacks/checks/irrevers
 import { waitingFor } from "../../stacks/checks/soak-time.ts";
 import { releaseProblem } from "../../stacks/checks/staging-health.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { NotDeployed } from "../backend/asked-backend.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
@@ -77,7 +78,7 @@ export async function runUpgrade(
   }
   if (summary?.kind !== "cluster") {
     const up = orrery(`up ${request.stack}`);
-    throw new UsageError(`cluster "${request.stack}" is not deployed; to deploy it, run \`${up}\``);
+    throw new NotDeployed(`cluster "${request.stack}" is not deployed; to deploy it, run \`${up}\``);
   }
   const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor, failing);
 

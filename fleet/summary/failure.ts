@@ -4,6 +4,7 @@ import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
+import { DamagedState, damagePage } from "../backend/damaged-states.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
 import type { Tracker } from "../progress/tracker.ts";
 
@@ -60,8 +61,23 @@ function isExplained({ urn, message }: Cause, all: Cause[]): boolean {
   return helmTimeout.test(message) && all.some((other) => other.urn === urn && !helmTimeout.test(other.message));
 }
 
+/** Source: github.com/pulumi/pulumi, v3.279.0: pkg/cmd/pulumi/cmd/cmd.go (`printSnapshotIntegrityError`). */
+const brokenState = /snapshot integrity (error|failure)/;
+
 /** Suggestions for errors without a useful suggestion from the engine. */
 const remedies = () => [
+  {
+    pattern: brokenState,
+    remedy: `repair the state (${cli("pulumi")} state repair)`,
+  },
+  {
+    pattern: /failed to load checkpoint: (unexpected end of JSON|invalid character)/,
+    remedy: `restore the damaged state (${damagePage})`,
+  },
+  {
+    pattern: /failed to unmarshal stack tags|failed to load checkpoint: .*EOF/,
+    remedy: `delete the incomplete metadata of the state (${orrery(`up ${hintedStack()}`)} does that)`,
+  },
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
     remedy: `log in to a backend (${cliWithoutStack("pulumi")} login, ${cliWithoutStack("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL), or add --lab to use simulated hosts`,
@@ -118,7 +134,9 @@ const remedies = () => [
   },
 ];
 
-export function remedyFor(causes: Cause[]): string | undefined {
+/** @param error that has ended the command */
+export function remedyFor(causes: Cause[], error?: unknown): string | undefined {
+  if (error instanceof DamagedState) return error.remedy;
   return remedies().find(({ type, pattern }) =>
     causes.some(({ urn = "", message }) => (!type || type === fullTypeOf(urn)) && pattern.test(message)),
   )?.remedy;
@@ -137,10 +155,12 @@ export interface FailureContext extends Pick<Failure, "during" | "interrupted"> 
   restore?: string;
   /** The error with which the run was stopped. @default none */
   stopReason?: unknown;
+  /** Found after the operation. @default none */
+  damaged?: DamagedState;
 }
 
 export function failureOf(error: unknown, context: FailureContext): Failure {
-  const { during, tracker, touched, command, restore, interrupted } = context;
+  const { during, tracker, touched, command, restore, interrupted, damaged } = context;
   const ignored = interrupted ? stopped : generic;
   const causes = tracker.errors
     .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
@@ -156,18 +176,19 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
       !last ||
       failureReasonOf(last) === "lost-engine" ||
       stopped.some((pattern) => pattern.test(last)));
+  if (reported.length > 0 && brokenState.test(last)) reported.push(causeOf(last));
   const unique =
     reported.length > 0 || isOnlyStop
       ? reported
       : [causeOf(last || "the engine exited unexpectedly; it may have been killed")];
-  const remedy = remedyFor(unique) ?? "fix the cause";
-  const retry = `${interrupted ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`;
+  const remedy = remedyFor(unique, damaged ?? error) ?? "fix the cause";
+  const retry = `${interrupted && !damaged ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`;
   const isLost = unique.some(({ reason }) => reason === "lost-etcd");
   return {
     during,
     interrupted,
     causes: unique,
-    state: touched ? stateOf(context) : untouched,
+    state: damaged?.message ?? (touched ? stateOf(context) : untouched),
     next: isLost && restore ? restore : retry,
   };
 }
@@ -211,23 +232,26 @@ function readable(message: string): string {
 }
 
 function stateOf({ tracker, isDestroy, during }: FailureContext): string {
-  if (during === "pushing") return "Git is behind the stack file; the state is saved";
+  if (during === "pushing") return "Git is behind the stack file";
   const failed = [...tracker.failed].map(nameOf);
   // The program can refuse to destroy a stack.
   if (isDestroy && failed.length === 0 && tracker.changes.length === 0) return untouched;
   // A phase without the engine, such as a wait for Git, has no resources to count.
-  if (!isDestroy && failed.length === 0 && tracker.view.done === 0) return "the state is saved";
+  if (!isDestroy && failed.length === 0 && tracker.view.done === 0) return "earlier steps may have made changes";
   const but = failed.length > 0 ? `; failed: ${failed.join(", ")}` : "";
   const done = isDestroy
     ? `deleted resources: ${tracker.changes.filter(({ operation }) => operation === "delete").length}`
     : `up-to-date resources: ${tracker.view.done}`;
-  return `${done}${but}; the state is saved`;
+  return `${done}${but}`;
 }
 
 function errorLines(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   if (!(error instanceof Error) || !("commandResult" in error)) return text;
   const lines = text.split("\n").map((line) => line.trim().replace(/^(stderr|err\?): /, ""));
-  const errors = [...new Set(lines.filter((line) => line.startsWith("error: ")))];
-  return errors.join("\n").replaceAll(/^error: /gm, "");
+  // The report of a broken state has its cause in a later line.
+  const isError = (line: string): boolean =>
+    line.startsWith("error: ") || /^(Read )?Error: .*snapshot integrity/.test(line);
+  const errors = [...new Set(lines.filter(isError))];
+  return errors.join("\n").replaceAll(/^(error|(Read )?Error): +/gm, "");
 }

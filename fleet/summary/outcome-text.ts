@@ -6,6 +6,7 @@ import type { Condition } from "../../operations/conditions/conditions.ts";
 import { findingLines, isRefused } from "../../stacks/summary/findings-text.ts";
 import { labelOf } from "../../stacks/summary/labels.ts";
 import { countChanges, planLines, refusedHeadline } from "../../stacks/summary/plan-text.ts";
+import { describeBackend } from "../backend/asked-backend.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
@@ -19,6 +20,7 @@ import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
 export function renderOutcome(outcome: FleetOutcome, folder: string): string {
   const parts = outcome.stacks.map((stack) => renderStack(outcome, stack, folder));
+  if (outcome.backend) parts.push(describeBackend(outcome.backend));
   if (outcome.state) parts.push(`state: ${shortPath(outcome.state, folder)}`);
   const { location, problem, exposures = [] } = outcome.recoveryFile ?? {};
   if (problem) parts.push(`warning: ${problem.message}; ${problem.fix}`);

@@ -2,6 +2,7 @@ import type { Checkout } from "../../facts/checkout.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { type Plan, reported } from "../../stacks/summary/plan.ts";
 import { countChanges } from "../../stacks/summary/plan-text.ts";
+import type { AskedBackend } from "../backend/asked-backend.ts";
 import type { Verb } from "../command-line/arguments.ts";
 import type { RecoveryStatus } from "../recovery-file/status.ts";
 import type { ClusterDetails } from "./cluster-details.ts";
@@ -60,6 +61,8 @@ export interface FleetOutcome {
   stacks: StackOutcome[];
   /** Folder of the state, if the project contains it. */
   state?: string;
+  /** Where the stacks were searched. Only if one is not deployed, and not in the lab. */
+  backend?: AskedBackend;
   /** Only in the status of a deployed cluster. */
   recoveryFile?: RecoveryStatus;
 }

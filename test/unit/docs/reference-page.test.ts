@@ -17,8 +17,7 @@ describe("docs/reference.md", () => {
     const forContributors = ["docs/contributing.md", "docs/design.md"];
     const files = globSync(["docs/*.md", "fleet/commands/*.ts", "machines/proxmox/credentials.ts"], { cwd: root });
     const named = files.filter((file) => !forContributors.includes(file)).flatMap((file) => variablesIn(read(file)));
-    // `exec` sets the last one itself.
-    const listed = [...variablesIn(reference), "ORRERY_LAB_WORK"];
+    const listed = variablesIn(reference);
     assert.deepEqual(
       [...new Set(named)].filter((name) => !listed.includes(name)),
       [],

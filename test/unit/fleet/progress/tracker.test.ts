@@ -188,7 +188,7 @@ describe("fleet/progress", () => {
       [
         "  error: VM b: storage local-zfs is full",
         "    free: 0 GiB",
-        "  state: up-to-date resources: 1; failed: b; the state is saved",
+        "  state: up-to-date resources: 1; failed: b",
         "  next:  fix the cause, then: npm run fleet -- up luna (continues from here)",
       ].join("\n"),
     );
@@ -196,7 +196,7 @@ describe("fleet/progress", () => {
 
   it("counts no resources in a phase without the engine", () => {
     const context = { ...failed, during: "waiting for the sync", tracker: track([]) };
-    assert.equal(failureOf(new Error("not synced"), context).state, "the state is saved");
+    assert.equal(failureOf(new Error("not synced"), context).state, "earlier steps may have made changes");
   });
 
   it("shows an error once that a bridged provider reports twice", () => {
@@ -232,7 +232,7 @@ describe("fleet/progress", () => {
       renderFailure(failure),
       [
         "  error: VM b: signal: interrupt",
-        "  state: up-to-date resources: 1; failed: b; the state is saved",
+        "  state: up-to-date resources: 1; failed: b",
         "  next:  npm run fleet -- up luna (continues from here)",
       ].join("\n"),
     );
@@ -268,10 +268,7 @@ describe("fleet/progress", () => {
 
   it("counts deleted resources of a destroyed stack", () => {
     const tracker = track([end(vm("a"), "same"), end(vm("b"), "delete"), end(vm("c"), "delete")]);
-    assert.equal(
-      failureOf(new Error("x"), { ...failed, isDestroy: true, tracker }).state,
-      "deleted resources: 2; the state is saved",
-    );
+    assert.equal(failureOf(new Error("x"), { ...failed, isDestroy: true, tracker }).state, "deleted resources: 2");
   });
 
   it("omits the name of the hook that has refused an operation", () => {

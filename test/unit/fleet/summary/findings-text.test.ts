@@ -56,7 +56,7 @@ describe("the findings in a summary", () => {
     };
     assert.match(failed(untouched), /^x: the change is refused; nothing was changed\n/);
     assert.equal(failed(untouched).split(reason).length, 2);
-    assert.doesNotMatch(failed("the state is saved"), /nothing was changed/);
+    assert.doesNotMatch(failed("up-to-date resources: 1"), /nothing was changed/);
   });
 
   it("include overrides and missing answers without any change", () => {

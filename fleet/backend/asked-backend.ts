@@ -1,0 +1,57 @@
+/**
+ * Says where a missing stack was searched. A login applies to all projects of a computer, so it can be for another one.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/httpstate/backend.go (`ParseStackReference`), and
+ * pkg/cmd/pulumi/org/org.go (`get-default`).
+ */
+import { UsageError } from "../command-line/arguments.ts";
+import { organizationsPage } from "../project/other-names.ts";
+import { projectSettings } from "../project/project-settings.ts";
+import { reportedUrl, runCli } from "./cli.ts";
+import { backendUrl, canBeCloud, shownUrl } from "./login.ts";
+
+export const backendPage = "docs/state.md#a-backend-for-a-team-or-for-ci";
+
+export interface AskedBackend {
+  /** Without credentials and parameters. */
+  url: string;
+  /** Only in Pulumi Cloud, and if the CLI has reported it. */
+  organization?: string;
+  selectedBy: "Pulumi.yaml" | "PULUMI_BACKEND_URL" | "pulumi login";
+}
+
+/** The command line adds the backend to its message. */
+export class NotDeployed extends UsageError {}
+
+/** Orrery later sets the variable itself, to the absolute path of a folder. */
+const hasOwnVariable = Boolean(process.env.PULUMI_BACKEND_URL);
+
+export function backendSource(project: string): AskedBackend["selectedBy"] {
+  if (hasOwnVariable) return "PULUMI_BACKEND_URL";
+  return projectSettings(project).backend?.url ? "Pulumi.yaml" : "pulumi login";
+}
+
+export async function askedBackend(project: string): Promise<AskedBackend> {
+  const url = backendUrl(project) ?? (await reportedUrl(project));
+  const organization = canBeCloud(url) ? await defaultOrganization(project).catch(() => undefined) : undefined;
+  return { url: shownUrl(url), ...(organization && { organization }), selectedBy: backendSource(project) };
+}
+
+/** Returns the owner of the stacks whose names have no organization. */
+async function defaultOrganization(project: string): Promise<string> {
+  const answer = (await runCli(["org", "get-default"], project)).trim();
+  // Without a default, the CLI prints a sentence.
+  return /^\S+$/.test(answer) ? answer : JSON.parse(await runCli(["whoami", "--json"], project)).user;
+}
+
+export function describeBackend({ url, organization, selectedBy }: AskedBackend): string {
+  const place = `${organization ? `organization ${organization} of ` : ""}the backend ${url}`;
+  const isLogin = selectedBy === "pulumi login";
+  const page = organization ? organizationsPage : backendPage;
+  const hint = organization || selectedBy !== "Pulumi.yaml" ? `; if the state is elsewhere, see ${page}` : "";
+  return `searched ${place}, from ${isLogin ? "your last `pulumi login`" : selectedBy}${hint}`;
+}
+
+/** Returns the text to append to "not deployed". The lab has only one backend. */
+export async function backendNote(project: string, isLab: boolean | undefined): Promise<string> {
+  return isLab ? "" : ` (${describeBackend(await askedBackend(project))})`;
+}

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { writeAtomically } from "../../../../../machines/tools/write-atomically.ts";
+import { projectFolder } from "../../../../../setup/places.js";
+import { userShell } from "../../../../support/package.ts";
+import { checkOutput } from "../../../support/unexpected-output.ts";
+
+describe("the backend of a team, with the Pulumi CLI", () => {
+  let home: string;
+  let variables: object;
+  const cloud = createServer(({ url }, response) => {
+    const answer = { "/api/user": { githubLogin: "kim" }, "/api/capabilities": {}, "/api/user/stacks": { stacks: [] } }[
+      url.split("?")[0]
+    ];
+    response.writeHead(answer ? 200 : 404).end(JSON.stringify(answer ?? { code: 404, message: url }));
+  });
+
+  async function run(program, args) {
+    // With ORRERY_LAB, set-up needs no tools for real nodes.
+    const env = {
+      ...userShell,
+      PULUMI_HOME: join(home, "pulumi"),
+      PULUMI_CONFIG_PASSPHRASE: "x",
+      ORRERY_LAB: "",
+      ...variables,
+    };
+    const output = await new Promise((resolve) =>
+      execFile(program, args, { cwd: home, env }, (error, stdout, stderr) =>
+        resolve(`${error?.code ?? 0} ${stdout}${stderr}`),
+      ),
+    );
+    checkOutput(output);
+    return output;
+  }
+  const orrery = (line, ...words) =>
+    run(process.execPath, [join(projectFolder, "fleet/main.ts"), "--folder", "site", ...line.split(" "), ...words]);
+
+  before(() => once(cloud.listen(0, "127.0.0.1"), "listening"));
+  beforeEach(async () => {
+    [home, variables] = [mkdtempSync(join(tmpdir(), "orrery-team-")), {}];
+    for (const name of ["team", "other"]) mkdirSync(join(home, name));
+    assert.match(await run("pulumi", ["login", `file://${home}/other`]), /^0 /);
+  });
+  afterEach(() => rmSync(home, { recursive: true }));
+  after(() => cloud.close());
+
+  it("stays after a login for another project, if init has written it", async () => {
+    assert.match(await orrery("init --backend", `file://${home}/team`), /^0 .*\/team, which Pulumi.yaml names/s);
+    const { backend, state } = JSON.parse((await orrery("status --json")).replace(/^0 (.*\n}).*/s, "$1"));
+    assert.deepEqual([backend, state], [{ url: `file://${home}/team`, selectedBy: "Pulumi.yaml" }, `${home}/team`]);
+  });
+
+  it("is named with its origin if it lacks a stack, and doctor warns of it", async () => {
+    assert.match(await orrery("init --backend login"), /Set its URL as backend.url in Pulumi.yaml/);
+    for (const line of ["status", "backup luna", "exec --stack luna kubectl version"]) {
+      assert.match(
+        await orrery(line),
+        /not deployed.*searched the backend file:.*\/other, from your last `pulumi login`/s,
+        line,
+      );
+    }
+    writeAtomically(join(home, "site/.orrery/luna/kubeconfig"), "{}");
+    const code = `const { checkStates } = await import(${JSON.stringify(join(projectFolder, "fleet/doctor/states.ts"))});
+      console.log(JSON.stringify(await checkStates({ folder: "site", lab: false }, [])));`;
+    assert.match(
+      await run(process.execPath, ["--input-type=module", "--eval", code]),
+      /"warned".*has a kubeconfig of cluster luna.*Pulumi.yaml names no backend/,
+    );
+  });
+
+  it("has an organization in Pulumi Cloud, which the hint for acme/luna selects", async () => {
+    variables = { PULUMI_ACCESS_TOKEN: "test" };
+    await orrery("init --backend", `http://127.0.0.1:${cloud.address().port}`);
+    assert.match(
+      await orrery("status luna"),
+      /^0 .*luna: not deployed\n\nsearched organization kim of the backend http:/s,
+    );
+    const hint = await orrery("status acme/luna");
+    assert.match(hint, /^2 error: "acme\/luna" includes an organization, .*; write luna, and select/);
+    assert.match(await orrery(`exec ${/pulumi org [^`]*/.exec(hint)}`), /^0 /);
+    assert.match(await orrery("status luna"), /searched organization acme of/);
+  });
+
+  it("must be a URL without a password", async () => {
+    assert.match(
+      await orrery("init --backend bucket"),
+      /^2 error: --backend must be local, login, or a URL .*"bucket"/,
+    );
+    assert.match(
+      await orrery("init --backend postgres://me:hunter2@db/state"),
+      /^2 (?!.*hunter2).*must not contain a password/s,
+    );
+    assert.equal(existsSync(join(home, "site")), false);
+  });
+});
