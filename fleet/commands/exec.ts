@@ -13,13 +13,15 @@ import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
+import { screenVariables } from "../access/pulumi-screen.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { refuseMisplacedOptions } from "../command-line/misplaced-options.ts";
-import { findDownstream, refuseDownstream } from "../project/downstream-names.ts";
+import { findDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 
 /** Commands of Pulumi before which a missing stack is created. */
 const createStack = ["config", "preview", "up"];
@@ -57,7 +59,7 @@ that folder.`,
     const isPulumi = program === "pulumi";
     const downstream = stack === undefined || isPulumi ? undefined : findDownstream(project, stack);
     if (stack !== undefined && !known.includes(stack) && !downstream) {
-      refuseDownstream(project, stack);
+      refuseOtherName(project, stack);
       const hint = renameHint(project, stack);
       throw new UsageError(
         `unknown stack "${stack}": ${stackFileName(stack)} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
@@ -74,6 +76,7 @@ that folder.`,
         // The lab does not replace programs such as helm, which would use the user's clusters.
         ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
         ...(lab && { ORRERY_LAB_WORK: folders.work }),
+        ...(isPulumi && screenVariables(pulumiCall(args).command, args)),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,

@@ -22,7 +22,11 @@ export async function inTerminal(
     const last = screen.slice(screen.lastIndexOf("\n") + 1);
     const isNew = screen.split("\n").length > answeredLine;
     const question = /^\? (.*[\])]:)( \[input is masked\])?$/.exec(last)?.[1];
-    if (answer && question && isNew) {
+    if (answer && text.includes("Do you want to perform") && answeredLine === 0) {
+      // Pulumi's menu selects the entry that matches the typed text.
+      answeredLine = screen.split("\n").length;
+      child.stdin.write(`${answer(text)}\r`);
+    } else if (answer && question && isNew) {
       answeredLine = screen.split("\n").length;
       child.stdin.write(`${answer(`${question} `)}\r`);
     } else if (answer && text !== "" && /^(Continue\?|Username for|Password for|Enter passphrase).*: $/.test(last))
