@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, dirname, extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { type Addon, deployments, isAddon } from "../addon.ts";
 import { valueKeysOf } from "../charts/value-keys.ts";
 import { addonFiles } from "../plan/addon-folder.ts";
@@ -83,7 +84,7 @@ function defaultExport(path: string): unknown {
     return (require(path) as { default?: unknown }).default;
   } catch (cause) {
     const place = cause instanceof SyntaxError ? /^\S+\.ts:\d+$/m.exec(cause.stack ?? "")?.[0] : undefined;
-    const found = place?.replace("file://", "") ?? path;
+    const found = place?.startsWith("file:") ? fileURLToPath(place) : (place ?? path);
     throw new Error(`${found} cannot be loaded: ${cause instanceof Error ? cause.message : cause}`, { cause });
   }
 }

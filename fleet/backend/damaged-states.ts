@@ -6,7 +6,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
-import { orrery } from "../../config/command-name.ts";
+import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 
 export const damagePage = "docs/state.md#a-damaged-state";
@@ -38,7 +38,7 @@ export class DamagedState extends Error {
     const [recover, command] = [orrery("recover --state-only --key <file>"), copyCommand(this.damage)];
     return copy
       ? `make room on the disk, and go back to Pulumi's copy of ${new Date(copy.timeMs).toISOString()} with \`${command}\` (other ways: ${damagePage})`
-      : `make room on the disk, and run \`${recover}\`; without a recovery file, run \`${command}\` and \`${orrery(`import ${stack}`)}\` (${damagePage})`;
+      : `make room on the disk, and run \`${recover}\`; without a recovery file, run \`${command}\` and ${stackFileCommand(`import ${stack}`, stack)} (${damagePage})`;
   }
 }
 

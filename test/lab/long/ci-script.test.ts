@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
@@ -23,8 +22,8 @@ describe(".ci/run", () => {
   const everything = [..."abcdefghijk", "npm test", "parts/h"];
 
   beforeEach(() => {
-    cwd = mkdtempSync(join(tmpdir(), "orrery-ci-"));
-    // Root runs the short tests as another user.
+    cwd = mkdtempSync("/tmp/orrery-ci-");
+    // Root runs the short tests as another user, who must reach this folder.
     chmodSync(cwd, 0o755);
     // The real number of shards grows with the tests.
     const script = readFileSync(join(projectFolder, ".ci/run"), "utf8").replace(/^shards=\d+$/m, "shards=8");

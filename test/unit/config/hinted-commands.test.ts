@@ -136,7 +136,7 @@ describe("the hints in the sources", () => {
 
   it("select the stack of a tool once", () => {
     const selects =
-      / (-s|--stack|--kubeconfig|--talosconfig) | --insecure\b|^ (login|whoami|plugin|stack init|gen config)\b/;
+      / (-s|--stack|--kubeconfig|--talosconfig) | --insecure\b|^ (login|whoami|org|plugin|stack init|gen config)\b/;
     assert.deepEqual(
       callsThat(
         ({ name, rest }) => name.startsWith("cli") && rest !== "" && selects.test(toolWords(rest)) === (name === "cli"),

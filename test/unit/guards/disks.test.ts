@@ -37,6 +37,7 @@ describe("the guards of disks", () => {
           nodes: new Map([["one", { address: "10.0.0.11" }]]),
           isBootstrapped: true,
           urns: [],
+          talosconfig: () => "context: x",
           ...state,
         };
         return decided("user-volumes", await volumeVerdict(planOf(), deployed as never));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CustomResource } from "@pulumi/pulumi";
+import { CustomResource, ProviderResource } from "@pulumi/pulumi";
 import { archivePath, packChart } from "../../../catalogue/charts/archive.ts";
 import { types } from "../../../facts/resource-types.ts";
 import { urnOf } from "../../../facts/urn.ts";
@@ -52,7 +52,7 @@ describe("the guards of a cluster's plan", () => {
     isPreview = false,
     updatesChart = false,
   }): Promise<void> {
-    const deployed = { ...deploy(before), ...state };
+    const deployed = { ...deploy(before), talosconfig: () => "context: x", ...state };
     for (const [name, changes] of Object.entries(nodes)) Object.assign(deployed.nodes.get(name), changes);
     const { plan } = check(next, release);
     plan.addons = plan.addons.filter(({ name }) => name === addon);
@@ -72,6 +72,7 @@ describe("the guards of a cluster's plan", () => {
     const program = async (watch: () => void): Promise<void> => {
       await checkPlan("up", context);
       watch();
+      new ProviderResource("kubernetes", "x-kubernetes", { kubeconfig: "current-context: x" });
       new CustomResource(types.helmRelease, "x-rook-ceph", {});
       // Kubernetes only answers from now on.
       replies.set(/get namespaces/, {

@@ -61,7 +61,7 @@ describe("set-up", () => {
     });
 
     it("are started for their version once, until they change", async () => {
-      const tool = program("tool", `echo x >>${folder}/asked; echo v1.2.3; exit\n${"#".repeat(2 ** 20)}`);
+      const tool = program("tool", `echo x >>'${folder}/asked'; echo v1.2.3; exit\n${"#".repeat(2 ** 20)}`);
       assert.equal(await versionOf(tool, [], env), "1.2.3");
       assert.equal(await versionOf(tool, [], env), "1.2.3");
       assert.equal(readFileSync(`${folder}/asked`, "utf8"), "x\n");
@@ -242,7 +242,7 @@ describe("set-up", () => {
       program(
         "go",
         `[ "$1" = version ] && { echo go version go1.26.1 linux/amd64; exit; }
-        echo "$* CGO_ENABLED=$CGO_ENABLED GOWORK=$GOWORK" >>${folder}/called
+        echo "$* CGO_ENABLED=$CGO_ENABLED GOWORK=$GOWORK" >>'${folder}/called'
         [ "$1" = build ] || exit 0
         while [ "$1" != -o ]; do shift; done
         ${then}`,

@@ -18,7 +18,7 @@ describe("a Git repository of the lab", () => {
     const bare = repositories.create(url);
     const clone = join(root, "clone");
     assert.throws(() => repositories.commitOf(url, "main"), /unable to resolve 'main'/);
-    git(root, `clone ${bare} clone`);
+    git(root, "clone", bare, "clone");
     for (const line of ["log", "log", "tag main HEAD~", "pack-refs --all", "log"]) {
       git(clone, "commit --allow-empty -m change");
       git(clone, "push origin HEAD:refs/heads/main");

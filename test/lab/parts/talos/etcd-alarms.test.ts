@@ -184,7 +184,7 @@ describe("the space and the alarms of etcd", () => {
     const store = { upload: () => assert.fail("uploaded") } as never;
     await assert.rejects(
       new Backup({ ...rig.options, folder: folder(), store }).run(),
-      /from node12 can be damaged, and is only saved as \S+-corrupt.db.enc/,
+      /from node12 can be damaged, and is only saved as .+-corrupt.db.enc/,
     );
     await assert.rejects(rig.upgrade({ kubernetes: "1.32.1" }).run(), /the alarm CORRUPT/);
     assert.equal(subjects("etcd.snapshot").length, 1);

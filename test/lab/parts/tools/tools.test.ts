@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadEntry } from "../../../../catalogue/addons/index.ts";
@@ -7,7 +7,7 @@ import { loadEntry } from "../../../../catalogue/addons/index.ts";
 describe("catalogue: a custom file", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "orrery-entry-"));
+    folder = realpathSync(mkdtempSync(join(tmpdir(), "orrery entry-")));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 

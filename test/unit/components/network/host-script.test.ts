@@ -54,13 +54,18 @@ describe("script for Proxmox hosts", () => {
       writeFileSync(join(etc, "ip"), ip, { mode: 0o755 });
       const [, hook = "false"] =
         /post-up (.*)/.exec(readFileSync(join(etc, "network/interfaces.d/orrery-vnet10"), "utf8")) ?? [];
-      assert.deepEqual(execFileSync("sh", ["-c", hook], { env, encoding: "utf8" }).trim().split("\n"), [
-        "sysctl -qw net.ipv6.conf.vnet10.accept_dad=0",
-        "ip address del fe80::1/64 dev vnet10",
-        "ip address add fe80::1/64 dev vnet10 nodad",
-        "sysctl -qw net.ipv4.ip_forward=1",
-        "sysctl -qw net.ipv6.conf.all.forwarding=1",
-      ]);
+      assert.deepEqual(
+        execFileSync("sh", ["-c", hook.replace(etc, '"$ORRERY_ETC"')], { env, encoding: "utf8" })
+          .trim()
+          .split("\n"),
+        [
+          "sysctl -qw net.ipv6.conf.vnet10.accept_dad=0",
+          "ip address del fe80::1/64 dev vnet10",
+          "ip address add fe80::1/64 dev vnet10 nodad",
+          "sysctl -qw net.ipv4.ip_forward=1",
+          "sysctl -qw net.ipv6.conf.all.forwarding=1",
+        ],
+      );
 
       // This exit node has the first two addresses, and already has the rule for IPv6.
       const tools = {

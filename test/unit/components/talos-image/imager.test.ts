@@ -51,7 +51,7 @@ describe("imager script", () => {
 
   function calls(): string[] {
     const text = readFileSync(path.join(folder, "calls"), "utf8").trim();
-    return text.split("\n").map((line) => line.replace(/\/\S*\/my images\/.build.\w+/g, "WORK"));
+    return text.split("\n").map((line) => line.replace(/(?<= )\/.*?\/my images\/.build.\w+/g, "WORK"));
   }
 
   it("builds the ISO and the installer, and pushes the installer", () => {

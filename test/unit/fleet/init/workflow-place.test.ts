@@ -37,7 +37,7 @@ describe("the workflows of a site in a subfolder", () => {
         const run = { GITHUB_SHA: "HEAD", GITHUB_REPOSITORY: "a/b", PULUMI_CONFIG_PASSPHRASE: "test" };
         const env = { PATH: process.env.PATH, HOME, ...outputs, ...run };
         for (const step of steps) {
-          if (step.uses?.startsWith("actions/checkout")) git(workspace, `clone ${at("")} .`);
+          if (step.uses?.startsWith("actions/checkout")) git(workspace, "clone", at(""), ".");
           for (const path of step.with?.path?.match(/^[^!\n].*/gm) ?? [])
             assert.ok(existsSync(join(workspace, path)), path);
           const cwd = join(workspace, step["working-directory"] ?? defaults.run["working-directory"]);

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
+import { shellWord } from "../../../../facts/shell-word.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
 import { renderCommand } from "../../../../fleet/run/render-command.ts";
@@ -393,7 +394,7 @@ describe("fleet render", () => {
       renderedText(back).includes(
         [
           `  kept, because Flux or Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
-          `    commit and push, wait until the commit is applied, and run npm run fleet -- up sol; after that has succeeded: npm run fleet -- render sol --to ${repository} --taken-back, commit and push`,
+          `    commit and push, wait until the commit is applied, and run npm run fleet -- up sol; after that has succeeded: npm run fleet -- render sol --to ${shellWord(repository)} --taken-back, commit and push`,
         ].join("\n"),
       ),
       renderedText(back),

@@ -27,7 +27,8 @@ describe("a push to the site's own repository", function () {
     const bare = join(user.folder, "git.example.net/site.git");
     user.set({ ORRERY_LAB_REPOSITORIES: user.folder, GITHUB_ACTIONS: "", GIT_CONFIG_GLOBAL: "/dev/null" });
     for (const file of ["Pulumi.x.yaml", "README.md", "vendor/charts.json"]) user.write(`site/${file}`, "");
-    run("init -b main", "add .", "commit -m first", `clone --bare . ${bare}`, `remote add -f origin ${bare}`);
+    run("init -b main", "add .", "commit -m first");
+    for (const line of ["clone --bare .", "remote add -f origin"]) git(site(), line, bare);
   });
 
   it("only names the pull for a commit on the branch, and edits that render nothing", async () => {

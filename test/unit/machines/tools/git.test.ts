@@ -122,7 +122,7 @@ describe("the user's settings of Git", function () {
   it("give the doctor its SSH command", async () => {
     user.write("bin/ssh", "#!/bin/sh\nexit 1\n");
     user.set({ PATH: `${at("bin")}:${process.env.PATH}`, GIT_SSH_VARIANT: "simple" });
-    configure(`[core]\nsshCommand=${user.write("own-ssh", `#!/bin/sh\nexec git upload-pack ${at("remote")}\n`)}`);
+    configure(`[core]\nsshCommand='${user.write("own-ssh", `#!/bin/sh\nexec git upload-pack '${at("remote")}'\n`)}'`);
     assert.deepEqual(await realProbes.files({ url: "git@git.invalid:a", revision: "main" }), ["site/Pulumi.yaml"]);
   });
 });

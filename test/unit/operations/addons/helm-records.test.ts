@@ -246,7 +246,7 @@ describe("Helm's release records", () => {
       assert.equal(await patchObject("canary", object, suspend), true);
       assert.match(
         kubectl.commands[0] ?? "",
-        /^patch helmreleases\S+ web --namespace flux-system --type merge --patch-file \S+ --field-manager=orrery$/,
+        /^patch helmreleases\S+ web --namespace flux-system --type merge --patch-file .+ --field-manager=orrery$/,
       );
     });
 

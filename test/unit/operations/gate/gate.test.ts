@@ -128,13 +128,10 @@ describe("gate for changes to running nodes", () => {
     const through = gate();
     await through.before("solwk01");
     await through.after("solwk01");
-    assert.deepEqual(tools.calls(changes), [
-      "talosctl 10.0.0.21 apply-config --mode auto --dry-run --file " +
-        tools
-          .calls(/dry-run/)[0]
-          ?.split(" ")
-          .at(-1),
-    ]);
+    assert.match(
+      tools.calls(changes).join("\n"),
+      /^talosctl 10.0.0.21 apply-config --mode auto --dry-run --file .+solwk01.yaml$/,
+    );
   });
 
   for (const [what, version, isReady] of [

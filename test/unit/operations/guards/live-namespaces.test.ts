@@ -16,7 +16,7 @@ describe("hooks that wait for old namespaces", () => {
       return command.startsWith("wait ") ? wait : "";
     };
   }
-  const commands = () => kubectl.commands.map((command) => command.replace(/--filename \S+/, "--filename FILE"));
+  const commands = () => kubectl.commands.map((command) => command.replace(/--filename .+\.json/, "--filename FILE"));
 
   async function hooks(): Promise<NamespaceHooks> {
     const program = () =>

@@ -25,7 +25,14 @@ describe("withRunningVersions", () => {
       ["lunawk01", { address: wk }],
       ["lunawk02", {}],
     ]);
-    const state = { nodes, clusterNames: ["luna"], hasSecrets: true, urns: [], upgradingTo };
+    const state = {
+      nodes,
+      clusterNames: ["luna"],
+      hasSecrets: true,
+      urns: [],
+      upgradingTo,
+      talosconfig: () => "context: luna",
+    };
     const deployed: Deployed = { ...state, release: { name: "stable", ...before } };
     const running = async (next: typeof before) => (await withRunningVersions(deployed, next)).release;
     runs(cp, upgradingTo);

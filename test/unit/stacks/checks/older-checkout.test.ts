@@ -24,7 +24,7 @@ describe("a checkout, compared with the deployed one", () => {
     git(folder, "commit -m change");
   }
   function clone(name: string, options = ""): string {
-    git(root, `clone ${options}file://${site} ${name}`);
+    git(root, `clone ${options}--`, `file://${site}`, name);
     return join(root, name);
   }
   async function deploy(folder: string): Promise<void> {

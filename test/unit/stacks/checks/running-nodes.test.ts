@@ -93,7 +93,10 @@ describe("checkRunningNodes", () => {
     it("does not judge them in a preview without access to the nodes or without talosctl", async () => {
       for (const verb of [stage, `${stage} --insecure`]) tools.answer(wk, verb, fails("connect: no route to host"));
       tools.answer(cp, stage, inStage("running"));
-      assert.deepEqual([await problems({ isBootstrapped: true }, guests), unfinished], [[], []]);
+      assert.deepEqual(
+        [await problems({ isBootstrapped: true, talosconfig: () => "context: luna" }, guests), unfinished],
+        [[], []],
+      );
       assert.equal(tools.calls(/ fd00:102::21 /).length, 2, "a preview does not wait for them");
       process.env.PATH = "";
       assert.deepEqual([await problems({ isBootstrapped: true }, guests), unfinished], [[], []]);

@@ -84,7 +84,7 @@ describe("a chart and its values", () => {
     const [object] = rendered[1]?.objects ?? [];
     assert.match(
       JSON.stringify(object),
-      /"template app \S+app --namespace apps --kube-version 1\.32\.10 --include-crds --values \S+"/,
+      /"template app .+app --namespace apps --kube-version 1\.32\.10 --include-crds --values .+"/,
     );
   });
 
@@ -102,7 +102,7 @@ dependencies:
     });
     const chart = readChart(join(folder, "app"));
     const notesOf = (values: Record<string, unknown>) =>
-      checkChart(planned([["sol"], "1.31.4", values]), chart, helm("! grep -q cache $3/Chart.yaml"));
+      checkChart(planned([["sol"], "1.31.4", values]), chart, helm('! grep -q cache "$3/Chart.yaml"'));
     const off = notesOf({ legacy: { on: false } });
     assert.deepEqual([off.notes, off.problems], [["without its subcharts always"], []]);
     assert.deepEqual(notesOf({ cache: { enabled: true } }).notes, ["without its subcharts cache, legacy, always"]);
@@ -136,7 +136,8 @@ dependencies:
     writeFileSync(join(folder, "store/values.yaml"), "size: 1\n");
     spawnSync("tar", ["-czf", join(folder, "app/charts/store-1.0.0.tgz"), "-C", folder, "store"]);
     // Checks that Helm gets the chart without its missing dependencies.
-    const script = "grep -q store $3/Chart.yaml && echo '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }'";
+    const script =
+      "grep -q store \"$3/Chart.yaml\" && echo '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }'";
     const { problems, notes, rendered } = checkChart(
       planned([["sol"], "1.31.4", { store: { enabled: true, sise: 2 } }]),
       readChart(join(folder, "app")),
