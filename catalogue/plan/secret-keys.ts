@@ -34,9 +34,12 @@ const secretKeys = new Set([
   "zitadelMasterkey",
 ]);
 
-/** @param name without its namespace */
-export function isSecretKey(name: string): boolean {
+/**
+ * @param name without its namespace
+ * @param value distinguishes the webhook of a receiver from the user's own key, such as `alertsChannel`
+ */
+export function isSecretKey(name: string, value = ""): boolean {
   // The add-ons of downstream clusters have their own keys, and so does each receiver of alerts.
   const own = name.replace(/^downstream([A-Z])/, (_, first: string) => first.toLowerCase());
-  return secretKeys.has(name) || secretKeys.has(own) || /^alerts[A-Z]/.test(own);
+  return secretKeys.has(name) || secretKeys.has(own) || (/^alerts[A-Z]/.test(own) && /^https?:/.test(value));
 }

@@ -1,6 +1,6 @@
 /** Finds secrets of the catalogue that a stack file has in plain text, even if no add-on uses them yet. */
 import { isSecretKey } from "../../catalogue/plan/secret-keys.ts";
-import { cli } from "../../config/command-name.ts";
+import { orrery } from "../../config/command-name.ts";
 import { stackFileName } from "../../config/load.ts";
 
 /**
@@ -11,11 +11,12 @@ import { stackFileName } from "../../config/load.ts";
 export function plainKeys(stack: string, written: Record<string, unknown>): { message: string; fix: string }[] {
   return Object.entries(written).flatMap(([key, value]) => {
     const name = key.replace(/^.*:/, "");
-    // The user's own key can be a switch, such as `alertsEnabled`.
-    if (!isSecretKey(name) || typeof value === "object" || /^(true|false|\d{0,3})$/.test(String(value))) return [];
+    if (typeof value === "object" || value === "" || !isSecretKey(name, String(value))) return [];
+    // In the lab, the command would only set the secret of the lab.
+    const command = `${orrery("exec", { lab: false })} pulumi config set --secret orrery:${name} --stack ${stack}`;
     return {
       message: `${stackFileName(stack)} has the secret ${key} in plain text`,
-      fix: `remove it there, revoke it if it has reached Git, and set it with ${cli("pulumi", stack)} config set --secret orrery:${name}`,
+      fix: `remove it there, revoke it if it has reached Git, and set it with ${command}`,
     };
   });
 }

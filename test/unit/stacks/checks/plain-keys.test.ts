@@ -10,12 +10,12 @@ describe("secret keys in plain text", () => {
     assert.deepEqual(plainKeys("luna", { "clusters:cloudflareToken": "abc" }), [
       {
         message: "Pulumi.luna.yaml has the secret clusters:cloudflareToken in plain text",
-        fix: "remove it there, revoke it if it has reached Git, and set it with pulumi config set --secret orrery:cloudflareToken",
+        fix: "remove it there, revoke it if it has reached Git, and set it with npm run fleet -- exec pulumi config set --secret orrery:cloudflareToken --stack luna",
       },
     ]);
     const others = {
       "orrery:downstreamCloudflareToken": "a",
-      "orrery:alertsChat": "b",
+      "orrery:alertsChat": "https://chat.example.net/b",
       "orrery:piholePassword": 471100,
     };
     assert.equal(plainKeys("luna", others).length, 3);
@@ -25,7 +25,7 @@ describe("secret keys in plain text", () => {
     const written = {
       "orrery:cloudflareToken": { secure: "v1:a" },
       "orrery:tokenName": "a",
-      "site:alertsEnabled": "true",
+      "site:alertsChannel": "ops",
     };
     assert.deepEqual(plainKeys("luna", written), []);
   });
