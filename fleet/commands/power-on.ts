@@ -1,4 +1,6 @@
+import { backendNote } from "../backend/asked-backend.ts";
 import { commonOptions, defineCommand, verbose } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[clusters...]",
@@ -21,6 +23,7 @@ export default defineCommand({
       import("../hosts/power.ts"),
     ]);
     const outcome = await powerOn({ ...options, clusters }, interruptible(openTerminal(options)));
-    return printResult(outcome, options.json, `healthy: ${outcome.done.join(", ") || "no node"}`);
+    const note = outcome.ok && outcome.done.length === 0 ? await backendNote(projectFolder(options), options.lab) : "";
+    return printResult(outcome, options.json, `healthy: ${outcome.done.join(", ") || "no node"}${note}`);
   },
 });

@@ -4,6 +4,7 @@ import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { describeBackend } from "../backend/asked-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
@@ -38,6 +39,8 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
     for (const { stack, failure } of outcome.stacks) {
       for (const { message } of failure?.causes ?? []) log(`${stack}: ${message}`);
     }
+    const absent = outcome.stacks.flatMap(({ stack, result }) => (result === "absent" ? stack : []));
+    if (outcome.backend) log(`not deployed: ${absent.join(", ")} (${describeBackend(outcome.backend)})`);
     if (hint && outcome.stacks.every(({ result }) => result !== "shown")) log(hint);
     await print(`\nwrote ${join(to, "index.html")}\n`);
     return outcome.ok ? exitCodes.ok : exitCodes.failed;

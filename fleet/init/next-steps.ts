@@ -2,7 +2,9 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import { backendSource } from "../backend/asked-backend.ts";
+import { fileBackend } from "../backend/cli.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, canBeCloud, hasLogin, shownUrl } from "../backend/login.ts";
 import type { NewSite } from "./interview.ts";
@@ -17,7 +19,9 @@ const beforeRealHosts = [
 export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS.ProcessEnv = process.env): string[] {
   const local = localBackendOf(folder);
   const hasPassphrase = local || env.PULUMI_CONFIG_PASSPHRASE || env.PULUMI_CONFIG_PASSPHRASE_FILE;
+  const state = local ? undefined : fileBackend(backendUrl(folder, env), folder)?.folder;
   const steps = [
+    ...(state && !existsSync(state) ? [`mkdir -p ${shellWord(state)}    # for the state; keep it out of Git`] : []),
     ...(site?.steps ?? []),
     ...(hasLogin(folder, env) ? [] : [`${orrery("exec")} pulumi login`]),
     ...(hasPassphrase || canBeCloud(backendUrl(folder, env)) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),

@@ -16,6 +16,7 @@ import { CheckMemory } from "../../stacks/charts/check-memory.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
+import { backendNote } from "../backend/asked-backend.ts";
 import { compareWithState, requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
@@ -159,7 +160,10 @@ async function installLostNodes(run: StackRun, stack: EngineStack): Promise<void
 /** Empties a node, so that the next operation creates it again. A VM that no longer exists only has to leave the state. */
 async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: ClusterPlan): Promise<void> {
   const { facts } = plan;
-  if (!stack.deployed.hasSecrets) throw new Error(`cannot replace ${node}: cluster ${facts.name} is not deployed`);
+  if (!stack.deployed.hasSecrets) {
+    const note = await backendNote(stack.engine.folders.project, run.fleet.request.lab);
+    throw new Error(`cannot replace ${node}: cluster ${facts.name} is not deployed${note}`);
+  }
   const planned = facts.nodes.find(({ name }) => name === node);
   if (!planned) {
     const names = facts.nodes.map(({ name }) => name);

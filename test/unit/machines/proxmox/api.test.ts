@@ -122,8 +122,10 @@ describe("ProxmoxApi", () => {
         console.log(await new ProxmoxApi({ insecure: false }).call("GET", "/version"));`;
       const endpoint = `https://127.0.0.1:${(secure.address() as AddressInfo).port}`;
       const env = { ...process.env, ORRERY_PROXMOX_MIRROR: "", PROXMOX_VE_ENDPOINT: endpoint };
+      // The authorities of macOS are in its keychain, which a test must not change.
+      const variable = process.platform === "darwin" ? "NODE_EXTRA_CA_CERTS" : "SSL_CERT_FILE";
       const args = [...nodeFlags, "--input-type=module", "--eval", ask];
-      const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...env, SSL_CERT_FILE: file } });
+      const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...env, [variable]: file } });
       assert.equal(stdout, "9.1\n");
       // This process was started without the authority.
       Object.assign(process.env, { ORRERY_PROXMOX_MIRROR: "", PROXMOX_VE_ENDPOINT: endpoint });

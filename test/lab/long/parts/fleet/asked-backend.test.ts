@@ -57,7 +57,7 @@ describe("the backend of a team, with the Pulumi CLI", () => {
 
   it("is named with its origin if it lacks a stack, and doctor warns of it", async () => {
     assert.match(await orrery("init --backend login"), /Set its URL as backend.url in Pulumi.yaml/);
-    for (const line of ["status", "backup luna", "exec --stack luna kubectl version"]) {
+    for (const line of ["status", "backup luna", "report --to report", "exec --stack luna kubectl version"]) {
       assert.match(
         await orrery(line),
         /not deployed.*searched the backend file:.*\/other, from your last `pulumi login`/s,
@@ -84,6 +84,10 @@ describe("the backend of a team, with the Pulumi CLI", () => {
     assert.match(hint, /^2 error: "acme\/luna" includes an organization, .*; write luna, and select/);
     assert.match(await orrery(`exec ${/pulumi org [^`]*/.exec(hint)}`), /^0 /);
     assert.match(await orrery("status luna"), /searched organization acme of/);
+  });
+
+  it("is created by a step of init if it is a new folder", async () => {
+    assert.match(await orrery("init --backend file://./state"), /^ {2}mkdir -p .*site\/state/m);
   });
 
   it("must be a URL without a password", async () => {
