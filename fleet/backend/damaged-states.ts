@@ -1,13 +1,15 @@
 /**
  * Finds the states of a file backend that are not whole. If the disk is full, Pulumi replaces a state and its `.bak` with
  * incomplete files, and then refuses to read, import or remove that stack.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/state.go (`saveCheckpoint`, `backupStack`, `addToHistory`).
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/state.go (`saveCheckpoint`, `addToHistory`).
  */
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
 import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { shellWord } from "../../facts/shell-word.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { sharedStack } from "../../stacks/names.ts";
 
 export const damagePage = "docs/state.md#a-damaged-state";
 
@@ -29,17 +31,27 @@ export class DamagedState extends Error {
   readonly damage: Damage;
 
   constructor(damage: Damage) {
-    super(`the state of stack ${damage.stack} is damaged: ${damage.file} is empty or incomplete, as after a full disk`);
+    super(
+      `the state of stack ${damage.stack} is damaged: ${damage.file} is empty or incomplete, as after a full disk (${damagePage})`,
+    );
     this.damage = damage;
   }
 
+  /** `recover` comes first, because it compares its file with the copy. */
   get remedy(): string {
-    const { stack, copy } = this.damage;
-    const [recover, command] = [orrery("recover --state-only --key <file>"), copyCommand(this.damage)];
-    return copy
-      ? `make room on the disk, and go back to Pulumi's copy of ${new Date(copy.timeMs).toISOString()} with \`${command}\` (other ways: ${damagePage})`
-      : `make room on the disk, and run \`${recover}\`; without a recovery file, run \`${command}\` and ${stackFileCommand(`import ${stack}`, stack)} (${damagePage})`;
+    return `make room on the disk, and run \`${orrery("recover --state-only --key <file>")}\`; without a recovery file, ${manualSteps(this.damage)}`;
   }
+}
+
+/** Returns the way out that needs no recovery file. */
+export function manualSteps(damage: Damage): string {
+  const { stack, copy } = damage;
+  if (copy) return `go back to the copy of ${new Date(copy.timeMs).toISOString()} with \`${copyCommand(damage)}\``;
+  const restart =
+    stack === sharedStack
+      ? ""
+      : " (if its first `up` has never finished, delete its VMs and reset its bare metal instead of the import)";
+  return `run \`${copyCommand(damage)}\` and ${stackFileCommand(`import ${stack}`, stack)}${restart}`;
 }
 
 /** Returns the shell command that keeps the damaged file, and puts any whole copy in its place. */
@@ -54,13 +66,35 @@ export function damagedStates(folder: string, project: string, only?: string): D
   return filesIn(join(root, "stacks", project), "*").flatMap((file) => {
     const stack = basename(file).replace(/\.json(\.gz|\.zst)?$/, "");
     if (stack !== (only ?? stack) || deploymentIn(file) !== "damaged") return [];
+    // An edit can keep the time of a state, and the first list then wins.
     const copies = [
+      [ownCopy(folder, project, stack)],
       [`${file}.bak`],
       filesIn(join(root, "history", project, stack), "*.checkpoint"),
-      filesIn(join(root, "backups", project, stack), "*"),
     ];
     return { stack, file, keptAs: join(folder, `damaged-${Date.now()}-${basename(file)}`), copy: newestCopy(copies) };
   });
+}
+
+/**
+ * Copies a state that is whole. Pulumi's history lacks edits, such as rotated keys or a new passphrase, so its newest
+ * checkpoint can have keys that no longer open the cluster.
+ * @throws Error if the disk is full, because the next write would then destroy the only current state
+ */
+export function copyState(folder: string, project: string, stack: string): void {
+  const [file] = filesIn(join(folder, ".pulumi", "stacks", project), stack);
+  if (!file || typeof deploymentIn(file) !== "object") return;
+  try {
+    writeAtomically(ownCopy(folder, project, stack), readFileSync(file), statSync(file).mode);
+  } catch (error) {
+    // In a shared backend, the folder can belong to a colleague.
+    if (!["ENOSPC", "EDQUOT"].includes((error as NodeJS.ErrnoException).code ?? "")) return;
+    throw new Error(`the disk with the state of stack ${stack} is full; make room for ${folder}`);
+  }
+}
+
+function ownCopy(folder: string, project: string, stack: string): string {
+  return join(folder, ".pulumi", "backups", project, stack, `${stack}.orrery.json`);
 }
 
 /** The names of copies contain their times, so the newest is last. */

@@ -11,6 +11,7 @@ import { orrery } from "../../config/command-name.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { fileBackend, runCli } from "./cli.ts";
+import { DamagedState, damagedStates } from "./damaged-states.ts";
 
 const manual = "docs/state.md";
 
@@ -93,8 +94,13 @@ export function checkLocalBackend(project: string): void {
 
 /** Creates a stack that the local backend lacks. In any other backend, a missing stack can mean a wrong login. */
 export async function createLocalStack(project: string, stack: string): Promise<void> {
-  if (!localBackendOf(project)) return;
+  const folder = localBackendOf(project);
+  if (!folder) return;
   checkLocalBackend(project);
-  const stacks: { name: string }[] = JSON.parse(await runCli(["stack", "ls", "--json"], project));
+  const listed = await runCli(["stack", "ls", "--json"], project).catch((error: unknown) => {
+    const [damage] = damagedStates(join(folder, "state"), String(projectSettings(project).name));
+    throw damage ? new DamagedState(damage) : error;
+  });
+  const stacks: { name: string }[] = JSON.parse(listed);
   if (!stacks.some(({ name }) => name === stack)) await runCli(["stack", "init", stack, "--no-select"], project);
 }

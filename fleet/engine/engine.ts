@@ -11,7 +11,7 @@ import type { Purpose } from "../../stacks/options.ts";
 import type { GitHistory } from "../../stacks/read/git-history.ts";
 import { backendFolder, runCli } from "../backend/cli.ts";
 import { userAgent } from "../backend/cloud-locks.ts";
-import { type Damage, DamagedState, damagedStates } from "../backend/damaged-states.ts";
+import { copyState, type Damage, DamagedState, damagedStates } from "../backend/damaged-states.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { removeTornSidecars } from "../backend/sidecars.ts";
@@ -195,8 +195,9 @@ export class EngineStack {
       name,
       export: (options) => this.export(options),
       import: async (state) => {
-        this.noteChange();
+        await this.beginChange();
         await engine.run(name, ["stack", "import"], JSON.stringify(state));
+        await this.copyState();
       },
       isLocked: async () => (await this.locks()).length > 0,
     });
@@ -206,6 +207,16 @@ export class EngineStack {
   /** Records the change, so that the command saves the recovery file when it ends. */
   noteChange(): void {
     if (!this.engine.changed.has(this.name)) this.engine.changed.set(this.name, this);
+  }
+
+  private async beginChange(): Promise<void> {
+    this.noteChange();
+    await this.copyState();
+  }
+
+  private async copyState(): Promise<void> {
+    const folder = await this.engine.backendFolder();
+    if (folder) copyState(folder, this.engine.project, this.name);
   }
 
   /** The stack in the Automation API. */
@@ -262,14 +273,14 @@ export class EngineStack {
   }
 
   async up(options: OperationOptions): Promise<StackOutputs> {
-    this.noteChange();
+    await this.beginChange();
     const { outputs } = await (await this.stack()).up({ ...options, ...common });
     return Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
   }
 
   /** Removes a node from its cluster and deletes the system disk of its VM. The next {@link up} creates both again. */
   async emptyNode(node: string, machine: string, options: OperationOptions): Promise<void> {
-    this.noteChange();
+    await this.beginChange();
     this.purpose.emptiedNode = node;
     try {
       await (await this.stack()).up({ ...options, ...common, target: [machine] });
@@ -280,14 +291,14 @@ export class EngineStack {
 
   /** Deletes all resources of the stack. Runs the program, because the resources have hooks. */
   async destroy(options: OperationOptions): Promise<void> {
-    this.noteChange();
+    await this.beginChange();
     this.purpose.destroying = true;
     await (await this.stack()).destroy({ ...options, ...common, runProgram: true });
   }
 
   /** Refreshes the given resources, or all for an empty list, and removes those that no longer exist from the state. */
   async refresh(urns: string[], options: OperationOptions): Promise<void> {
-    this.noteChange();
+    await this.beginChange();
     await (await this.stack()).refresh({ ...options, ...common, target: urns });
   }
 

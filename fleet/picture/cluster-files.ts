@@ -24,6 +24,7 @@ export function writeClusterFiles(folders: Folders, stack: string, outputs: Stac
     const text = outputs[name];
     if (typeof text !== "string") continue;
     mkdirSync(dirname(files[name]), { recursive: true, mode: 0o700 });
+    if (name === "talosconfig") keepOtherAuthority(files[name], text);
     writeAtomically(files[name], text, 0o600);
   }
   if (typeof outputs.tokenIssuer === "string") writeAtomically(issuerFile(folders, stack), outputs.tokenIssuer, 0o600);
@@ -31,7 +32,15 @@ export function writeClusterFiles(folders: Folders, stack: string, outputs: Stac
   writeStoreFile(folders, stack, outputs.backupStore);
 }
 
+/** If the state is from before a rotation, the saved talosconfig can be the only one that still opens the cluster. */
+function keepOtherAuthority(file: string, next: string): void {
+  const authorityIn = (text: string): string | undefined => /\bca: *(\S+)/.exec(text)?.[1];
+  const saved = existsSync(file) ? readFileSync(file, "utf8") : next;
+  if (authorityIn(saved) !== authorityIn(next)) writeAtomically(`${file}.previous`, saved, 0o600);
+}
+
 export function removeClusterFiles(folders: Folders, stack: string): void {
+  rmSync(`${clusterFiles(folders, stack).talosconfig}.previous`, { force: true });
   for (const file of [...Object.values(clusterFiles(folders, stack)), issuerFile(folders, stack)])
     rmSync(file, { force: true });
   writeStoreFile(folders, stack, undefined);

@@ -7,7 +7,7 @@ import { clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { hasCredentials, tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
 import { fileBackend } from "../backend/cli.ts";
-import { copyCommand, DamagedState } from "../backend/damaged-states.ts";
+import { copyCommand, DamagedState, manualSteps } from "../backend/damaged-states.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
@@ -39,25 +39,26 @@ export async function existingStates(engine: Engine, file: RecoveryFile): Promis
   if (missingFolder(engine)) return {};
   const damaged = (await engine.damagedStates()).map(({ stack }) => stack);
   if (damaged.length === 0) return readStates(engine);
-  // The CLI cannot list the stacks now. A damaged state counts as lost, if the file has another one.
+  // The CLI cannot list the stacks now. A damaged state counts as lost.
   const names = new Set([...Object.keys(file.stacks), ...clusterStacksIn(engine.folders.project)]);
   return readStates(
     engine,
-    [...names].filter((name) => !(damaged.includes(name) && file.stacks[name])),
+    [...names].filter((name) => !damaged.includes(name)),
   );
 }
 
-/** Names the damaged states that the file replaces, and newer copies of them. */
+/** Names the damaged states, and newer copies of them. */
 export async function damageWarnings(engine: Engine, { stacks }: RecoveryFile): Promise<string[]> {
   if (missingFolder(engine)) return [];
   return (await engine.damagedStates()).flatMap((damage) => {
     const saved = stacks[damage.stack];
-    if (!saved) return [];
-    const kept = `${new DamagedState(damage).message}; recover keeps that file in ${dirname(damage.keptAs)}`;
+    const { message } = new DamagedState(damage);
+    if (!saved) return `${message}; the recovery file lacks this stack, so ${manualSteps(damage)}`;
+    const kept = `${message}; recover keeps that file in ${dirname(damage.keptAs)}`;
     if (!damage.copy || damage.copy.timeMs <= versionOf(saved.state).timeMs) return kept;
     return [
       kept,
-      `Pulumi has a newer copy of that state than the recovery file; to use it instead, run \`${copyCommand(damage)}\``,
+      `the backend has a newer copy of that state than the recovery file; to use it instead, run \`${copyCommand(damage)}\``,
     ];
   });
 }

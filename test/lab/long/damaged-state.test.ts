@@ -4,7 +4,7 @@ import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
-import { runPulumi } from "../support/plain-pulumi.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
 import { addBucket } from "../support/recovery-site.ts";
 import { silent } from "../support/site.ts";
 
@@ -78,6 +78,19 @@ describe("a damaged state", () => {
     assert.match(await orrery(0, "preview luna"), /luna: no changes/);
   });
 
+  it("has a copy with the keys of a rotation, which Pulumi's history lacks", async () => {
+    const outdated = readFileSync(stateOf("luna"));
+    await orrery(0, "rotate luna --talos --yes");
+    const talosconfig = site.read(".orrery/lab/luna/talosconfig");
+    writeFileSync(stateOf("luna"), outdated);
+    await orrery(0, "kubeconfig luna");
+    assert.equal(site.read(".orrery/lab/luna/talosconfig.previous"), talosconfig);
+    damage("luna");
+    follow(await orrery(1, "status luna"));
+    await orrery(0, "status luna --strict");
+    assert.equal(site.read(".orrery/lab/luna/talosconfig"), talosconfig);
+  });
+
   it("keeps Pulumi's advice for resources in a wrong order", async () => {
     const state = JSON.parse(readFileSync(stateOf("luna"), "utf8"));
     state.checkpoint.latest.resources.push(state.checkpoint.latest.resources.shift());
@@ -88,12 +101,21 @@ describe("a damaged state", () => {
       /comes after it.*next: .*exec --stack luna .* pulumi state repair/s,
     );
     await orrery(0, "exec --stack luna pulumi state repair --yes");
-    assert.equal((await runPulumi(site.folder, "luna", "up")).failure, undefined);
+    assert.equal((await pulumiCli(site, ["up", "--yes", "--skip-preview", "-s", "luna"])).code, 0);
   });
 
   it("has a newer copy than the recovery file after plain Pulumi, which `recover` names", async () => {
     damage("luna");
-    assert.match(await orrery(0, "recover --dry-run --state-only --key", key), /Pulumi has a newer copy .*`mv /);
+    assert.match(await orrery(0, "recover --dry-run --state-only --key", key), /the backend has a newer copy .*`mv /);
+  });
+
+  it("does not stop `recover` if the recovery file lacks that stack", async () => {
+    damage("mars");
+    assert.match(
+      await orrery(0, "recover --dry-run --state-only --key", key),
+      /lacks this stack, so run `mv .*delete its VMs/,
+    );
+    for (const ending of ["", ".bak"]) rmSync(stateOf("mars") + ending);
   });
 
   it("is imported if there is no copy", async () => {

@@ -95,6 +95,14 @@ describe("a site with the local backend", function () {
     assert.equal(result, "0 value\n");
   });
 
+  it("names a damaged state before Pulumi runs", () => {
+    const [stacks] = globSync(".orrery/sites/*/state/.pulumi/stacks/site", { cwd: home });
+    writeFileSync(join(home, stacks, "mars.json"), "");
+    const result = fleet("exec pulumi config -s luna");
+    rmSync(join(home, stacks, "mars.json"));
+    assert.match(result, /^1 error: the state of stack mars is damaged: .*\nnext: make room/);
+  });
+
   it("names exec in hints", () => {
     const file = join(site, "Pulumi.luna.yaml");
     writeFileSync(file, readFileSync(file, "utf8").replace(/^config:\n/m, "$&  orrery:routerKey: plain\n"));

@@ -31,7 +31,7 @@ describe("the damaged states of a file backend", () => {
     assert.deepEqual(found(), [["luna", "luna-1.checkpoint.json"]]);
     write("stacks/site/luna.json.bak", state(3));
     assert.deepEqual(found(), [["luna", "luna.json.bak"]]);
-    write("backups/site/luna/luna.4.json", state(4, []));
+    write("history/site/luna/luna-4.checkpoint.json", state(4, []));
     assert.deepEqual(found(), [["luna", undefined]]);
   });
 });
