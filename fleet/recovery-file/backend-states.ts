@@ -12,7 +12,7 @@ export type States = Record<string, ExportedState>;
 /** Number of stacks that are read at the same time. */
 const parallel = 4;
 
-/** @param wanted @default all stacks in the backend, also those without a stack file */
+/** @param wanted @default all stacks in the backend, including those without a stack file */
 export async function readStates(engine: Engine, wanted?: string[]): Promise<States> {
   const names = wanted ?? (await engine.stackNames());
   return mapStacks(names, async (name) => usedState(engine, name, await engine.readState(name)));

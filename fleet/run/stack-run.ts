@@ -124,7 +124,8 @@ export class StackRun {
    * deletions in a preview, but are not deleted.
    */
   get changes(): Change[] {
-    const changes = this.trackers.findLast((tracker) => tracker.resources > 0)?.changes ?? [];
+    // A deployment that has failed before its first resource counts too, or it would show the changes of its preview.
+    const changes = this.trackers.findLast((tracker) => tracker.view.total > 0)?.changes ?? [];
     const earlier = this.earlierChanges.filter(({ urn }) => !changes.some((change) => change.urn === urn));
     return [...earlier, ...changes].filter(({ urn }) => !this.outcome.leftToGit.includes(urn));
   }

@@ -61,7 +61,7 @@ export interface FleetOutcome {
   stacks: StackOutcome[];
   /** Folder of the state, if the project contains it. */
   state?: string;
-  /** Where the stacks were searched. Only if one is not deployed, and not in the lab. */
+  /** Backend in which the stacks were searched. Only if one is not deployed, and not in the lab. */
   backend?: AskedBackend;
   /** Only in the status of a deployed cluster. */
   recoveryFile?: RecoveryStatus;

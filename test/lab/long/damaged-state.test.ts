@@ -53,8 +53,9 @@ describe("a damaged state", () => {
   it("is reported by the run in which it happens", async () => {
     label("two");
     const phase = (_, name) => name === "deploying" && damage("luna");
-    const [{ failure }] = (await site.run("up luna --only", { ...silent, phase })).stacks;
+    const [{ failure, changes }] = (await site.run("up luna --only", { ...silent, phase })).stacks;
     assert.match(failure.state, /^the state of stack luna is damaged/);
+    assert.deepEqual(changes, []);
     follow(failure.next);
   });
 
