@@ -15,6 +15,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { expecting } from "../lab/support/unexpected-output.ts";
 import { mochaGlobalSetup, mochaGlobalTeardown } from "../support/run-folder.ts";
 import { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
@@ -147,12 +148,15 @@ async function work(): Promise<void> {
   await cluster.prepare();
   process.on("message", async ({ steps, downstream, recovery, known }: Partial<Task> & { known: Day[] }) => {
     if (!steps) return end();
-    const special = (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
-    const day = await (special ?? playDay(cluster, steps)).catch(
-      (error: unknown): Day => ({ steps, broken: [`the day cannot be run: ${error}`], log: [] }),
-    );
-    const isNew = day.broken.length > 0 && !known.some((each) => isRepetition(day, each));
-    process.send?.(isNew ? await shorten(cluster, day) : day);
+    // Days have outages and failing calls, but must have no stack traces.
+    await expecting(/unknown: /, async () => {
+      const special = (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
+      const day = await (special ?? playDay(cluster, steps)).catch(
+        (error: unknown): Day => ({ steps, broken: [`the day cannot be run: ${error}`], log: [] }),
+      );
+      const isNew = day.broken.length > 0 && !known.some((each) => isRepetition(day, each));
+      process.send?.(isNew ? await shorten(cluster, day) : day);
+    });
   });
   process.send?.("ready");
 }

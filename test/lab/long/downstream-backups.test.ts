@@ -9,6 +9,7 @@ import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestRepository } from "../support/repository.ts";
 import { TestSite } from "../support/site.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 const claim = {
   apiVersion: "v1",
@@ -74,7 +75,7 @@ describe("backups of a downstream cluster that Git manages", function () {
     git.pushFolder(to);
     for (const seconds of [130, 1200, 600]) {
       await site.pass(seconds);
-      await site.succeed("status sol");
+      await expecting(/cluster media: .* API does not answer/, () => site.succeed("status sol"));
     }
     const { sol } = await site.succeed("up sol --only");
     assert.deepEqual(sol?.warnings, []);

@@ -6,6 +6,7 @@ import { driftOf } from "../../days/conditions.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 describe("commands for a downstream cluster", () => {
   const site = new TestSite(["shared", "sol"]).withoutBackups();
@@ -225,7 +226,7 @@ describe("commands for a downstream cluster", () => {
     await fleet("backup sol");
     await lose(["solcp01", ...vms()]);
     assert.match(
-      await fleet(`${recover} sol --etcd latest`, 1),
+      await expecting(/cluster media: .* API does not answer/, () => fleet(`${recover} sol --etcd latest`, 1)),
       /media has not come back.*restore sol\/media --from latest/,
     );
     await fleet(`restore sol/media --from latest --key ${key}`);

@@ -75,7 +75,10 @@ describe("exec in a site that has deployed nothing", function () {
 
   it("says that a cluster is not deployed, and names --lab if the lab has it", () => {
     const line = "exec --stack luna kubectl get nodes";
-    assert.match(fleet(line), /^1 error: cluster "luna" is not deployed; run .* up luna --folder \S+\n$/);
+    assert.match(
+      fleet(line),
+      /^1 error: cluster "luna" is not deployed \(searched the backend file:.*, from Pulumi.yaml\); run .* up luna --folder \S+\n$/,
+    );
     const stacks = join(site, ".orrery/lab/state/.pulumi/stacks/site");
     mkdirSync(stacks, { recursive: true });
     writeFileSync(join(stacks, "luna.json"), JSON.stringify({ checkpoint: { latest: { resources: [{}] } } }));

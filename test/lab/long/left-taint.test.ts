@@ -4,6 +4,7 @@ import { callInFolder } from "../../../lab/tools/folder.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { setTalos, siteBeforeUpgrade } from "../support/common-sites.ts";
 import { silent } from "../support/site.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 describe("a taint that an upgrade by Orrery 1.3 has left, in the lab", () => {
   const site = siteBeforeUpgrade();
@@ -35,7 +36,8 @@ describe("a taint that an upgrade by Orrery 1.3 has left, in the lab", () => {
     const { stacks } = await up({ ...patch, argument: '"taints":[]', kind: "error" });
     assert.match(JSON.stringify(stacks.map(({ failure }) => failure)), /cannot remove the taint orrery\/outdated/);
     // A run that cannot read the nodes must not let the next one skip the stack.
-    assert.ok((await up({ provider: "kubectl", operation: "get", argument: "nodes", kind: "error" })).ok);
+    const fault = { provider: "kubectl", operation: "get", argument: "nodes", kind: "error" };
+    assert.ok((await expecting(/API does not answer/, () => up(fault))).ok);
     assert.ok(await isTainted());
     assert.ok((await up()).ok);
     assert.equal(await isTainted(), false);

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { git } from "../../support/dated-git.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { silent, TestSite } from "../support/site.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 const noVolumes = [{ provider: "kubectl", kind: "error", argument: "persistentvolume", message: "no answer" }];
 
@@ -163,7 +164,7 @@ describe("commands obey the verdicts of guards", () => {
         if (!isAlone) addHarmlessWork();
         edit(command.endsWith("--push"));
         const before = observe();
-        const failure = await run(faults);
+        const failure = await expecting(/volumes are unknown: .*: no answer/, () => run(faults));
         const after = observe();
         if (isPassed) {
           assert.equal(failure, undefined);

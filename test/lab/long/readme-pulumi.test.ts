@@ -6,6 +6,7 @@ import { projectFolder } from "../../../setup/places.js";
 import { copyToRepository } from "../../support/package.ts";
 import { labCommandsOf } from "../../support/page-commands.ts";
 import { typeCommands } from "../support/follow-page.ts";
+import { checkWarnings } from "../support/page-warnings.ts";
 
 describe("the commands of the README, in a fresh clone", function () {
   this.timeout(900_000);
@@ -33,6 +34,7 @@ describe("the commands of the README, in a fresh clone", function () {
     const [, text = "", name = ""] = /```yaml\n(# (Pulumi\.\w+\.yaml).+?)```/s.exec(readme) ?? assert.fail();
     writeFileSync(join(clone, name), text);
     const output = await typeCommands(clone, commands);
+    checkWarnings("README.md", output);
     assert.match(
       output,
       /luna: \d+ created.*Previewing update \(luna\).*Resources:\s+\d+ unchanged.*luna: no changes/s,

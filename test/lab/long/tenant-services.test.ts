@@ -5,6 +5,7 @@ import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import { World } from "../../../lab/world/world.ts";
 import { platformAddons, platformConfig } from "../../support/platform.ts";
 import { TestSite } from "../support/site.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 describe("services for a cluster that a tenant creates", () => {
   const site = new TestSite(["shared", "sol"]);
@@ -51,7 +52,7 @@ describe("services for a cluster that a tenant creates", () => {
       assert.ok(management);
       new ClusterApi(new World(world, () => undefined), management).apply(object);
     });
-    await site.succeed("status sol");
+    await expecting(/cluster lab: .* API does not answer/, () => site.succeed("status sol"));
     await site.pass(1500);
     assert.equal(machines().length, 3, JSON.stringify(objectsOf()["TenantCluster.platform.orrery/lab/lab"]?.status));
     assert.deepEqual(Object.keys(site.world().parts.vault ?? {}), ["downstream-lab"]);

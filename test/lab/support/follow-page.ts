@@ -10,6 +10,7 @@ import { nodeFlags } from "../../../tools/node-flags.js";
 import { userShell } from "../../support/package.ts";
 import { labCommandsOf } from "../../support/page-commands.ts";
 import { runFolder } from "../../support/run-folder.ts";
+import { checkWarnings } from "./page-warnings.ts";
 import { checkOutput } from "./unexpected-output.ts";
 
 /** A reader has an identity for Git, and answers the questions of Pulumi. */
@@ -72,7 +73,9 @@ export async function typeCommands(cwd: string, commands: readonly string[]): Pr
 }
 
 /** Installs Orrery in an empty folder, and runs the commands of a page there. */
-export function followPage(page: string, folder: string): Promise<string> {
+export async function followPage(page: string, folder: string): Promise<string> {
   linkOrrery(folder);
-  return typeCommands(folder, labCommandsOf(page));
+  const transcript = await typeCommands(folder, labCommandsOf(page));
+  checkWarnings(page, transcript);
+  return transcript;
 }

@@ -5,7 +5,7 @@ import { leavesOf } from "../../../config/leaves.ts";
 import type { FleetOutcome } from "../../../fleet/summary/outcome.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 
-/** What Orrery could not observe, and the stack traces of Node.js and Go. */
+/** Failed observations, and the stack traces of Node.js and Go. */
 const suspicious = /\bunknown: |^\s+at .*:\d+:\d+\)?( \{)?$|^\s*goroutine \d+ \[/;
 
 const expected = new Set<RegExp>();

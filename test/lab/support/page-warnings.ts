@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+
+const noBackup = "the recovery file is missing";
+const noReceiver = "add-on kube-prometheus-stack: alerts have no receiver";
+const retiredIngress = "add-on ingress-nginx: the project was retired";
+
+/** The beginnings of all warnings that the commands of a page print. The page of an example explains them. */
+const warnings: Record<string, string[]> = {
+  "README.md": [noBackup],
+  "docs/first-cluster.md": [noBackup],
+  "examples/frr/README.md": [noBackup],
+  "examples/harvester/README.md": [noBackup, noReceiver],
+  "examples/home/README.md": ["s3://backups/etcd/home/ has no snapshot", "volume photos/photos has no backup yet"],
+  "examples/own-flux/README.md": [noBackup],
+  "examples/sveltos-flux/README.md": [
+    noBackup,
+    retiredIngress,
+    "add-on minio: MinIO is archived",
+    `cluster shop: ${retiredIngress}`,
+    `cluster shop: ${noReceiver}`,
+  ],
+};
+
+/** @throws AssertionError if a warning is not listed, or a listed one no longer appears */
+export function checkWarnings(page: string, transcript: string): void {
+  const listed = warnings[page] ?? [];
+  const printed = transcript.match(/(?<=\bwarning: ).*/g) ?? [];
+  const found = new Set(printed.map((text) => listed.find((start) => text.startsWith(start)) ?? text));
+  assert.deepEqual([...found].sort(), listed.toSorted());
+}
