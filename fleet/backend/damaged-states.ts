@@ -13,19 +13,22 @@ import { sharedStack } from "../../stacks/names.ts";
 
 export const damagePage = "docs/state.md#a-damaged-state";
 
+/** The CLI's error for a damaged state in any backend. Orrery only looks into folders. */
+export const unreadableState = {
+  pattern: /failed to load checkpoint: .*(unexpected end of JSON|invalid character)/,
+  remedy: `restore the damaged state (${damagePage})`,
+};
+
 export interface Damage {
   stack: string;
   file: string;
   /** A free path for the damaged file, on the same disk. Pulumi ignores it. */
   keptAs: string;
   /** The newest whole copy in the backend. @default there is none, or it has no resources */
-  copy?: { file: string; timeMs: number };
+  copy?: { file: string; timeMs: number; deployment: Deployment };
 }
 
-interface Deployment {
-  manifest?: { time?: string };
-  resources?: unknown[];
-}
+type Deployment = { manifest?: { time?: string }; resources?: unknown[] };
 
 export class DamagedState extends Error {
   readonly damage: Damage;
@@ -39,7 +42,8 @@ export class DamagedState extends Error {
 
   /** `recover` comes first, because it compares its file with the copy. */
   get remedy(): string {
-    return `make room on the disk, and run \`${orrery("recover --state-only --key <file>")}\`; without a recovery file, ${manualSteps(this.damage)}`;
+    const recover = `\`${orrery("recover --state-only --key <private key>")}\`, with \`--from <recovery file>\` if the site has no bucket`;
+    return `make room on the disk, and run ${recover}; without a recovery file, ${manualSteps(this.damage)}`;
   }
 }
 
@@ -55,7 +59,7 @@ export function manualSteps(damage: Damage): string {
 }
 
 /** Returns the shell command that keeps the damaged file, and puts any whole copy in its place. */
-export function copyCommand({ file, keptAs, copy }: Damage): string {
+function copyCommand({ file, keptAs, copy }: Damage): string {
   const move = `mv ${shellWord(file)} ${shellWord(keptAs)}`;
   return copy ? `${move} && cp ${shellWord(copy.file)} ${shellWord(file)}` : move;
 }
@@ -108,14 +112,14 @@ function filesIn(cwd: string, pattern: string): string[] {
 function newestCopy(lists: string[][]): Damage["copy"] {
   const copies = lists.flatMap((files) => {
     for (const file of files.toReversed()) {
-      const found = deploymentIn(file);
-      if (typeof found === "object")
-        return { file, timeMs: Date.parse(found.manifest?.time ?? "") || 0, isEmpty: !found.resources?.length };
+      const deployment = deploymentIn(file);
+      if (typeof deployment === "object")
+        return { file, timeMs: Date.parse(deployment.manifest?.time ?? "") || 0, deployment };
     }
     return [];
   });
   const [newest] = copies.sort((one, other) => other.timeMs - one.timeMs);
-  return newest && !newest.isEmpty ? { file: newest.file, timeMs: newest.timeMs } : undefined;
+  return newest?.deployment.resources?.length ? newest : undefined;
 }
 
 /** A file that this user cannot read is not known to be damaged. */

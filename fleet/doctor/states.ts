@@ -4,7 +4,7 @@ import { clusterStacksIn } from "../../config/load.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { askedBackend, backendPage, backendSource, describeBackend } from "../backend/asked-backend.ts";
-import { DamagedState } from "../backend/damaged-states.ts";
+import { DamagedState, unreadableState } from "../backend/damaged-states.ts";
 import { withSite } from "../backup/recovery-file.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -47,6 +47,7 @@ async function checkState(engine: Engine, stack: string): Promise<Diagnosis[]> {
   } catch (reason) {
     if (reason instanceof DamagedState) return [error(reason.message, reason.remedy)];
     const message = `the state of stack ${stack} cannot be read: ${messageOf(reason)}`;
-    return [error(message, "check your access to the backend")];
+    const { pattern, remedy } = unreadableState;
+    return [error(message, pattern.test(message) ? remedy : "check your access to the backend")];
   }
 }

@@ -43,7 +43,8 @@ export interface Recovery {
   file: string;
   time: string;
   backend: string;
-  states: { stack: string; action: StateStep }[];
+  /** With `usesCopy`, the action concerns a copy in the backend, which replaces a damaged state. */
+  states: { stack: string; action: StateStep; usesCopy?: boolean }[];
   clusters: ClusterRecovery[];
   warnings: string[];
 }
@@ -52,8 +53,14 @@ export function writtenStates({ states }: Pick<Recovery, "states">): string[] {
   return states.flatMap(({ stack, action }) => (action === "restore" || action === "replace" ? stack : []));
 }
 
+/** Returns the states that come back, from the recovery file or from a copy. */
+function restoredStates(recovery: Recovery): string[] {
+  const written = writtenStates(recovery);
+  return recovery.states.flatMap(({ stack, usesCopy }) => (usesCopy || written.includes(stack) ? stack : []));
+}
+
 export function hasChanges(recovery: Recovery): boolean {
-  return writtenStates(recovery).length > 0 || recovery.clusters.some((step) => "lostNodes" in step);
+  return restoredStates(recovery).length > 0 || recovery.clusters.some((step) => "lostNodes" in step);
 }
 
 /** @param looksAgain whether the run checks each cluster again, and can then recover one that is blocked now */
@@ -65,13 +72,14 @@ export function planLines({ file, time, backend, states, clusters, warnings }: R
   return [
     `recovery file: ${file}, saved at ${time}`,
     `backend: ${backend}`,
-    ...states.map(({ stack, action }) => `state of ${stack}: ${stateText(stack, action)}`),
+    ...states.map((state) => `state of ${state.stack}: ${stateText(state)}`),
     ...clusters.flatMap(linesOf),
     ...warnings.map((text) => `warning: ${text}`),
   ];
 }
 
-function stateText(stack: string, action: StateStep): string {
+function stateText({ stack, action, usesCopy }: Recovery["states"][number]): string {
+  if (usesCopy && action !== "replace") return "restore a copy in the backend, which is newer than the recovery file";
   const texts: Record<StateStep, string> = {
     restore: "restore",
     replace: "replace an outdated one, and keep a copy of that",
@@ -122,7 +130,7 @@ function stepText(step: ClusterStep): string {
 
 export function resultLines(recovery: Recovery): string[] {
   const { ok, clusters } = recovery;
-  const written = writtenStates(recovery);
+  const written = restoredStates(recovery);
   const missing = clusters.flatMap(({ cluster, missing = [] }) =>
     missing.map(({ item, reason }) => `  ${cluster}: ${item}: ${reason}`),
   );

@@ -29,6 +29,7 @@ import { readRecord, recordFile, writeRecord } from "../recovery-file/records.ts
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { confirmRestored } from "./confirm-restored.ts";
+import { damageWarning, newerCopies } from "./damage.ts";
 import { backendVerdict, removalHint, stateStep } from "./decide.ts";
 import { deploy } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
@@ -41,7 +42,7 @@ import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
 import { seenPlatform } from "./seen-platform.ts";
 import type { RecoverRequest, Session } from "./session.ts";
-import { damageWarnings, existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
+import { damagesIn, existingStates, restoreStack, saveDeployedFiles, useCredentials } from "./states.ts";
 
 /** Asks the user to accept the plan that was just printed. */
 type Confirm = () => Promise<boolean>;
@@ -132,9 +133,15 @@ function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: Keys
 async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
   const { request, files } = session;
   const { project, root } = engine.folders;
-  const own = await existingStates(engine, file);
+  const damages = await damagesIn(engine);
+  const copies = newerCopies(damages, file);
+  const own = { ...(await existingStates(engine, file, damages)), ...copies };
   const saved = Object.entries(file.stacks);
-  const states = saved.map(([stack, { state }]) => ({ stack, action: stateStep(state, own[stack]) }));
+  const states = saved.map(([stack, { state }]) => ({
+    stack,
+    action: stateStep(state, own[stack]),
+    ...(copies[stack] && { usesCopy: true }),
+  }));
   const written = writtenStates({ states });
   const stateOf = (name: string) => (written.includes(name) ? file.stacks[name]?.state : own[name]) ?? {};
   for (const [name] of saved) await requireCurrent({ name, engine, opened: stateOf(name) }, true);
@@ -151,7 +158,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     if (isUnchecked) warnings.push(`the backend is newer than the recovery file, and ${reason}`);
     if (staleStack) warnings.push(`${reason}, but has changed since; ${removalHint(staleStack)}`);
   }
-  warnings.push(...(await damageWarnings(engine, file)));
+  warnings.push(...damages.map((damage) => damageWarning(damage, file)));
   const backend = backendName(engine);
   if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:") && !isRehearsal()) {
     warnings.push(`the states were in ${file.backend}; if that backend still has them, log in to it instead`);
@@ -164,9 +171,10 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     if (deployedOf(state).clusterNames.length > 0) {
       const stack = new EngineStack(engine, name, state);
       const fromFile = written.includes(name) ? file.stacks[name] : undefined;
-      const picture = fromFile
-        ? new ClusterPicture(stack, await revealedState(state, file))
-        : await ClusterPicture.read(stack);
+      const picture =
+        fromFile || copies[name]
+          ? new ClusterPicture(stack, await revealedState(state, file))
+          : await ClusterPicture.read(stack);
       const look = async () => withNewKeys(await lookAt(picture, files, wishes, fromFile), picture, session);
       clusters.push(recoveryOf(name, await aboutStack({ name }, look)));
     } else if (!file.stacks[name]) {

@@ -1,13 +1,13 @@
 /** Brings back the states and the credentials of a recovery file. The site's own files decide all paths. */
-import { existsSync, mkdirSync, renameSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { hasCredentials, tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
 import { fileBackend } from "../backend/cli.ts";
-import { copyCommand, DamagedState, manualSteps } from "../backend/damaged-states.ts";
+import type { Damage } from "../backend/damaged-states.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
@@ -17,9 +17,9 @@ import { authoritiesFile, passphraseFile, saveToken, useSavedAccess } from "../p
 import type { RecoveryFile, SavedStack } from "../recovery-file/archive.ts";
 import { readStates, type States, usedState } from "../recovery-file/backend-states.ts";
 import { readRecord, textIfAny, writePrivate, writeRecord } from "../recovery-file/records.ts";
-import { versionOf } from "../recovery-file/versions.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { writeNotes } from "../state-repair/pending-creations.ts";
+import { clearDamage } from "./damage.ts";
 import { stateStep } from "./decide.ts";
 import { inDoubt } from "./losses.ts";
 
@@ -29,38 +29,23 @@ function missingFolder({ folders: { project } }: Engine): string | undefined {
   return folder && !existsSync(folder) ? folder : undefined;
 }
 
-/** @throws Error if the backend does not answer, which never counts as empty */
-export async function existingStates(engine: Engine, file: RecoveryFile): Promise<States> {
+export async function damagesIn(engine: Engine): Promise<Damage[]> {
+  return missingFolder(engine) ? [] : engine.damagedStates();
+}
+
+/** Omits the damaged states. @throws Error if the backend does not answer, which never counts as empty */
+export async function existingStates(engine: Engine, file: RecoveryFile, damages: readonly Damage[]): Promise<States> {
   if (!hasLogin(engine.folders.project)) {
     throw new Error(
       `the states were in ${file.backend}; log in to that backend or to a new one with ${cliWithoutStack("pulumi")} login`,
     );
   }
   if (missingFolder(engine)) return {};
-  const damaged = (await engine.damagedStates()).map(({ stack }) => stack);
-  if (damaged.length === 0) return readStates(engine);
-  // The CLI cannot list the stacks now. A damaged state counts as lost.
+  if (damages.length === 0) return readStates(engine);
+  // The CLI cannot list the stacks now.
   const names = new Set([...Object.keys(file.stacks), ...clusterStacksIn(engine.folders.project)]);
-  return readStates(
-    engine,
-    [...names].filter((name) => !damaged.includes(name)),
-  );
-}
-
-/** Names the damaged states, and newer copies of them. */
-export async function damageWarnings(engine: Engine, { stacks }: RecoveryFile): Promise<string[]> {
-  if (missingFolder(engine)) return [];
-  return (await engine.damagedStates()).flatMap((damage) => {
-    const saved = stacks[damage.stack];
-    const { message } = new DamagedState(damage);
-    if (!saved) return `${message}; the recovery file lacks this stack, so ${manualSteps(damage)}`;
-    const kept = `${message}; recover keeps that file in ${dirname(damage.keptAs)}`;
-    if (!damage.copy || damage.copy.timeMs <= versionOf(saved.state).timeMs) return kept;
-    return [
-      kept,
-      `the backend has a newer copy of that state than the recovery file; to use it instead, run \`${copyCommand(damage)}\``,
-    ];
-  });
+  for (const { stack } of damages) names.delete(stack);
+  return readStates(engine, [...names]);
 }
 
 /**
@@ -121,7 +106,7 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   const recovered = join(folders.root, "recovered");
   const copy = join(folders.work, stackFileName(name));
   await engine.removeTornSidecars(name);
-  for (const { file, keptAs } of await engine.damagedStates(name)) renameSync(file, keptAs);
+  for (const damage of await engine.damagedStates(name)) clearDamage(damage, saved);
   const found = await engine.readState(name);
   const step = stateStep(saved.state, await usedState(engine, name, found));
   if (step === "destroyed" || step === "unrelated") return;

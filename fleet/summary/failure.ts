@@ -4,7 +4,7 @@ import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
-import { DamagedState, damagePage } from "../backend/damaged-states.ts";
+import { DamagedState, unreadableState } from "../backend/damaged-states.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
 import type { Tracker } from "../progress/tracker.ts";
 
@@ -65,15 +65,12 @@ function isExplained({ urn, message }: Cause, all: Cause[]): boolean {
 const brokenState = /snapshot integrity (error|failure)/;
 
 /** Suggestions for errors without a useful suggestion from the engine. */
-const remedies = () => [
+const remedies = (): { type?: string; pattern: RegExp; remedy: string }[] => [
   {
     pattern: brokenState,
     remedy: `repair the state (${cli("pulumi")} state repair)`,
   },
-  {
-    pattern: /failed to load checkpoint: (unexpected end of JSON|invalid character)/,
-    remedy: `restore the damaged state (${damagePage})`,
-  },
+  unreadableState,
   {
     pattern: /failed to unmarshal stack tags|failed to load checkpoint: .*EOF/,
     remedy: `delete the incomplete metadata of the state (${orrery(`up ${hintedStack()}`)} does that)`,

@@ -92,6 +92,18 @@ describe("a damaged state", () => {
     assert.equal(site.read(".orrery/lab/luna/talosconfig"), talosconfig);
   });
 
+  it("gets the rotated keys from `recover`, although the recovery file is older", async () => {
+    const file = join(site.folder, "old.tar.age");
+    await orrery(0, "backup --to", file);
+    await orrery(0, "rotate luna --talos --yes");
+    damage("luna", "{rotated");
+    assert.match(await orrery(1, "status luna"), /--key <private key>.*`--from <recovery file>`/);
+    const output = await orrery(0, "recover --yes --key", key, "--from", file);
+    assert.match(output, /state of luna: restore a copy.*restored the state of luna$/ms);
+    assert.ok(kept().includes("{rotated"));
+    await orrery(0, "status luna --strict");
+  });
+
   it("keeps Pulumi's advice for resources in a wrong order", async () => {
     const state = JSON.parse(readFileSync(stateOf("luna"), "utf8"));
     state.checkpoint.latest.resources.push(state.checkpoint.latest.resources.shift());
@@ -105,9 +117,9 @@ describe("a damaged state", () => {
     assert.equal((await pulumiCli(site, ["up", "--yes", "--skip-preview", "-s", "luna"])).code, 0);
   });
 
-  it("has a newer copy than the recovery file after plain Pulumi, which `recover` names", async () => {
+  it("has a newer copy than the recovery file after plain Pulumi, which `recover` chooses", async () => {
     damage("luna");
-    assert.match(await orrery(0, "recover --dry-run --state-only --key", key), /the backend has a newer copy .*`mv /);
+    assert.match(await orrery(0, "recover --dry-run --state-only --key", key), /state of luna: restore a copy/);
   });
 
   it("does not stop `recover` if the recovery file lacks that stack", async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { damagedStates } from "../../../../fleet/backend/damaged-states.ts";
+import { remedyFor } from "../../../../fleet/summary/failure.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 
 describe("the damaged states of a file backend", () => {
@@ -33,5 +34,12 @@ describe("the damaged states of a file backend", () => {
     assert.deepEqual(found(), [["luna", "luna.json.bak"]]);
     write("history/site/luna/luna-4.checkpoint.json", state(4, []));
     assert.deepEqual(found(), [["luna", undefined]]);
+  });
+});
+
+describe("a damaged state in a bucket", () => {
+  it("gets a remedy for the error of the CLI", () => {
+    const message = "error: failed to load checkpoint: place 1: unexpected end of JSON input";
+    assert.match(remedyFor([{ message }]), /docs\/state.md#a-damaged-state/);
   });
 });
