@@ -11,11 +11,13 @@ export function clusterFiles(folders: Folders, stack: string): { kubeconfig: str
   return { kubeconfig: join(folder, "kubeconfig"), talosconfig: join(folder, "talosconfig") };
 }
 
-/** Returns whether the kubeconfig exists and no other run has saved the stack's state since it was written. */
+/** Returns whether both files exist, and no other run has saved the stack's state since they were written. */
 export function hasClusterFiles(folders: Folders, stack: string, { deployment }: ExportedState): boolean {
-  const file = statSync(clusterFiles(folders, stack).kubeconfig, { throwIfNoEntry: false });
   const { time } = (deployment?.manifest ?? {}) as { time?: string };
-  return file !== undefined && (time === undefined || Date.parse(time) <= file.mtimeMs);
+  return Object.values(clusterFiles(folders, stack)).every((path) => {
+    const file = statSync(path, { throwIfNoEntry: false });
+    return file !== undefined && (time === undefined || Date.parse(time) <= file.mtimeMs);
+  });
 }
 
 export function writeClusterFiles(folders: Folders, stack: string, outputs: StackOutputs): void {

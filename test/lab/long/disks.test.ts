@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { existsSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import type { Machine } from "../../../lab/talos/state.ts";
 import { runInLab } from "../support/lab-command.ts";
-import { TestSite } from "../support/site.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("a machine with used disks", () => {
   const site = TestSite.onBareMetal();
@@ -113,5 +115,12 @@ describe("a VM whose user volume finds no disk", () => {
       [],
     );
     assert.deepEqual(sizes(), [199]);
+  });
+
+  it("is read by an `up` without changes, although the saved talosconfig is gone", async () => {
+    const file = join(site.folder, ".orrery/lab/x/talosconfig");
+    rmSync(file);
+    await site.succeed("up x --only", silent, true);
+    assert.ok(existsSync(file));
   });
 });
