@@ -2,7 +2,9 @@ import { existsSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { netbootServers } from "../../config/netboot.ts";
+import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { pinCheckout } from "../../stacks/checks/checkout/compare-site.ts";
+import { plainKeys } from "../../stacks/checks/plain-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { GitHistory } from "../../stacks/read/git-history.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
@@ -174,6 +176,8 @@ async function runStack(run: StackRun): Promise<boolean> {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
+  // The program has not run, which would repeat this warning.
+  if (outcome.upToDate) outcome.warnings.push(...plainKeyWarnings(stack, fleet.selection.texts[stack]));
   if (fleet.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
   fleet.display.finish(stack, lineOf(outcome));
   return outcome.result !== "failed" && outcome.skipped !== notConfirmed;
@@ -216,4 +220,8 @@ function lineOf(outcome: StackOutcome): LineResult {
     changed: describeChanges(outcome),
   };
   return { kind: "done", text: texts[result] ?? countChanges(changes) };
+}
+
+function plainKeyWarnings(stack: string, text = ""): string[] {
+  return plainKeys(stack, parseStackYaml(text)?.config ?? {}).map(({ message, fix }) => `${message}; ${fix}`);
 }

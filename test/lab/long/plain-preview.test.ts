@@ -120,7 +120,11 @@ describe("plain Pulumi with a deployed cluster", function () {
   it("warns of a secret in plain text while its add-on is off", async () => {
     writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:cloudflareToken: made-up-value\n`);
     const ofFleet = (await runInLab(site.folder, ["preview", "x", "--only"])).stdout;
-    for (const output of [ofFleet, await exec("pulumi", "preview", "-s", "x")]) {
+    const ofPulumi = await exec("pulumi", "preview", "-s", "x");
+    await runInLab(site.folder, ["up", "x", "--only"]);
+    const skipped = (await runInLab(site.folder, ["preview", "x", "--only"])).stdout;
+    assert.match(skipped, /no changes since the last/);
+    for (const output of [ofFleet, ofPulumi, skipped]) {
       assert.match(output, /warning: Pulumi.x.yaml has the secret orrery:cloudflareToken in plain text; .* --secret /);
       assert.doesNotMatch(output, /made-up-value/);
     }
