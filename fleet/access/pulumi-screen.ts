@@ -10,11 +10,11 @@ export function screenVariables(
   isTerminal: boolean = process.stdout.isTTY,
   env: NodeJS.ProcessEnv = process.env,
 ): NodeJS.ProcessEnv {
-  // The flag also removes the outputs from JSON.
+  // The flag also removes the outputs from JSON, and `--remote` refuses it.
   const isForScript =
     !isTerminal ||
     Boolean(env.PULUMI_OPTION_JSON) ||
-    args.some((word) => /^(-j$|--(json|non-interactive|output)(=|$))/.test(word));
+    args.some((word) => /^(-j$|--(json|non-interactive|output|remote)(=|$))/.test(word));
   if (isForScript || !["up", "update", "preview", "pre"].includes(command)) return {};
   return { PULUMI_OPTION_SUPPRESS_OUTPUTS: env.PULUMI_OPTION_SUPPRESS_OUTPUTS ?? "true" };
 }

@@ -13,7 +13,7 @@ describe("the outputs of Pulumi under exec", () => {
   });
 
   it("stay for scripts and other commands", () => {
-    for (const line of ["preview --json", "up -j", "up --non-interactive", "stack output"])
+    for (const line of ["preview --json", "up -j", "up --non-interactive", "up --remote", "stack output"])
       assert.equal(hidden(line), undefined, line);
     assert.equal(hidden("up", false), undefined);
   });
