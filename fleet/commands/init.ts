@@ -3,7 +3,8 @@ import { join, relative, resolve } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { inTests } from "../../setup/in-tests.js";
-import { createLocalBackend, localBackendOf, newBackendUrl } from "../backend/local-backend.ts";
+import { fileBackend } from "../backend/cli.ts";
+import { createLocalBackend, newBackendUrl } from "../backend/local-backend.ts";
 import { backendUrl, hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command-line/command.ts";
@@ -17,6 +18,7 @@ import { entryText, projectText } from "../init/templates.ts";
 import { placeNotes, workflowPlace } from "../init/workflow-place.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
 import { localPackageProblem } from "../project/local-package.ts";
+import { projectSettings } from "../project/project-settings.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
 
 const answerOptions = Object.fromEntries(
@@ -138,7 +140,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       return `created  ${file}`;
     });
     lines.push(
-      ...amend(folder, ".gitignore", missingIgnores(folder), "a"),
+      ...amend(folder, ".gitignore", missingIgnores(folder, teamUrl), "a"),
       ...amend(folder, "package.json", manifest, "w"),
       ...amend(folder, ".npmrc", missingNpmSettings(folder), "a"),
       ...amend(folder, authoritiesFile, site?.authorities, "a"),
@@ -157,7 +159,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (local) lines.push("", `warning: ${local.message}; ${local.fix}`);
     if (site || url) lines.push(...nextSteps(folder, site));
     if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
-    if (ci && localBackendOf(folder)) {
+    if (ci && fileBackend(String(projectSettings(folder).backend?.url), folder)) {
       lines.push("They cannot reach the state on this machine, so move it first: node_modules/orrery/docs/state.md");
     }
     if (repository) lines.push(...placeNotes(repository, folder));

@@ -1,6 +1,7 @@
 /** Reads the health of clusters like `status`, because a cluster can match its stack file and still not work. */
 import { describeCause } from "../../operations/picture/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { AskedBackend } from "../backend/asked-backend.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { runFleet } from "../run/run.ts";
@@ -16,13 +17,17 @@ export interface ClusterHealth {
   causes: Cause[];
 }
 
-/** Leaves out the clusters that are not deployed. */
-export async function readHealth(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<ClusterHealth[]> {
-  if (request.stacks.length === 0) return [];
+/** Leaves out the clusters that are not deployed, and then names the backend. */
+export async function readHealth(
+  request: Omit<FleetRequest, "verb">,
+  options: RunOptions,
+): Promise<{ health: ClusterHealth[]; backend?: AskedBackend }> {
+  if (request.stacks.length === 0) return { health: [] };
   const outcome = await runFleet({ ...request, verb: "status", json: false }, options);
-  return (outcome?.stacks ?? [])
+  const health = (outcome?.stacks ?? [])
     .filter(({ stack, result }) => request.stacks.includes(stack) && result !== "absent")
     .map(healthIn);
+  return { health, backend: outcome?.backend };
 }
 
 function healthIn({ stack, health, summary, failure }: StackOutcome): ClusterHealth {

@@ -1,4 +1,5 @@
 import { printable } from "../../config/printable.ts";
+import { describeBackend } from "../backend/asked-backend.ts";
 import { item } from "../review/markdown-text.ts";
 import { type ClusterHealth, healthLines } from "./cluster-health.ts";
 import type { Drift } from "./find-drift.ts";
@@ -11,6 +12,7 @@ const titles: Record<keyof Drift, string> = {
   drift: "Drift",
   health: "Health",
   undeployed: "Not deployed yet",
+  backend: "State",
   certificates: "Certificates that expire soon",
   newerVersions: "Newer versions",
 };
@@ -35,7 +37,12 @@ export function driftText(found: Drift, isMarkdown: boolean): string {
     ({ stack, state }) => `${state === "unknown" ? "the health of " : ""}${stack} is ${state}`,
   );
   const title = [titleOf(found), ...states].join("; ");
-  const shown = { ...found, drift: unexplained(found), health: found.health?.flatMap(healthLines) };
+  const shown = {
+    ...found,
+    drift: unexplained(found),
+    health: found.health?.flatMap(healthLines),
+    backend: found.backend && [describeBackend(found.backend)],
+  };
   const lists = (Object.entries(titles) as [keyof Drift, string][])
     .map(([key, name]) => ({ name, lines: shown[key] ?? [] }))
     .filter(({ lines }) => lines.length > 0);

@@ -4,6 +4,7 @@ import { refusalOf } from "../../operations/conditions/table.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
+import type { AskedBackend } from "../backend/asked-backend.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
@@ -40,6 +41,8 @@ export interface Drift {
   health?: ClusterHealth[];
   /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
   conditions?: string[];
+  /** Backend in which the stacks were searched. Only if a cluster is not deployed, and not in the lab. */
+  backend?: AskedBackend;
 }
 
 /** `up` renews certificates in their last days. */
@@ -89,8 +92,9 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const undeployed = [...unpushed, ...(await findUndeployed(request, options, differences))];
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
-  const health = await readHealth({ ...request, stacks }, options);
+  const { health, backend } = await readHealth({ ...request, stacks }, options);
   if (health.length > 0) found.health = health;
+  if (backend) found.backend = backend;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
 

@@ -32,6 +32,7 @@ import { readSiteDefaults } from "../picture/stored-defaults.ts";
 import type { Stop } from "../progress/stop.ts";
 import { Tracker } from "../progress/tracker.ts";
 import { projectFolder } from "../project/folders.ts";
+import { refuseOtherName } from "../project/other-names.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { assumedDefaultsWarnings } from "./assumed-defaults.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
@@ -75,6 +76,7 @@ export async function runImport(
   log: ImportRun["log"],
 ): Promise<ImportResult> {
   const project = projectFolder(request);
+  if (request.stack.includes("/")) refuseOtherName(project, request.stack);
   const files = readStackFiles(project);
   // The lab changes the working directory.
   const talosconfig = request.talosconfig && resolve(request.talosconfig);

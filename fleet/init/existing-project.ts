@@ -1,8 +1,9 @@
 /** Reads the files of other tools that `init` extends, and refuses projects that it would break. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
 import { messageOf } from "../../facts/message.ts";
+import { fileBackend } from "../backend/cli.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { ignoredFiles } from "./templates.ts";
@@ -31,11 +32,22 @@ export function requireLocalState(folder: string, hasCi: boolean): void {
   );
 }
 
-/** Returns the text to append to `.gitignore`, which is empty if the file has all lines. */
-export function missingIgnores(folder: string): string {
+/**
+ * Returns the text to append to `.gitignore`, which is empty if the file has all lines.
+ * @param backend URL of a new site's backend
+ */
+export function missingIgnores(folder: string, backend?: string): string {
   const text = textOf(join(folder, ".gitignore"));
-  const missing = ignoredFiles.filter((line) => !text.split(/\r?\n/).includes(line));
+  const missing = [...ignoredFiles, ...stateIgnores(folder, backend)].filter(
+    (line) => !text.split(/\r?\n/).includes(line),
+  );
   return missing.length === 0 ? "" : `${/[^\n]$/.test(text) ? "\n" : ""}${missing.join("\n")}\n`;
+}
+
+/** A file backend inside the site has the keys of the clusters. Pulumi keeps all its files in `.pulumi`. */
+function stateIgnores(folder: string, backend: string | undefined): string[] {
+  const state = fileBackend(backend, folder)?.folder;
+  return state && !relative(folder, state).startsWith("..") ? [".pulumi/", "damaged-*.json*"] : [];
 }
 
 /**

@@ -19,12 +19,19 @@ const beforeRealHosts = [
 export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS.ProcessEnv = process.env): string[] {
   const local = localBackendOf(folder);
   const hasPassphrase = local || env.PULUMI_CONFIG_PASSPHRASE || env.PULUMI_CONFIG_PASSPHRASE_FILE;
-  const state = local ? undefined : fileBackend(backendUrl(folder, env), folder)?.folder;
+  const url = backendUrl(folder, env);
+  const state = local ? undefined : fileBackend(url, folder)?.folder;
+  const needsOrganization = url !== undefined && canBeCloud(url) && !env.PULUMI_DEFAULT_ORGANIZATION;
   const steps = [
     ...(state && !existsSync(state) ? [`mkdir -p ${shellWord(state)}    # for the state; keep it out of Git`] : []),
     ...(site?.steps ?? []),
     ...(hasLogin(folder, env) ? [] : [`${orrery("exec")} pulumi login`]),
-    ...(hasPassphrase || canBeCloud(backendUrl(folder, env)) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),
+    ...(needsOrganization
+      ? [
+          `${orrery("exec")} pulumi org set-default <organization>    # otherwise, the state can go to your personal account`,
+        ]
+      : []),
+    ...(hasPassphrase || canBeCloud(url) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),
     orrery("doctor"),
     orrery("up"),
   ];

@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { writeAtomically } from "../../../../../machines/tools/write-atomically.ts";
 import { projectFolder } from "../../../../../setup/places.js";
 import { userShell } from "../../../../support/package.ts";
+import { freePort } from "../../../../support/ports.ts";
+import { linkOrrery } from "../../../support/follow-page.ts";
 import { checkOutput } from "../../../support/unexpected-output.ts";
 
 describe("the backend of a team, with the Pulumi CLI", () => {
@@ -73,21 +75,37 @@ describe("the backend of a team, with the Pulumi CLI", () => {
     );
   });
 
+  it("is named by drift", async () => {
+    await orrery("init --backend login");
+    linkOrrery(join(home, "site"));
+    variables = {
+      PROXMOX_VE_ENDPOINT: `https://127.0.0.1:${await freePort()}`,
+      PROXMOX_VE_API_TOKEN: "a@pve!b=c",
+      PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+    };
+    assert.match(await orrery("drift"), /^State:\n {2}searched the backend file:.*\/other, from your last/m);
+  });
+
   it("has an organization in Pulumi Cloud, which the hint for acme/luna selects", async () => {
     variables = { PULUMI_ACCESS_TOKEN: "test" };
-    await orrery("init --backend", `http://127.0.0.1:${cloud.address().port}`);
+    const steps = await orrery("init --backend", `http://127.0.0.1:${cloud.address().port}`);
+    assert.match(steps, /pulumi org set-default <organization>.* up --folder/s);
     assert.match(
       await orrery("status luna"),
       /^0 .*luna: not deployed\n\nsearched organization kim of the backend http:/s,
     );
+    assert.match(await orrery("import acme/luna"), /^2 error: "acme\/luna" includes an organization/);
     const hint = await orrery("status acme/luna");
     assert.match(hint, /^2 error: "acme\/luna" includes an organization, .*; write luna, and select/);
     assert.match(await orrery(`exec ${/pulumi org [^`]*/.exec(hint)}`), /^0 /);
     assert.match(await orrery("status luna"), /searched organization acme of/);
   });
 
-  it("is created by a step of init if it is a new folder", async () => {
-    assert.match(await orrery("init --backend file://./state"), /^ {2}mkdir -p .*site\/state/m);
+  it("is created by a step of init if it is a new folder, which Git and CI do not get", async () => {
+    const output = await orrery("init --ci github --backend file://./state");
+    assert.match(output, /^ {2}mkdir -p .*site\/state.*They cannot reach the state/ms);
+    await run("git", ["init", "site"]);
+    assert.match(await run("git", ["-C", "site", "check-ignore", "state/.pulumi/stacks/site/luna.json"]), /^0 /);
   });
 
   it("must be a URL without a password", async () => {
