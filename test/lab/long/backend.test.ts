@@ -7,6 +7,7 @@ import { backendFolder } from "../../../fleet/backend/cli.ts";
 import { isStale } from "../../../fleet/state-repair/locks.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { silent, TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("a backend, through the Pulumi CLI", () => {
   const site = new TestSite(["shared"]);
@@ -76,6 +77,7 @@ describe("a backend, through the Pulumi CLI", () => {
       env,
       encoding: "utf8",
     });
+    checkOutput(stderr);
     assert.equal(status, 1);
     assert.match(stderr, /\nnext: log in to a backend .*, then run the command again\n$/);
   });

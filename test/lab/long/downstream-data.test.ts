@@ -7,6 +7,7 @@ import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
 import { World } from "../../../lab/world/world.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("a downstream cluster with a local volume", () => {
   const site = new TestSite(["shared", "sol"]);
@@ -54,8 +55,11 @@ describe("a downstream cluster with a local volume", () => {
 
   it("is found by status and exec", () => {
     const main = [join(projectFolder, "fleet/main.ts"), "--lab", "--folder", site.folder];
-    const fleet = (line: string): string =>
-      execFileSync(process.execPath, [...main, ...line.split(" ")], { encoding: "utf8" });
+    const fleet = (line: string): string => {
+      const output = execFileSync(process.execPath, [...main, ...line.split(" ")], { encoding: "utf8" });
+      checkOutput(output);
+      return output;
+    };
     assert.match(fleet("status media"), new RegExp(`^sol: healthy.*media: ${worker} is ready`, "ms"));
     assert.match(fleet("exec --stack sol/media kubectl get nodes"), new RegExp(worker));
     assert.match(fleet("exec --stack media talosctl etcd members"), /media-control-plane-.*10\.10\.40\.17/);

@@ -7,6 +7,7 @@ import type { WorldState } from "../../../lab/world/state.ts";
 import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("examples/platform in the lab", () => {
   const site = new TestSite(["shared", "sol"], "platform");
@@ -44,9 +45,9 @@ describe("examples/platform in the lab", () => {
 
   it("has a context for each cluster and for its login", () => {
     const command = ["tools/run.js", "fleet/main.ts", "kubeconfig", "--lab", "--json", "--folder", site.folder];
-    const { files, problems } = JSON.parse(
-      spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" }).stdout,
-    );
+    const { stdout, stderr } = spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" });
+    checkOutput(stderr);
+    const { files, problems } = JSON.parse(stdout);
     assert.deepEqual(problems, []);
     assert.deepEqual(
       files.map(({ contexts }: { contexts: { context: string }[] }) => contexts.map(({ context }) => context).sort()),

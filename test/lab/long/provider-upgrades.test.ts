@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { runFleet } from "../../../fleet/run/run.ts";
 import { requestOf } from "../../support/fleet-request.ts";
+import { runFleet } from "../support/checked-runs.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 const coreKey = "CoreProvider.operator.cluster.x-k8s.io/cluster-api-system/cluster-api";

@@ -5,13 +5,11 @@ import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
 import type { RunOptions } from "../../../fleet/progress/run-options.ts";
 import { confirm, openTerminal } from "../../../fleet/progress/terminal.ts";
 import { rotate } from "../../../fleet/rotation/rotate.ts";
-import { runReplace } from "../../../fleet/run/replace.ts";
-import { runFleet } from "../../../fleet/run/run.ts";
-import { runUpgrade } from "../../../fleet/run/upgrade.ts";
 import { waitForHealth } from "../../../fleet/run/wait-for-health.ts";
 import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
 import { requestOf } from "../../support/fleet-request.ts";
 import { withKeyboard } from "../../support/keyboard.ts";
+import { runFleet, runReplace, runUpgrade } from "../support/checked-runs.ts";
 import { runCommand } from "../support/command-line.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 

@@ -7,6 +7,7 @@ import { types } from "../../../facts/resource-types.ts";
 import { asSecret } from "../../../fleet/state/secrets.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("a backend in a relative folder", () => {
   let site: TestSite;
@@ -41,6 +42,7 @@ describe("a backend in a relative folder", () => {
   function status(): { code: number | null; stderr: string; state?: string } {
     const args = [join(projectFolder, "fleet/main.ts"), "status", "--json", "--folder", project];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    checkOutput(stderr);
     return { code: status, stderr, state: JSON.parse(stdout || "{}").state };
   }
 
@@ -79,6 +81,7 @@ describe("a backend in a relative folder", () => {
 
     const args = [join(projectFolder, "fleet/main.ts"), "drill", "luna", "--from", "Pulumi.yaml", "--folder", project];
     const { stdout, stderr } = spawnSync(process.execPath, args, options);
+    checkOutput(stderr);
     assert.equal(stdout, "luna: failed: the state of stack luna has no cluster secret\n", stderr);
     assert.equal(readFileSync(join(project, ".orrery/luna/talosconfig"), "utf8"), "access");
   });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runReplace } from "../../../fleet/run/replace.ts";
+import { runReplace } from "../support/checked-runs.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
 import { silent } from "../support/site.ts";
 

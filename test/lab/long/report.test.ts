@@ -9,6 +9,7 @@ import { renderPage } from "../../../fleet/report/page.ts";
 import { chromiumPath } from "../../../tools/chromium.js";
 import { clusterIn, now, statusOf } from "../../support/fleet-status.ts";
 import { TestSite } from "../support/site.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("the report in Chromium", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-report-"));
@@ -150,6 +151,7 @@ describe("the report in Chromium", () => {
       ];
       const to = join(folder, "new", "site");
       const { status, stdout, stderr } = spawnSync(process.execPath, [...args, "--to", to], { encoding: "utf8" });
+      checkOutput(stdout + stderr);
       assert.equal(status, 0, stdout + stderr);
       await page.goto(`${pathToFileURL(join(to, "index.html")).href}#cluster.luna`);
       const textOf = (id) => page.locator(`[id="${id}"]`).innerText();

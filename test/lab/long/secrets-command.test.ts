@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SecretResult } from "../../../fleet/secrets/complete.ts";
 import { asSecret } from "../../../fleet/state/secrets.ts";
+import { checkOutput } from "../support/unexpected-output.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const kubectl = `#!/bin/sh
@@ -40,8 +41,12 @@ describe("orrery secrets", () => {
     };
     const options = { cwd, env, encoding: "utf8" } as const;
     const sh = (line: string, input = "") => execFileSync("sh", ["-c", line], { ...options, input }).trim();
-    const run = () =>
-      spawnSync(process.execPath, [join(root, "fleet/main.ts"), "secrets", "--json", "--folder", cwd], options);
+    const run = () => {
+      const args = [join(root, "fleet/main.ts"), "secrets", "--json", "--folder", cwd];
+      const result = spawnSync(process.execPath, args, options);
+      checkOutput(result.stderr);
+      return result;
+    };
     assert.match(run().stderr, /^error: the backend has no stack sol; .* pulumi stack init sol$/m);
 
     sh(

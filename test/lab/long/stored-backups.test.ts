@@ -1,7 +1,7 @@
 /** The backups and the recovery files that versions 1.2, 1.4 and 1.5 have written. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { recover } from "../../../fleet/recover/recover.ts";
+import { recover } from "../support/checked-runs.ts";
 import { loseEverything } from "../support/recovery-site.ts";
 import { neverStopped, silent } from "../support/site.ts";
 import { readData, storedData } from "../support/stored-data.ts";

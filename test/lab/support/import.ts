@@ -4,10 +4,15 @@ import { runImport } from "../../../fleet/import/run-import.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { neverStopped, type TestSite } from "./site.ts";
+import { checkOutput } from "./unexpected-output.ts";
 
 /** Runs `orrery import` in the lab. */
-export function importOf(site: TestSite, stack: string, more: Partial<ImportRequest> = {}, faults?: FaultRule[]) {
-  return runImport({ stack, lab: true, folder: site.folder, ...more }, { stop: neverStopped, faults }, () => {});
+export async function importOf(site: TestSite, stack: string, more: Partial<ImportRequest> = {}, faults?: FaultRule[]) {
+  const lines: string[] = [];
+  const request = { stack, lab: true, folder: site.folder, ...more };
+  const result = await runImport(request, { stop: neverStopped, faults }, (line) => lines.push(line));
+  checkOutput(lines.join("\n"));
+  return result;
 }
 
 /** Returns what has happened to nodes, VMs and networks. */

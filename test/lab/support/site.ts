@@ -6,17 +6,13 @@ import { clusterStacksIn, readStackFiles } from "../../../config/load.ts";
 import type { EngineStack, OperationOptions } from "../../../fleet/engine/engine.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
 import type { RunOptions } from "../../../fleet/progress/run-options.ts";
-import { runImages } from "../../../fleet/run/images.ts";
-import { runReplace } from "../../../fleet/run/replace.ts";
-import { runFleet } from "../../../fleet/run/run.ts";
-import { runUpgrade } from "../../../fleet/run/upgrade.ts";
 import type { FleetOutcome, StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
 import { requestOf } from "../../support/fleet-request.ts";
+import { runFleet, runImages, runReplace, runUpgrade } from "./checked-runs.ts";
 import { deployOrCopy } from "./deployed-labs.ts";
 import { withPlainStack } from "./plain-stack.ts";
-import { checkOutcome } from "./unexpected-output.ts";
 
 /** Faults during a run. */
 export type Mishaps = Pick<
@@ -81,7 +77,6 @@ export class TestSite {
       previewFirst: mishaps.faults === undefined,
       ...mishaps,
     });
-    checkOutcome(outcome);
     if (!outcome) throw new Error("the run was refused");
     return outcome;
   }
@@ -98,7 +93,6 @@ export class TestSite {
   async replace(stack: string, node: string): Promise<void> {
     const request = { verb: "replace", stack, node, lab: true, json: false, parallel: 2, folder: this.folder } as const;
     const outcome = await runReplace(request, { display: () => silent, stop: neverStopped });
-    checkOutcome(outcome);
     if (!outcome?.ok)
       throw new Error(JSON.stringify(outcome?.stacks.map(({ failure, skipped }) => failure ?? skipped)));
   }
@@ -107,7 +101,6 @@ export class TestSite {
   async pruneImages(): Promise<void> {
     const request = { verb: "images", prune: true, lab: true, json: false, parallel: 2, folder: this.folder } as const;
     const outcome = await runImages(request, { display: () => silent, stop: neverStopped });
-    checkOutcome(outcome);
     if (!outcome?.ok) throw new Error(JSON.stringify(outcome?.stacks.map(({ failure }) => failure)));
   }
 
@@ -117,7 +110,6 @@ export class TestSite {
     const steps: string[] = [];
     const options = { display: () => silent, stop: neverStopped, ...mishaps };
     const outcome = await runUpgrade(request, options, (step) => steps.push(step));
-    checkOutcome(outcome);
     if (!outcome?.ok)
       throw new Error(JSON.stringify(outcome?.stacks.map(({ failure, skipped }) => failure ?? skipped)));
     return steps;

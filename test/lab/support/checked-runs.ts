@@ -1,0 +1,33 @@
+/** The functions behind the commands, for tests that call them directly. They fail on unexpected output. */
+import { resultLines } from "../../../fleet/recover/outcome.ts";
+import * as recovery from "../../../fleet/recover/recover.ts";
+import * as images from "../../../fleet/run/images.ts";
+import * as replace from "../../../fleet/run/replace.ts";
+import * as fleet from "../../../fleet/run/run.ts";
+import * as upgrade from "../../../fleet/run/upgrade.ts";
+import type { FleetOutcome } from "../../../fleet/summary/outcome.ts";
+import { checkOutcome, checkOutput } from "./unexpected-output.ts";
+
+function checked<Run extends (...args: never[]) => Promise<FleetOutcome | undefined>>(run: Run): Run {
+  return (async (...args) => {
+    const outcome = await run(...args);
+    checkOutcome(outcome);
+    return outcome;
+  }) as Run;
+}
+
+export const runFleet = checked(fleet.runFleet);
+export const runImages = checked(images.runImages);
+export const runReplace = checked(replace.runReplace);
+export const runUpgrade = checked(upgrade.runUpgrade);
+
+export const recover: typeof recovery.recover = async (request, terminal, confirm) => {
+  const lines: string[] = [];
+  const log = (line: string) => {
+    lines.push(line);
+    terminal.log(line);
+  };
+  const result = await recovery.recover(request, { ...terminal, log }, confirm);
+  checkOutput([...lines, ...resultLines(result)].join("\n"));
+  return result;
+};
