@@ -83,7 +83,7 @@ function defaultExport(path: string): unknown {
   try {
     return (require(path) as { default?: unknown }).default;
   } catch (cause) {
-    const place = cause instanceof SyntaxError ? /^\S+\.ts:\d+$/m.exec(cause.stack ?? "")?.[0] : undefined;
+    const place = cause instanceof SyntaxError ? /^\S.*\.ts:\d+$/m.exec(cause.stack ?? "")?.[0] : undefined;
     const found = place?.startsWith("file:") ? fileURLToPath(place) : (place ?? path);
     throw new Error(`${found} cannot be loaded: ${cause instanceof Error ? cause.message : cause}`, { cause });
   }
