@@ -42,7 +42,7 @@ export class DamagedState extends Error {
 
   /** `recover` comes first, because it compares its file with the copy. */
   get remedy(): string {
-    const recover = `\`${orrery("recover --state-only --key <private key>")}\`, with \`--from <recovery file>\` if the site has no bucket`;
+    const recover = `\`${orrery("recover --state-only --key <key file>")}\`, with \`--from <recovery file>\` if the site has no bucket`;
     return `make room on the disk, and run ${recover}; without a recovery file, ${manualSteps(this.damage)}`;
   }
 }

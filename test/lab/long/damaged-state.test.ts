@@ -97,7 +97,7 @@ describe("a damaged state", () => {
     await orrery(0, "backup --to", file);
     await orrery(0, "rotate luna --talos --yes");
     damage("luna", "{rotated");
-    assert.match(await orrery(1, "status luna"), /--key <private key>.*`--from <recovery file>`/);
+    assert.match(await orrery(1, "status luna"), /--key <key file>.*`--from <recovery file>`/);
     const output = await orrery(0, "recover --yes --key", key, "--from", file);
     assert.match(output, /state of luna: restore a copy.*restored the state of luna$/ms);
     assert.ok(kept().includes("{rotated"));
