@@ -1,6 +1,7 @@
 import { z } from "zod";
-import { minorNumber } from "../config/compatibility.ts";
+import type { Defaults } from "../config/defaults.ts";
 import type { Problem } from "../config/problems.ts";
+import { applyRule, type VersionRule } from "../facts/defaults/version-rule.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
 import type { StartCheck } from "../operations/addons/start-check.ts";
 import type { StorageLayout } from "../operations/guards/storage-fit.ts";
@@ -88,6 +89,8 @@ export interface BreakingVersions {
    * runs such a version, because it would lose the object. @default none
    */
   preventedBy?: string;
+  /** The defaults from which on Orrery prevents the failure. Hints then name them instead of the version. @default none */
+  preventedSince?: Defaults;
   /** True if `up` only warns, even before the cluster has such a version. @default false */
   onlyWarns?: true;
 }
@@ -340,13 +343,27 @@ export const keptAnnotations = {
   "argocd.argoproj.io/sync-options": "Prune=false",
 };
 
+export type Versioned = Pick<Addon, "name" | "chart">;
+
+/** Released defaults store the rule. */
+export type VersionByRule = ((facts: ClusterFacts) => string) & { rule: VersionRule };
+
 /** Selects a chart version. The keys are the first minor versions that each supports, in ascending order. */
-export function chartVersionFor(part: "kubernetes" | "cilium", versions: Readonly<Record<string, string>>) {
-  return ({ release }: ClusterFacts): string => {
-    const minor = minorNumber(release[part]);
-    const applies = ([first]: [string, string]) => minorNumber(first) <= minor;
-    return Object.entries(versions).reduce((chosen, next) => (applies(next) ? next : chosen))[1];
-  };
+export function chartVersionFor(
+  part: "kubernetes" | "cilium",
+  versions: Readonly<Record<string, string>>,
+): VersionByRule {
+  return chartVersionBy({ [part]: versions });
+}
+
+/** Like `chartVersionFor`, for a rule with several inputs. @param gatewayApiOf only for a rule with that input */
+export function chartVersionBy(rule: VersionRule, gatewayApiOf?: (facts: ClusterFacts) => string): VersionByRule {
+  const select = (facts: ClusterFacts): string =>
+    applyRule(rule, (input) => {
+      if (input === "gatewayApi") return gatewayApiOf?.(facts);
+      return input === "downstreamKubernetes" ? facts.downstreamKubernetes : facts.release[input];
+    });
+  return Object.assign(select, { rule });
 }
 
 /** For add-ons without settings. */

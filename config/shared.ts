@@ -2,7 +2,7 @@ import { z } from "zod";
 import { chartVersion } from "./addons.ts";
 import { siteBackup } from "./backup.ts";
 import { defaultTimeServers } from "./default-time-servers.ts";
-import { defaultsVersions, imageNames } from "./defaults.ts";
+import { allDefaults, imageNames } from "./defaults.ts";
 import { officialExtensionName } from "./node.ts";
 import {
   apiUrl,
@@ -73,6 +73,13 @@ const imagerImage = z.strictObject({
   folder: z.string().default(".orrery/images"),
 });
 
+const imageTag = z
+  .string()
+  .regex(
+    /^\w[\w.-]{0,127}(@sha256:[0-9a-f]{64})?$/,
+    'a tag such as "2.6.6", or a tag with its digest: "2.6.6@sha256:" and 64 hexadecimal digits',
+  );
+
 /** A named set of versions that were tested together. */
 export const releaseSchema = z.strictObject({
   /** Talos version. */
@@ -92,16 +99,14 @@ export const releaseSchema = z.strictObject({
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
   /**
-   * Version of Orrery whose charts, images and default values the clusters get: [chart-versions.md](chart-versions.md#defaults).
+   * Version of Orrery whose charts, images and default values the clusters get: [chart-versions.md](chart-versions.md#defaults). `next` is only for work on Orrery.
    * @default those that each cluster has; for a new cluster, those that the site began with
    */
-  defaults: z.enum(defaultsVersions).optional(),
+  defaults: z.enum(allDefaults).optional(),
   /** Versions of charts, by the names of their add-ons: [chart-versions.md](chart-versions.md). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
-  /** Tags of the images that no chart selects: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
-  imageTags: z
-    .partialRecord(z.enum(imageNames), z.string().regex(/^\w[\w.-]{0,127}$/, 'a tag such as "2.6.6"'))
-    .optional(),
+  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
+  imageTags: z.partialRecord(z.enum(imageNames), imageTag).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
   /** Talos platform of VMs. Bare-metal machines always use `metal`. @default nocloud */

@@ -190,8 +190,10 @@ export interface ClusterFacts {
   defaults?: Defaults;
   /** Deployed default versions of Orrery 1.3 and earlier, with keys like those of `heldCharts`. @default none */
   earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Record<string, string>> };
-  /** True if a downstream cluster has a Kubernetes that the current Cluster API no longer supports. @default false */
+  /** True if a downstream cluster has a Kubernetes before 1.31. @deprecated use `downstreamKubernetes` */
   hasOldDownstream?: true;
+  /** The oldest version of Kubernetes in the releases of its downstream clusters. @default it has none */
+  downstreamKubernetes?: string;
   /**
    * Talos version whose form the machine configurations have: the first one of the cluster. Talos accepts older forms,
    * and another form would reboot each node a second time after an upgrade. @default the release's

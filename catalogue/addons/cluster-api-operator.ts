@@ -1,12 +1,12 @@
 import { z } from "zod";
-import { plainVersion } from "../../config/addons.ts";
 import { defineAddon, type KubernetesObject, type KubernetesRange } from "../addon.ts";
+import { selectVersion } from "../versions/chart-version.ts";
 import {
   commonProviders,
   infrastructureProviders,
   operatorApi,
   type Provider,
-  usualVersion,
+  providerEntry,
 } from "../versions/providers.ts";
 
 const settings = z.strictObject({
@@ -68,10 +68,7 @@ export default defineAddon({
   }),
   objects: (facts, chosen) =>
     [...commonProviders, ...chosen.infrastructure.flatMap((name) => infrastructureProviders[name])].map((each) =>
-      providerObject(
-        each,
-        facts.heldCharts?.[each.name] ?? facts.release.charts?.[each.name] ?? usualVersion(each, facts),
-      ),
+      providerObject(each, selectVersion(providerEntry(each), facts).version),
     ),
   needs: () => [{ capability: "crd:cert-manager.io" }],
   provides: (_, chosen) => ["crd:cluster.x-k8s.io", ...chosen.infrastructure.map((name) => `infrastructure:${name}`)],
@@ -85,8 +82,7 @@ export default defineAddon({
 });
 
 /** The operator installs a provider into its object's namespace. `npm run charts` checks that they can share one. */
-function providerObject({ kind, objectName: name, chart }: Provider, selected: string): KubernetesObject {
-  const version = `v${plainVersion(selected)}`;
+function providerObject({ kind, objectName: name, chart }: Provider, version: string): KubernetesObject {
   const patches = Object.entries(replacements[name] ?? {}).map(([target, fields]) => ({
     target: { kind: target },
     patch: JSON.stringify(Object.entries(fields).map(([path, value]) => ({ op: "replace", path, value }))),

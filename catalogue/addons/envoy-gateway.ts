@@ -3,12 +3,20 @@ import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { certificateName, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
-import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject, type Values } from "../addon.ts";
+import {
+  type ClusterFacts,
+  chartVersionBy,
+  chartVersionFor,
+  defineAddon,
+  type KubernetesObject,
+  type Values,
+} from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
-import { chartVersionOf, namedVersion } from "../versions/chart-version.ts";
+import { chartVersionOf } from "../versions/chart-version.ts";
+import { namedVersion } from "../versions/named-version.ts";
 import { trafficPolicy } from "./cilium/announcements.ts";
-import { hasGatewayApi, newestGatewayApiHint } from "./gateway-api/version.ts";
+import { gatewayApiVersion, hasGatewayApi, newestGatewayApiHint } from "./gateway-api/version.ts";
 
 const hostnames = z
   .array(certificateName)
@@ -60,7 +68,7 @@ const byKubernetes = chartVersionFor("kubernetes", { "1.33": "v1.9.3", "1.34": "
 const chart = {
   repository: "oci://docker.io/envoyproxy",
   name: "gateway-helm",
-  version: (facts: ClusterFacts): string => (hasGatewayApi(facts, "1.6") ? byKubernetes : byCilium)(facts),
+  version: chartVersionBy({ gatewayApi: { "1.3": byCilium.rule, "1.6": byKubernetes.rule } }, gatewayApiVersion),
 };
 
 export default defineAddon({

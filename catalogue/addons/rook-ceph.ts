@@ -31,6 +31,7 @@ export default defineAddon({
       hint: "set `defaults: v1.5` or later in the release, with which Orrery creates them",
       when: (addons) => !addons.some(hasCephDrivers),
       preventedBy: controllersRole,
+      preventedSince: "v1.5",
     },
     {
       versions: withoutDrivers,

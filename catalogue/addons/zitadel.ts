@@ -3,7 +3,7 @@ import { problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { dnsName } from "../../config/values.ts";
 import { hasChange } from "../../facts/defaults/changes.ts";
-import { imageParts } from "../../facts/defaults/images.ts";
+import { imageParts, imageVersion } from "../../facts/defaults/images.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { defineAddon, deployments, type ExpectedSecret, secretPlaceholder, type Values } from "../addon.ts";
 import { inRange } from "../charts/version-range.ts";
@@ -110,13 +110,13 @@ function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settin
  * A tag of the release applies to any chart. The default only applies to charts whose Zitadel is known to be no newer.
  * The server and the login must have one version, so the stack file's own image for either disables both.
  */
-function imageValues(facts: ClusterFacts, overrides: Values = {}): Values {
+function imageValues(tag: string, facts: ClusterFacts, overrides: Values = {}): Values {
   const isOwn = [overrides, overrides.login].some((each) =>
     ["repository", "tag"].some((part) => valueAt(each, ["image", part])),
   );
   const isRaised = hasChange(facts, "zitadelImage") && inRange(chartVersionOf(name, chart, facts), "9 - 10.5.0");
   const applies = !isOwn && (isRaised || facts.release.imageTags?.zitadel !== undefined);
-  return applies ? { image: { tag: imageParts(name, facts).tag } } : {};
+  return applies ? { image: { tag } } : {};
 }
 
 function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, overrides?: Values): Values {
@@ -128,7 +128,7 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
     ? { enabled: true, parentRefs: [parentOf(gateway)], hostnames: [host ?? `auth.${domain}`] }
     : { enabled: false };
   return {
-    ...imageValues(facts, overrides),
+    ...imageValues(imageParts(name, facts).tag, facts, overrides),
     replicaCount: replicas,
     pdb,
     resources: { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "1Gi" } },
@@ -174,7 +174,8 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
     // By default, the tag is the cluster's Kubernetes version, and the image is no longer published.
     tools: { kubectl: { image: { tag: imageParts("zitadel-kubectl", facts).tag } } },
     login: {
-      ...imageValues(facts, overrides),
+      // The login has its own image, so the digest of the server does not apply to it.
+      ...imageValues(imageVersion(name, facts), facts, overrides),
       replicaCount: replicas,
       pdb,
       resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "512Mi" } },

@@ -2,7 +2,6 @@ import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../facts/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
-import { listedVersions } from "../charts/value-keys.ts";
 import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
@@ -10,10 +9,11 @@ import { ownershipProblems } from "../ownership/stack-keys.ts";
 import {
   effectiveChart,
   isOtherVersion,
-  newestVersion,
+  selectVersion,
   withOverrides,
   withOwnVersions,
 } from "../versions/chart-version.ts";
+import { hasListedKeys } from "../versions/listed-keys.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { detailsOf, type Selected, selectAddons } from "./addon-selection.ts";
@@ -49,9 +49,7 @@ export function planAddons(
   const isDownstream = Boolean(facts.clusterApi);
   // The values of another version are compared with the chart itself, after its download.
   const hasKnownKeys = (addon: Addon): boolean =>
-    !isOtherVersion(addon, facts) &&
-    (!addon.chart ||
-      effectiveChart(addon, facts)?.version === (listedVersions[addon.name] ?? newestVersion(addon, facts)));
+    !isOtherVersion(addon, facts) && hasListedKeys(addon, selectVersion(addon, facts).version, facts);
   const versioned = known.map((addon) => (hasKnownKeys(addon) ? addon : { ...addon, valueKeys: undefined }));
   const placed = withNamespaces(config, versioned, isDownstream);
   const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);

@@ -1,43 +1,67 @@
 /** Versions with a known security fault, or without support. */
+import { compareVersions } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
+import { inRange } from "../charts/version-range.ts";
 
 export type Advisory = ({ chart: string } | { image: ImageName }) & {
   /** Range of versions of the chart, or of tags of the image: `<4.34`. */
   versions: string;
   /** Completes "zitadel 9.34.1 ...", without a full stop: `no longer gets security fixes`. */
   text: string;
-  /** True for a chart that is only affected while its values lack `image.tag`, which the newest defaults set. @default false */
-  isInImage?: true;
+  /** The version that the warning recommends. It must not have this fault. */
+  fix: string;
+  /** For a chart that is only affected while its values lack `image.tag`: that image, of which `fix` is a tag. @default none */
+  inImage?: ImageName;
 };
 
 const secondFactor = "can skip the second factor of a login (CVE-2026-85056)";
+const plainText = "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)";
 const unsupported = "no longer gets security fixes";
 
 /** `chart` is the key in `charts` of a release; for a group such as Istio, that of its first add-on. */
 export const advisories: readonly Advisory[] = [
   // Source: github.com/cert-manager/cert-manager, v1.21.2.
-  { chart: "cert-manager", versions: ">=1.21.0 <1.21.2", text: "lacks security fixes" },
+  { chart: "cert-manager", versions: ">=1.21.0 <1.21.2", fix: "v1.21.2", text: "lacks security fixes" },
   // Source: github.com/envoyproxy/gateway, v1.10.0: release-notes/v1.9.1.yaml to v1.9.3.yaml. The add-on itself warns
   // about earlier versions, because leaving them needs a newer Gateway API.
-  { chart: "envoy-gateway", versions: ">=1.9.0 <1.9.3", text: "lacks security fixes for OIDC policies and Envoy" },
-  // Source: external-secrets.io/latest/introduction/stability-support: only the newest minor version is maintained.
-  { chart: "external-secrets", versions: "<2.15", text: unsupported },
-  // Source: fluxcd.io/blog/2026/06/flux-v2.9.0: Flux 2.6 has reached its end of life.
-  { chart: "flux", versions: "<2.17", text: unsupported },
-  // Source: istio.io/latest/news: the support for 1.29 ended on 12 October 2026; the bulletin ISTIO-SECURITY-2026-009.
-  { chart: "istio-base", versions: "<1.30", text: unsupported },
   {
-    chart: "istio-base",
-    versions: ">=1.30.0 <1.30.8 || >=1.31.0 <1.31.4",
-    text: "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)",
+    chart: "envoy-gateway",
+    versions: ">=1.9.0 <1.9.3",
+    fix: "v1.9.3",
+    text: "lacks security fixes for OIDC policies and Envoy",
   },
+  // Source: external-secrets.io/latest/introduction/stability-support: only the newest minor version is maintained.
+  { chart: "external-secrets", versions: "<2.15", fix: "2.15.0", text: unsupported },
+  // Source: fluxcd.io/blog/2026/06/flux-v2.9.0: Flux 2.6 has reached its end of life.
+  { chart: "flux", versions: "<2.17", fix: "2.18.3", text: unsupported },
+  // Source: istio.io/latest/news: the support for 1.29 ended on 12 October 2026; the bulletin ISTIO-SECURITY-2026-009.
+  { chart: "istio-base", versions: "<1.30", fix: "1.30.8", text: unsupported },
+  { chart: "istio-base", versions: ">=1.30.0 <1.30.8", fix: "1.30.8", text: plainText },
+  { chart: "istio-base", versions: ">=1.31.0 <1.31.4", fix: "1.31.4", text: plainText },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6.
-  { image: "openbao", versions: "<2.6.6", text: "lacks security fixes" },
+  { image: "openbao", versions: "<2.6.6", fix: "2.6.6", text: "lacks security fixes" },
   // Source: github.com/rook/rook, Documentation/Getting-Started/maintenance-and-support.md: two minor versions are maintained.
-  { chart: "rook-ceph", versions: "<1.20", text: unsupported },
+  { chart: "rook-ceph", versions: "<1.20", fix: "v1.20.7", text: unsupported },
   // Source: CVE-2026-54917 and CVE-2026-55874.
-  { image: "seaweedfs", versions: "<4.34", text: "allows the user of one bucket to read the other buckets" },
-  { image: "zitadel", versions: ">=4.0.0 <4.16.1", text: secondFactor },
+  {
+    image: "seaweedfs",
+    versions: "<4.34",
+    fix: "4.55",
+    text: "allows the user of one bucket to read the other buckets",
+  },
+  { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.20.5", text: secondFactor },
   // These charts have Zitadel 4 up to 4.15.3.
-  { chart: "zitadel", versions: "9 - 10.0.4", text: secondFactor, isInImage: true },
+  { chart: "zitadel", versions: "9 - 10.0.4", fix: "v4.20.5", text: secondFactor, inImage: "zitadel" },
 ];
+
+/** @param known advisories of one chart or image */
+export function faultsOf(known: readonly Advisory[], version: string): Advisory[] {
+  return known.filter(({ versions }) => inRange(version, versions));
+}
+
+/** Returns the first recommended version without any fault, because a later advisory can concern an earlier fix. */
+export function fixOf(known: readonly Advisory[], version: string): string {
+  const fixes = faultsOf(known, version).map(({ fix }) => fix);
+  const newest = fixes.sort(compareVersions).at(-1);
+  return newest && compareVersions(newest, version) > 0 ? fixOf(known, newest) : version;
+}

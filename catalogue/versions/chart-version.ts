@@ -1,27 +1,75 @@
-/** Selects the version of a chart: that of the cluster, or else of its release, or else of its defaults. Pure functions. */
+/** Decides the version of a chart, and says where it comes from. Pure functions. */
 
 import { plainVersion } from "../../config/addons.ts";
-import { defaultsVersions } from "../../config/defaults.ts";
+import { allDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig, Release } from "../../config/index.ts";
 import { withDefaults } from "../../facts/defaults/defaults.ts";
-import type { Addon, Chart, ClusterFacts } from "../addon.ts";
-import { versionInDefaults } from "./default-versions.ts";
-import { versionGroup } from "./upgrade-rules.ts";
+import type { Addon, Chart, ClusterFacts, Versioned } from "../addon.ts";
+import { hasAddonFile } from "../plan/addon-folder.ts";
+import { sourceVersion, versionInDefaults } from "./default-versions.ts";
+import { keptVersion } from "./earlier-versions.compat.ts";
+import { type NamedVersion, namedVersion, releaseKeys, type VersionFacts } from "./named-version.ts";
 
 export type VersionsByAddon = Readonly<Record<string, string>>;
 
-/** Add-ons whose version has its own key in a release. Their entries in the catalogue select the version themselves. */
-export const releaseKeys: ReadonlyMap<string, "cilium" | "gatewayApi"> = new Map([
-  ["cilium", "cilium"],
-  ["gateway-api", "gatewayApi"],
-]);
+export interface SelectedVersion extends Omit<NamedVersion, "source"> {
+  /** `file` is the site's file of the add-on, and `kept` a running version that the defaults v1.4 have replaced. */
+  source: NamedVersion["source"] | "file" | "kept" | "defaults";
+}
 
-export interface NamedVersion {
-  /** `held` is the deployed version, while a new one waits for another cluster. */
-  source: "cluster" | "held" | "release";
-  /** The add-on for which it is set. It can be another one of the same group. */
-  addon: string;
-  version: string;
+/**
+ * Returns the version that a cluster gets; empty for an add-on without a chart. The first of these applies:
+ *
+ * 1. `cluster`: `addons.<name>.chart.version`;
+ * 2. `held`: the deployed version, while a new one waits for staging;
+ * 3. `release`: its `charts`, `cilium` or `gatewayApi`;
+ * 4. `file`: the site's file of the add-on;
+ * 5. `kept`: the version that Orrery 1.3 or earlier has deployed;
+ * 6. `defaults`: those that `defaultsOf` returns.
+ */
+export function selectVersion(addon: Versioned, facts: ClusterFacts): SelectedVersion {
+  const usual = unnamedVersion(addon, facts);
+  const named = addon.chart?.local ? undefined : namedVersion(addon.name, facts);
+  if (!named) return usual;
+  const version = spelledLike(usual.version, named.version);
+  // The entries of these two read the named version themselves, and can reject it.
+  return releaseKeys.has(addon.name) && version !== usual.version ? usual : { ...named, version };
+}
+
+function unnamedVersion(addon: Versioned, facts: ClusterFacts): SelectedVersion {
+  const { name } = addon;
+  if (hasAddonFile(name) || addon.chart?.local)
+    return { source: "file", addon: name, version: sourceVersion(addon, facts) };
+  const version = releaseKeys.has(name) ? sourceVersion(addon, facts) : versionInDefaults(addon, facts);
+  const kept = keptVersion(name, version, facts);
+  return { source: kept ? "kept" : "defaults", addon: name, version: kept ?? version };
+}
+
+/** Returns the version that an add-on gets without a named one; empty if it has no chart. */
+export function defaultVersion(addon: Versioned, facts: ClusterFacts): string {
+  return unnamedVersion(addon, facts).version;
+}
+
+/** Returns the version of its chart that a cluster gets, for an add-on whose values depend on it. */
+export function chartVersionOf(name: string, chart: Addon["chart"], facts: ClusterFacts): string {
+  return effectiveChart({ name, chart }, facts)?.version ?? "";
+}
+
+/** Returns the chart that a cluster gets for an add-on. */
+export function effectiveChart(addon: Versioned, facts: ClusterFacts): Chart | undefined {
+  return addon.chart && { ...addon.chart, version: selectVersion(addon, facts).version };
+}
+
+/** A registry only finds a tag as its project spells it: with a leading v, or without. */
+export function spelledLike(usual: string, version: string = usual): string {
+  return `${usual.startsWith("v") ? "v" : ""}${plainVersion(version)}`;
+}
+
+/** Returns whether a cluster gets a version other than those whose values the catalogue knows. */
+export function isOtherVersion(addon: Pick<Addon, "name" | "chart" | "isTested">, facts: ClusterFacts): boolean {
+  const { version } = effectiveChart(addon, facts) ?? {};
+  const isDefault = allDefaults.some((each) => version === defaultVersion(addon, withDefaults(facts, each)));
+  return version !== undefined && !(addon.isTested?.(version) ?? isDefault);
 }
 
 /** Returns the versions in `addons.<name>.chart.version`. */
@@ -44,57 +92,6 @@ export function withOverrides(facts: ClusterFacts, config: Pick<ClusterConfig, "
   const charts = overridesOf(config);
   const release = withCilium(facts.release, charts.cilium ?? facts.heldCharts?.cilium);
   return { ...facts, release, ...(Object.keys(charts).length > 0 ? { charts } : {}) };
-}
-
-export type VersionFacts = Pick<ClusterFacts, "release" | "charts" | "heldCharts">;
-
-/** Returns undefined if the catalogue selects the version. */
-export function namedVersion(name: string, { release, charts, heldCharts }: VersionFacts): NamedVersion | undefined {
-  const key = releaseKeys.get(name);
-  const ofRelease = key ? { [name]: release[key] } : release.charts;
-  const sources = { cluster: charts, held: heldCharts, release: ofRelease };
-  for (const source of ["cluster", "held", "release"] as const) {
-    for (const addon of [name, ...versionGroup(name)]) {
-      const version = sources[source]?.[addon];
-      if (typeof version === "string") return { source, addon, version };
-    }
-  }
-  return undefined;
-}
-
-/** Returns the version of an add-on in the newest defaults; empty if it has no chart. */
-export function newestVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFacts): string {
-  return typeof chart?.version === "function" ? chart.version(facts) : (chart?.version ?? "");
-}
-
-/** Returns the version that an add-on gets without a named one; empty if it has no chart. */
-export function defaultVersion(addon: Pick<Addon, "name" | "chart">, facts: ClusterFacts): string {
-  return versionInDefaults(addon.name, newestVersion(addon, facts), facts);
-}
-
-/** Returns the version of its chart that a cluster gets, for an add-on whose values depend on it. */
-export function chartVersionOf(name: string, chart: Addon["chart"], facts: ClusterFacts): string {
-  return effectiveChart({ name, chart }, facts)?.version ?? "";
-}
-
-/** Returns the chart that a cluster gets for an add-on. */
-export function effectiveChart(addon: Pick<Addon, "name" | "chart">, facts: ClusterFacts): Chart | undefined {
-  if (!addon.chart) return undefined;
-  const usual = defaultVersion(addon, facts);
-  const named = releaseKeys.has(addon.name) || addon.chart.local ? undefined : namedVersion(addon.name, facts);
-  return { ...addon.chart, version: spelledLike(usual, named?.version) };
-}
-
-/** A registry only finds a tag as its project spells it: with a leading v, or without. */
-export function spelledLike(usual: string, version: string = usual): string {
-  return `${usual.startsWith("v") ? "v" : ""}${plainVersion(version)}`;
-}
-
-/** Returns whether a cluster gets a version other than those whose values the catalogue knows. */
-export function isOtherVersion(addon: Pick<Addon, "name" | "chart" | "isTested">, facts: ClusterFacts): boolean {
-  const { version } = effectiveChart(addon, facts) ?? {};
-  const isDefault = defaultsVersions.some((each) => version === defaultVersion(addon, withDefaults(facts, each)));
-  return version !== undefined && !(addon.isTested?.(version) ?? isDefault);
 }
 
 /** Completes the charts of own add-ons that leave their version to the release. */

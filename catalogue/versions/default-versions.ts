@@ -1,19 +1,15 @@
-/** Selects the version of a chart that no stack file names. Pure functions. */
-import { compareVersions } from "../../config/compatibility.ts";
-import { oldestDefaults } from "../../config/defaults.ts";
-import { type DefaultsFacts, defaultsOf, releasedVersions } from "../../facts/defaults/defaults.ts";
-import { hasAddonFile } from "../plan/addon-folder.ts";
-import { earlierCharts } from "./earlier-versions.compat.ts";
+/** Reads the version of a chart from the defaults of a cluster. Pure functions. */
+import { releasedRule } from "../../facts/defaults/defaults.ts";
+import { type Addon, type ClusterFacts, chartVersionBy, type Versioned } from "../addon.ts";
+import { gatewayApiVersion } from "../addons/gateway-api/version.ts";
 
-/**
- * Returns the version of a chart in the defaults of a cluster.
- * @param newest the version that the source code selects for that cluster
- */
-export function versionInDefaults(name: string, newest: string, facts: DefaultsFacts): string {
-  if (hasAddonFile(name)) return newest;
-  const defaults = defaultsOf(facts);
-  const released = releasedVersions[defaults]?.charts[name];
-  const version = released?.findLast((each) => compareVersions(each, newest) <= 0) ?? newest;
-  const canKeep = defaults === oldestDefaults && earlierCharts[name]?.replacedBy === version;
-  return (canKeep && facts.earlierVersions?.charts[name]) || version;
+/** Returns the version in the source code of an add-on; empty if it has no chart. */
+export function sourceVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFacts): string {
+  return typeof chart?.version === "function" ? chart.version(facts) : (chart?.version ?? "");
+}
+
+/** Released defaults do not depend on the source code. */
+export function versionInDefaults(addon: Versioned, facts: ClusterFacts): string {
+  const rule = releasedRule(addon.name, facts);
+  return rule ? chartVersionBy(rule, gatewayApiVersion)(facts) : sourceVersion(addon, facts);
 }

@@ -1,5 +1,6 @@
 /** Default versions of Orrery 1.3 and earlier that 1.4 has replaced. A cluster that runs one keeps it with the defaults v1.4. */
-import type { ImageName } from "../../config/defaults.ts";
+import { type ImageName, oldestDefaults } from "../../config/defaults.ts";
+import { type DefaultsFacts, defaultsOf } from "../../facts/defaults/defaults.ts";
 
 const istio = { version: "1.29.6", replacedBy: "1.29.10" };
 
@@ -15,6 +16,12 @@ export const earlierCharts: Readonly<Record<string, { version: string; replacedB
   sveltos: { version: "1.13.0", replacedBy: "1.14.0" },
   zitadel: { version: "9.34.0", replacedBy: "9.34.1" },
 };
+
+/** Returns the version that a cluster keeps instead of that of its defaults; undefined if it keeps none. */
+export function keptVersion(chart: string, ofDefaults: string, facts: DefaultsFacts): string | undefined {
+  const canKeep = defaultsOf(facts) === oldestDefaults && earlierCharts[chart]?.replacedBy === ofDefaults;
+  return canKeep ? facts.earlierVersions?.charts[chart] : undefined;
+}
 
 /** OpenBAO's servers had the image of their chart. These are its tags, by the version of the chart. */
 export const openbaoOfChart: Readonly<Record<string, string>> = { "0.29.2": "2.6.2", "0.29.6": "2.6.3" };

@@ -1,8 +1,11 @@
 /** Reads an add-on's limits for the versions of its chart. Pure functions. */
+
 import semver from "semver";
 import { z } from "zod";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
+import type { Defaults } from "../../config/defaults.ts";
 import { pathOf } from "../../config/problems.ts";
+import { includesDefaults } from "../../facts/defaults/defaults.ts";
 import type { Addon, BreakingVersions, KubernetesRange, PlannedAddons } from "../addon.ts";
 import { inRange } from "../charts/version-range.ts";
 
@@ -41,6 +44,18 @@ export function breaksOf(
   addons: PlannedAddons,
 ): BreakingVersions[] {
   return breakingVersions.filter(({ versions, when }) => inRange(version, versions) && (when?.(addons) ?? true));
+}
+
+/** Returns the newer defaults without which a version of the chart breaks; undefined if it needs none. */
+export function neededDefaults(
+  { breakingVersions = [] }: Pick<Addon, "breakingVersions">,
+  version: string,
+  defaults: Defaults,
+): Defaults | undefined {
+  return breakingVersions.find(
+    ({ versions, preventedSince }) =>
+      preventedSince && !includesDefaults(defaults, preventedSince) && inRange(version, versions),
+  )?.preventedSince;
 }
 
 const minor = z.string('must be a text such as "1.35"').regex(/^1\.\d+$/, 'must be a minor version such as "1.35"');

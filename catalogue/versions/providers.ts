@@ -1,10 +1,16 @@
 /** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
 
-import { minorNumber } from "../../config/compatibility.ts";
+import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Chart, ClusterFacts, KubernetesObject, PlannedAddons } from "../addon.ts";
-import { versionInDefaults } from "./default-versions.ts";
+import {
+  type Chart,
+  type ClusterFacts,
+  chartVersionBy,
+  type KubernetesObject,
+  type PlannedAddons,
+  type Versioned,
+} from "../addon.ts";
 
 export const operatorAddon = "cluster-api-operator";
 export const operatorApi = "operator.cluster.x-k8s.io/v1alpha2";
@@ -60,25 +66,28 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
 
 /**
- * Returns the version of a provider in the newest defaults. The current core provider needs Kubernetes 1.33 in the
- * management cluster and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
+ * Returns a provider as an add-on with a chart. The current core provider needs Kubernetes 1.33 in the management cluster
+ * and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
  */
-export function newestProvider({ name, chart }: Provider, { release, hasOldDownstream }: ClusterFacts): string {
-  return name === coreProvider && (hasOldDownstream || minorNumber(release.kubernetes) < 33)
-    ? "v1.12.10"
-    : chart.version;
+export function providerEntry({ name, chart }: Provider): Versioned {
+  if (name !== coreProvider) return { name, chart };
+  const older = "v1.12.10";
+  const byDownstream = { downstreamKubernetes: { "1.30": older, "1.31": chart.version } };
+  return {
+    name,
+    chart: { ...chart, version: chartVersionBy({ kubernetes: { "1.31": older, "1.33": byDownstream } }) },
+  };
 }
 
-/** Returns the version that a provider gets without a named one. */
-export function usualVersion(provider: Provider, facts: ClusterFacts): string {
-  return versionInDefaults(provider.name, newestProvider(provider, facts), facts);
-}
-
-/** Returns whether a downstream cluster is older than Kubernetes 1.31, which the current core provider needs. */
-export function hasOldDownstream({ downstream }: ClusterConfig, { releases }: SharedConfig): boolean {
-  return Object.values(downstream?.clusters ?? {})
-    .flatMap(({ release = "" }) => releases[release] ?? [])
-    .some(({ kubernetes }) => minorNumber(kubernetes) < 31);
+/** Returns the facts about the oldest Kubernetes in the downstream clusters. */
+export function oldestDownstream(
+  { downstream }: ClusterConfig,
+  { releases }: SharedConfig,
+): Pick<ClusterFacts, "downstreamKubernetes" | "hasOldDownstream"> {
+  const [oldest] = Object.values(downstream?.clusters ?? {})
+    .flatMap(({ release = "" }) => releases[release]?.kubernetes ?? [])
+    .sort(compareVersions);
+  return oldest ? { downstreamKubernetes: oldest, ...(minorNumber(oldest) < 31 && { hasOldDownstream: true }) } : {};
 }
 
 export function providerNamed(name: string): Provider | undefined {

@@ -3,7 +3,8 @@
 import { plainVersion } from "../../config/addons.ts";
 import { type ClusterConfig, type Problem, pathOf, problemIf, releaseSchema, suggestion } from "../../config/index.ts";
 import type { Addon } from "../addon.ts";
-import { overridesOf, releaseKeys, type VersionsByAddon } from "./chart-version.ts";
+import { overridesOf, type VersionsByAddon } from "./chart-version.ts";
+import { releaseKeys } from "./named-version.ts";
 import { operatorAddon, providers } from "./providers.ts";
 import { hasUpgradeRule, versionGroup } from "./upgrade-rules.ts";
 

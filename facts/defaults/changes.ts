@@ -3,6 +3,7 @@ import type { Defaults } from "../../config/defaults.ts";
 import { type DefaultsFacts, defaultsOf, includesDefaults } from "./defaults.ts";
 
 export interface DefaultChange {
+  /** `next` for a new change. The release of those defaults replaces it with their name. */
   since: Defaults;
   /** `outdated` lists the change for clusters in which the newer defaults change one of these add-ons. */
   addons: readonly string[];

@@ -1,27 +1,34 @@
 /** The version of Orrery's defaults that a cluster has. Released defaults never change. Pure functions. */
-import { type Defaults, defaultsVersions, type ImageName, oldestDefaults } from "../../config/defaults.ts";
+
+import { allDefaults, type Defaults, type ImageName, oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterFacts } from "../facts.ts";
 import released from "./released.json" with { type: "json" };
+import type { VersionRule } from "./version-rule.ts";
 
 export interface DefaultsFacts extends Pick<ClusterFacts, "defaults" | "earlierVersions"> {
   release: Pick<ClusterFacts["release"], "defaults" | "imageTags">;
 }
 
 export interface ReleasedVersions {
-  /** By add-on, the oldest first. It has several if they depend on Kubernetes or Cilium. */
-  charts: Readonly<Record<string, readonly string[]>>;
+  /** By the keys of `charts` in a release. */
+  charts: Readonly<Record<string, VersionRule>>;
   images: Readonly<Partial<Record<ImageName, string>>>;
 }
 
-/** Defaults that are not released yet have the versions in the source code. */
+/** `npm run defaults` writes the file. The defaults `next` have no entry. */
 export const releasedVersions: Readonly<Partial<Record<Defaults, ReleasedVersions>>> = released;
 
+/** Without a name in the release, a cluster keeps those that `keptDefaults` has found. */
 export function defaultsOf({ release, defaults }: DefaultsFacts): Defaults {
   return release.defaults ?? defaults ?? oldestDefaults;
 }
 
+export function releasedRule(chart: string, facts: DefaultsFacts): VersionRule | undefined {
+  return releasedVersions[defaultsOf(facts)]?.charts[chart];
+}
+
 export function includesDefaults(defaults: Defaults, since: Defaults): boolean {
-  return defaultsVersions.indexOf(defaults) >= defaultsVersions.indexOf(since);
+  return allDefaults.indexOf(defaults) >= allDefaults.indexOf(since);
 }
 
 /** Returns the facts that a cluster would have if its release named these defaults. */

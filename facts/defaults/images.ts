@@ -2,7 +2,7 @@
 import { type ImageName, oldestDefaults } from "../../config/defaults.ts";
 import { type DefaultsFacts, defaultsOf, releasedVersions } from "./defaults.ts";
 
-/** With the tags of the newest defaults. */
+/** With the tags of the defaults `next`. */
 export const images: Readonly<Record<ImageName, string>> = {
   cloudflared: "docker.io/cloudflare/cloudflared:2026.8.2",
   curl: "docker.io/curlimages/curl:8.21.0",
@@ -32,12 +32,21 @@ export function earlierTag(name: ImageName, facts: DefaultsFacts): string | unde
   return defaultsOf(facts) === oldestDefaults ? facts.earlierVersions?.images[name] : undefined;
 }
 
-/** Returns the image that a cluster gets, with the tag that its release names, or else that of its defaults. */
+/** Returns the image that a cluster gets, with the tag that its release names, or else that of its defaults. A named tag can end with a digest. */
 export function imageParts(name: ImageName, facts: DefaultsFacts): { repository: string; tag: string } {
-  const [repository = "", newest = ""] = images[name].split(":");
+  const [repository = "", next = ""] = images[name].split(":");
   const released = releasedVersions[defaultsOf(facts)]?.images[name];
-  const tag = facts.release.imageTags?.[name] ?? earlierTag(name, facts) ?? released ?? newest;
+  const tag = facts.release.imageTags?.[name] ?? earlierTag(name, facts) ?? released ?? next;
   return { repository, tag };
+}
+
+export function withoutDigest(tag: string): string {
+  return tag.replace(/@.*/, "");
+}
+
+/** Returns the tag for comparisons with other versions. */
+export function imageVersion(name: ImageName, facts: DefaultsFacts): string {
+  return withoutDigest(imageParts(name, facts).tag);
 }
 
 export function imageOf(name: ImageName, facts: DefaultsFacts): string {

@@ -57,7 +57,9 @@ function apply(text: string, node: Node, { path: [key, ...path], value }: Edit, 
   const replace = (next: string): string => text.slice(0, start) + next + text.slice(end);
   if (key === undefined) {
     if (isMap(node)) return text;
-    return replace(isScalar(node) ? written.replace(String(node.value), String(value)) : inline(value));
+    if (!isScalar(node)) return replace(inline(value));
+    // Without quotes, a new text such as 4.55 would be a number.
+    return replace(written.replace(String(node.value), node.type === "PLAIN" ? inline(value) : String(value)));
   }
   const inner = valueAt(content, [key]);
   const entry = { [key]: withValue(inner, { path, value }) };

@@ -1,9 +1,11 @@
 /** Reasons against a newer version, in addition to the problems that `up` finds in the plan. */
+import type { BreakingVersions } from "../../catalogue/addon.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
-import { newestVersion } from "../../catalogue/versions/chart-version.ts";
+import { sourceVersion } from "../../catalogue/versions/default-versions.ts";
 import { breaksOf, kubernetesOf, minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
 import { entryOf, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { defaultsOf, includesDefaults } from "../../facts/defaults/defaults.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import { firstRelease } from "../init/templates.ts";
@@ -42,11 +44,11 @@ export function releaseRefusal({ name, chart, facts, version: current }: Part, v
   const addon = entryOf(name);
   if (!addon || name === "cilium" || minorOf(version) === minorOf(current)) return undefined;
   // The catalogue selects an older version for a reason, such as the version of Cilium.
-  const usual = newestVersion(
+  const usual = sourceVersion(
     addon,
     name === "gateway-api" ? { ...facts, release: { ...release, gatewayApi: firstRelease.gatewayApi } } : facts,
   );
-  const newest = newestVersion(addon, { ...facts, charts: undefined, release: { ...release, ...firstRelease } });
+  const newest = sourceVersion(addon, { ...facts, charts: undefined, release: { ...release, ...firstRelease } });
   const isLimited = compareVersions(usual, newest) < 0 && compareVersions(minorOf(version), usual) > 0;
   return isLimited ? `Orrery selects ${minorOf(usual)} for the other versions of cluster ${facts.name}` : undefined;
 }
@@ -57,7 +59,10 @@ export function limitRefusal(before: Part, after: Part): string | undefined {
   const addon = after.chart && entryOf(name);
   if (!addon) return undefined;
   const present = breaksOf(addon, before.version, before.addons);
-  const broken = breaksOf(addon, version, after.addons).find((each) => !present.includes(each));
+  // The add-ons can be those of another version, which needs no prevention.
+  const isPrevented = ({ preventedSince }: BreakingVersions): boolean =>
+    preventedSince !== undefined && includesDefaults(defaultsOf(after.facts), preventedSince);
+  const broken = breaksOf(addon, version, after.addons).find((each) => !present.includes(each) && !isPrevented(each));
   if (broken) return `with ${name} ${version}, ${broken.effect}`;
   const range = kubernetesOf(addon, version);
   const isWorse =

@@ -1,6 +1,6 @@
 /** Distinguishes a version that is known to fit from one against which nothing is known. Pure functions. */
 
-import { newestVersion } from "../../catalogue/versions/chart-version.ts";
+import { sourceVersion } from "../../catalogue/versions/default-versions.ts";
 import { kubernetesOf, minorsOutside, rangeText } from "../../catalogue/versions/limits.ts";
 import { providerNamed } from "../../catalogue/versions/providers.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
@@ -35,7 +35,7 @@ function chartCaveat({ name, version, kubernetes, facts }: Part): string | undef
     return minorsOutside(kubernetes, range) > 0 ? `${version} supports Kubernetes ${rangeText(range)}` : undefined;
   }
   const usual = { ...facts, charts: undefined, heldCharts: undefined };
-  const newest = newestVersion(addon, { ...usual, release: { ...facts.release, ...firstRelease } });
+  const newest = sourceVersion(addon, { ...usual, release: { ...facts.release, ...firstRelease } });
   const step = compareVersions(minorOf(version), minorOf(newest));
   if (step > 0) return `${version} is newer than Orrery knows`;
   const isTested = step === 0 || ("isTested" in addon && addon.isTested?.(version));

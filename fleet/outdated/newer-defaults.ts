@@ -1,4 +1,5 @@
 /** Describes what the newest defaults change in a cluster. Pure functions. */
+
 import { isDeepStrictEqual } from "node:util";
 import { type Defaults, newestDefaults } from "../../config/defaults.ts";
 import { type DefaultChange, defaultChanges } from "../../facts/defaults/changes.ts";
@@ -7,6 +8,7 @@ import { advisoryWarnings } from "../../stacks/charts/advisory-warnings.ts";
 import { chartKey, oneOfEachGroup, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { plannedImages } from "../../stacks/charts/planned-images.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { preparations } from "./preparations.ts";
 import { inRelease } from "./releases.ts";
 import { planIn, type Survey, withUpdate } from "./survey.ts";
 
@@ -20,6 +22,8 @@ export interface DefaultsRow {
   named: boolean;
   /** Changes that come with `latest`. */
   changes: string[];
+  /** What to know or to do before these changes. */
+  preparations: string[];
   /** Versions with a known security fault or without support. */
   warnings: string[];
 }
@@ -32,12 +36,14 @@ export function defaultsRows(survey: Survey): DefaultsRow[] {
     if (survey.unreadable.has(cluster)) return [];
     const [now, then] = [planIn(survey, cluster).plan, planIn(survey, cluster, raised).plan];
     if (!now || !then) return [];
+    const changes = [...versionChanges(now, then), ...otherChanges(now, then)];
     return {
       cluster,
       wanted: defaultsOf(now.facts),
       latest: newestDefaults,
       named: now.facts.release.defaults !== undefined,
-      changes: [...versionChanges(now, then), ...otherChanges(now, then)],
+      changes,
+      preparations: changes.length > 0 ? preparations(now, then, survey.deployed.get(cluster)) : [],
       warnings: advisoryWarnings(now),
     };
   });
@@ -63,6 +69,7 @@ function otherChanges(now: ClusterPlan, then: ClusterPlan): string[] {
   const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] =>
     [...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name));
   return Object.values<DefaultChange>(defaultChanges)
+    .filter(({ since }) => includesDefaults(newestDefaults, since))
     .filter(({ since }) => clusters.some((facts) => !includesDefaults(defaultsOf(facts), since)))
     .filter(({ addons }) => !isDeepStrictEqual(contentOf(now, addons), contentOf(then, addons)))
     .map(({ text }) => text);

@@ -1,8 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { neededDefaults } from "../../catalogue/versions/limits.ts";
+import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import { pathOf } from "../../config/problems.ts";
+import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -17,11 +20,12 @@ import { editedYaml } from "./edit-yaml.ts";
 import { caveatOf } from "./known.ts";
 import { type DefaultsRow, defaultsRows } from "./newer-defaults.ts";
 import type { Part } from "./parts.ts";
+import { preparations } from "./preparations.ts";
 import { type Choice, newerOf, Proposal, type Reach } from "./proposal.ts";
 import { defaultsUpdates } from "./raise-defaults.ts";
 import { runningVersion } from "./running.ts";
 import { VersionSources } from "./sources.ts";
-import { clusterOf, clustersOf, type Survey, type Update } from "./survey.ts";
+import { clusterOf, clustersOf, planIn, type Survey, type Update, withUpdate } from "./survey.ts";
 
 export interface VersionRow {
   /** The stack, or `<stack>/<downstream cluster>`. */
@@ -34,6 +38,8 @@ export interface VersionRow {
   running: string | null;
   /** Version that the stack files select. */
   wanted: string;
+  /** What decides `wanted`. */
+  origin: Part["origin"];
   /** This and the next two are `unknown` without an answer. */
   patch: string;
   fits: string;
@@ -63,6 +69,8 @@ export interface Outdated {
   defaults?: DefaultsRow[];
   /** Only with `--update`. */
   changes?: Change[];
+  /** What to know or to do before `up`, by stack: for the column `fits`, or for the written changes. Absent if there is nothing. */
+  preparations?: Record<string, string[]>;
   /** Stacks that have no rows, and versions that were not written, with the reason. */
   skipped: string[];
 }
@@ -111,7 +119,14 @@ export async function compare(survey: Survey, texts: Record<string, string>, upd
   if (update === "defaults" || update === "deployed") {
     const { updates, skipped } =
       update === "deployed" ? deployedUpdates(survey) : await defaultsUpdates(survey, survey.files, true);
-    return { ok: skipped.length === 0, versions: [], skipped, changes: write(survey.project, texts, updates) };
+    const notes = preparationsFor(survey, updates);
+    return {
+      ok: skipped.length === 0,
+      versions: [],
+      skipped,
+      changes: write(survey.project, texts, updates),
+      ...notes,
+    };
   }
   const proposal = await Proposal.find(survey, update ?? "newest");
   const rows = survey.stacks.flatMap((stack) =>
@@ -124,10 +139,25 @@ export async function compare(survey: Survey, texts: Record<string, string>, upd
     stack in survey.files.clusters ? [] : (survey.unreadable.get(stack) ?? []),
   );
   const ok = skipped.length === 0 && versions.every(({ status }) => status !== unknown);
-  if (!update) return { ok, versions, defaults: defaultsRows(survey), skipped };
   const last = update === "newest" ? await defaultsUpdates(survey, proposal.files, false) : undefined;
-  const changes = write(survey.project, texts, [...updatesOf(proposal), ...(last?.updates ?? [])]);
-  return { ok, versions, skipped: [...skipped, ...(last?.skipped ?? [])], changes };
+  const updates = [...updatesOf(proposal), ...(last?.updates ?? [])];
+  const notes = preparationsFor(survey, updates);
+  if (!update) return { ok, versions, defaults: defaultsRows(survey), skipped, ...notes };
+  const changes = write(survey.project, texts, updates);
+  return { ok, versions, skipped: [...skipped, ...(last?.skipped ?? [])], changes, ...notes };
+}
+
+/** Includes the clusters that the command does not name, because they can share the release. */
+function preparationsFor(survey: Survey, updates: readonly Update[]): Pick<Outdated, "preparations"> {
+  const files = updates.reduce(withUpdate, survey.files);
+  const changed = updates.flatMap(({ clusters }) => clusters.map((name) => name.replace(/\/.*/, "")));
+  const entries = [...new Set([...survey.stacks, ...changed])].flatMap((stack) => {
+    if (survey.unreadable.has(stack)) return [];
+    const [now, then] = [planIn(survey, stack).plan, planIn(survey, stack, files).plan];
+    const texts = now && then ? preparations(now, then, survey.deployed.get(stack)) : [];
+    return texts.length > 0 ? [[stack, texts]] : [];
+  });
+  return entries.length > 0 ? { preparations: Object.fromEntries(entries) } : {};
 }
 
 async function rowOf(part: Part, proposal: Proposal, { error, refused }: Choice, survey: Survey): Promise<VersionRow> {
@@ -144,13 +174,19 @@ async function rowOf(part: Part, proposal: Proposal, { error, refused }: Choice,
     status: (error ?? unreadable) ? unknown : isHeld ? "held" : newer?.length ? "outdated" : "current",
     running: unreadable ? unknown : (runningVersion(part, survey.deployed.get(stack)) ?? null),
     wanted,
+    origin: part.origin,
     patch: newer ? (newer.find((version) => minorOf(version) === minorOf(wanted)) ?? wanted) : unknown,
     fits: error ? unknown : fits,
     latest: newer ? (newer[0] ?? wanted) : unknown,
     known: !error && caveat === undefined,
     ...(caveat ? { caveat } : {}),
-    reason: error ?? unreadable ?? (refused && `${refused.version} does not fit: ${refused.reason}`),
+    reason: error ?? unreadable ?? (refused && refusalText(part, refused)),
   };
+}
+
+function refusalText({ name, chart, facts }: Part, { version, reason }: NonNullable<Choice["refused"]>): string {
+  const defaults = chart && neededDefaults(entryOf(name) ?? {}, version, defaultsOf(facts));
+  return defaults ? `${version} needs the defaults ${defaults}` : `${version} does not fit: ${reason}`;
 }
 
 function caveatIn(proposal: Proposal, part: Part): string | undefined {

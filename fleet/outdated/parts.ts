@@ -1,7 +1,8 @@
 /** Lists what has a version in a cluster's plan, and where the stack files set it. Pure functions. */
 
 import type { Chart, PlannedAddons } from "../../catalogue/addon.ts";
-import { effectiveChart, namedVersion, releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { effectiveChart, type SelectedVersion } from "../../catalogue/versions/chart-version.ts";
+import { namedVersion, releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { plannedProviders } from "../../catalogue/versions/providers.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
@@ -32,6 +33,8 @@ export interface Part {
   chart?: Chart;
   /** Version of the chart in the newest defaults. Absent for Talos and Kubernetes. */
   newest?: string;
+  /** What decides the version. */
+  origin: SelectedVersion["source"];
   facts: ClusterFacts;
   /** All add-ons of its cluster. */
   addons: PlannedAddons;
@@ -55,11 +58,11 @@ export function partsOf(stack: string, plan: ClusterPlan): Part[] {
     return parts.map((part) => (part.name === scaler?.name ? { ...part, kubernetes } : part));
   });
   const own = partsOfCluster(stack, plan, plan.facts, [...plan.addons, ...plannedProviders(plan.addons)]);
-  const newest = new Map(plannedCharts(plan).map((each) => [chartKey(each), each.newest]));
-  return [...own, ...downstream].map((part) => ({
-    ...part,
-    newest: part.chart && newest.get(chartKey({ addon: part.name, cluster: part.downstream })),
-  }));
+  const charts = new Map(plannedCharts(plan).map((each) => [chartKey(each), each]));
+  return [...own, ...downstream].map((part) => {
+    const planned = part.chart && charts.get(chartKey({ addon: part.name, cluster: part.downstream }));
+    return { ...part, newest: planned?.newest, origin: planned?.source ?? (part.chart ? "file" : "release") };
+  });
 }
 
 function partsOfCluster(
@@ -68,7 +71,7 @@ function partsOfCluster(
   facts: ClusterFacts,
   addons: PlannedAddons,
   downstream?: string,
-): Part[] {
+): Omit<Part, "origin">[] {
   const release = shared.releases[facts.releaseName] ?? facts.release;
   const common = { stack, downstream, facts, addons, kubernetes: release.kubernetes };
   const inRelease = (...paths: string[][]): Place => ({

@@ -1,15 +1,16 @@
 /** Raises releases to the newest defaults. A chart that cannot get there in one step is named with its next step. */
-import { namedVersion } from "../../catalogue/versions/chart-version.ts";
+
 import { compareVersions } from "../../config/compatibility.ts";
 import { newestDefaults } from "../../config/defaults.ts";
 import type { StackFiles } from "../../config/load.ts";
-import { defaultsOf } from "../../facts/defaults/defaults.ts";
-import { imageParts } from "../../facts/defaults/images.ts";
+import { defaultsOf, includesDefaults } from "../../facts/defaults/defaults.ts";
+import { imageParts, withoutDigest } from "../../facts/defaults/images.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { limitRefusal, stepRefusal } from "./fit.ts";
 import type { Part } from "./parts.ts";
 import { newerOf } from "./proposal.ts";
 import { byChartKey, inRelease, type Updates, type UsedRelease, usedReleases } from "./releases.ts";
+import { runningVersion } from "./running.ts";
 import { clustersOf, newProblem, planAll, type Survey, type Update, withUpdate } from "./survey.ts";
 
 /**
@@ -29,10 +30,15 @@ export async function defaultsUpdates(survey: Survey, files: StackFiles, raisesN
   const raised = [...planAll(survey, updates.reduce(withUpdate, files)).values()].flatMap(({ parts }) => parts);
   const after = new Map(raised.map((part) => [part.id, part]));
   for (const parts of byChartKey([...before.values()].flatMap((each) => each.parts))) {
-    const [{ name, facts }] = parts;
-    const isDue = namedVersion(name, facts)
-      ? raisesNamed && releases.some((release) => release.name === facts.releaseName)
-      : parts.some(({ id, version }) => after.get(id)?.version !== version);
+    const [{ origin, facts }] = parts;
+    const isRaised = raisesNamed && releases.some((release) => release.name === facts.releaseName);
+    // The line can have been raised by hand, or a step can have been removed before all clusters had it.
+    const isStuck = (part: Part): boolean =>
+      Boolean(stepRefusal(part, part.version, [], survey.deployed.get(part.stack)));
+    const isDue =
+      origin === "release"
+        ? isRaised
+        : parts.some((part) => after.get(part.id)?.version !== part.version || (isRaised && isStuck(part)));
     const step = isDue ? await nextStep(parts, after, survey) : undefined;
     updates.push(...(step?.updates ?? []));
     skipped.push(...(step?.skipped ?? []));
@@ -45,7 +51,9 @@ export async function defaultsUpdates(survey: Survey, files: StackFiles, raisesN
 }
 
 function lineOf({ name, parts }: UsedRelease): Update[] {
-  const from = parts.map(({ facts }) => defaultsOf(facts)).find((defaults) => defaults !== newestDefaults);
+  const from = parts
+    .map(({ facts }) => defaultsOf(facts))
+    .find((defaults) => !includesDefaults(defaults, newestDefaults));
   return from ? [{ place: inRelease(name, "defaults"), from, to: newestDefaults, clusters: clustersOf(parts) }] : [];
 }
 
@@ -53,8 +61,9 @@ function olderTags({ name, images }: UsedRelease): Update[] {
   return [...Map.groupBy(images, (image) => image.name)].flatMap(([image, users]) => {
     const from = users[0]?.facts.release.imageTags?.[image];
     const to = imageParts(image, { release: { defaults: newestDefaults } }).tag;
-    if (from === undefined || compareVersions(from, to) >= 0) return [];
-    return { place: inRelease(name, "imageTags", image), from, to, clusters: clustersOf(users) };
+    if (from === undefined || compareVersions(withoutDigest(from), to) >= 0) return [];
+    const caveat = withoutDigest(from) === from ? {} : { caveat: "to pin the new tag too, add its digest" };
+    return { place: inRelease(name, "imageTags", image), from, to, clusters: clustersOf(users), ...caveat };
   });
 }
 
@@ -74,21 +83,24 @@ async function nextStep(
   { deployed, sources }: Survey,
 ): Promise<Updates | undefined> {
   const [first] = parts;
-  const { name, place, facts } = first;
-  const from = parts
-    .map(({ version }) => version)
-    .sort(compareVersions)
-    .at(-1) as string;
+  const { name, place, origin } = first;
+  // A version that `up` refuses is not one to keep.
+  const current = (part: Part): string =>
+    (origin !== "release" &&
+      stepRefusal(part, part.version, [], deployed.get(part.stack)) &&
+      runningVersion(part, deployed.get(part.stack))) ||
+    part.version;
+  const from = parts.map(current).sort(compareVersions).at(-1) as string;
   const [goal = from] = parts.map(({ newest = from }) => newest).sort(compareVersions);
   const refusal = (version: string): string | undefined =>
     parts
       .map(
         (part) =>
           stepRefusal(part, version, [], deployed.get(part.stack)) ??
-          limitRefusal(part, { ...(after.get(part.id) ?? part), version }),
+          limitRefusal({ ...part, version: current(part) }, { ...(after.get(part.id) ?? part), version }),
       )
       .find(Boolean);
-  const isNamed = namedVersion(name, facts) !== undefined;
+  const isNamed = origin === "release";
   const fits = !refusal(goal);
   if (isNamed ? compareVersions(from, goal) >= 0 : fits) return undefined;
   const update = { place, from, to: goal, clusters: clustersOf(parts) };

@@ -5,17 +5,30 @@ import type { DefaultsRow } from "./newer-defaults.ts";
 import type { Outdated, VersionRow } from "./outdated.ts";
 
 export function outdatedText(result: Outdated): string {
-  const clusters = [...Map.groupBy(result.versions, ({ cluster }) => cluster)].map(([name, rows]) =>
-    [
-      clusterText(name, rows),
-      ...(result.defaults ?? []).filter(({ cluster }) => cluster === name).flatMap(defaultsLines),
-    ].join("\n"),
-  );
+  const clusters = [...Map.groupBy(result.versions, ({ cluster }) => cluster)].map(([name, rows]) => {
+    const defaults = (result.defaults ?? []).filter(({ cluster }) => cluster === name);
+    const ofFits = (result.changes ? [] : (result.preparations?.[name] ?? [])).filter(
+      (text) => !defaults.some(({ preparations }) => preparations.includes(text)),
+    );
+    return [clusterText(name, rows), ...ofFits.map(noteLine), ...defaults.flatMap(defaultsLines)].join("\n");
+  });
   return [...clusters, [...result.skipped.map(printable), ...lastLines(result)].join("\n")].join("\n\n");
 }
 
+function noteLine(text: string): string {
+  return printable(`note: ${text}`);
+}
+
+/** Clusters with the same note share its line. */
+function preparationLines({ preparations = {} }: Outdated): string[] {
+  const all = Object.entries(preparations).flatMap(([stack, texts]) => texts.map((text) => ({ stack, text })));
+  return [...Map.groupBy(all, ({ text }) => text)].map(([text, same]) =>
+    noteLine(`${same.map(({ stack }) => stack).join(", ")}: ${text}`),
+  );
+}
+
 function clusterText(cluster: string, rows: VersionRow[]): string {
-  const head = ["name", "running", "wanted", "patch", "fits", "known", "latest", "status"] as const;
+  const head = ["name", "running", "wanted", "origin", "patch", "fits", "known", "latest", "status"] as const;
   const table = new Table({ head: [...head], style: { head: [], border: [], compact: true } });
   table.push(
     ...rows.map((row) => head.map((key) => (key === "known" ? (row.known ? "yes" : "no") : (row[key] ?? "-")))),
@@ -29,17 +42,19 @@ function clusterText(cluster: string, rows: VersionRow[]): string {
   return [`${cluster} (release ${rows[0]?.release})`, table.toString(), ...caveats, ...reasons].join("\n");
 }
 
-function defaultsLines({ wanted, latest, changes, warnings }: DefaultsRow): string[] {
+function defaultsLines({ wanted, latest, changes, preparations, warnings }: DefaultsRow): string[] {
   const heading =
     changes.length > 0 ? `; ${latest} changes:` : wanted === latest ? "" : `; ${latest} changes nothing here`;
   return [
     `defaults: ${wanted}${heading}`,
     ...changes.map((text) => `  ${text}`),
+    ...preparations.map((text) => `  ${noteLine(text)}`),
     ...warnings.map((text) => `warning: ${text}`),
   ];
 }
 
-function lastLines({ versions, changes, defaults = [] }: Outdated): string[] {
+function lastLines(result: Outdated): string[] {
+  const { versions, changes, defaults = [] } = result;
   if (changes?.length === 0) return ["no stack file was changed"];
   if (changes) {
     return [
@@ -47,6 +62,7 @@ function lastLines({ versions, changes, defaults = [] }: Outdated): string[] {
         ({ file, path, from, to, clusters, caveat }) =>
           `${file}: ${path}: ${from === to ? to : `${from} -> ${to}`} (${clusters.join(", ")})${caveat ? `; ${caveat}` : ""}`,
       ),
+      ...preparationLines(result),
       changes.every(({ from, to }) => from === to)
         ? `no version changes; commit the file, and run \`${orrery("up")}\``
         : `read the release notes, then run \`${orrery("preview")}\``,

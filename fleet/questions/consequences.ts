@@ -15,6 +15,7 @@ const headings = {
   reboot: "drains and reboots",
   wipe: "drains and wipes",
   "new-machine": "drains and replaces",
+  preparation: "before you continue",
   irreversible: "upgrades permanently",
   "device-loss": "device loss",
   "data-loss": "data loss",

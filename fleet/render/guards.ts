@@ -5,8 +5,8 @@ import { askAll, type GuardName, reasonsIn } from "../../facts/guards.ts";
 import { type Refused, stopsRun } from "../../facts/verdict.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import type { Rendering } from "./closest-defaults.ts";
 import { harmfulCommitProblems } from "./harmful-commits.ts";
+import type { Rendering } from "./recorded-defaults.ts";
 import {
   deliveryProblem,
   formProblem,

@@ -5,13 +5,14 @@ import { uncheckedDeletionProblems } from "../../components/downstream-clusters/
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
+import type { Effect } from "../../facts/effects.ts";
 import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
 import { imageStepProblems } from "../../stacks/charts/image-steps.ts";
 import type { PlannedChart } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
+import { announcedSteps } from "../../stacks/checks/announced-steps.ts";
 import { exampleKeyProblems } from "../../stacks/checks/hazards.ts";
-import { irreversibleSteps } from "../../stacks/checks/irreversible-steps.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -66,10 +67,10 @@ export function harmfulCommitProblems(
   return [...locate(problems, stackFileName(stack), clusterKey), ...steps, ...images];
 }
 
-/** Returns the steps of a commit that cannot be undone. The state lacks the versions of what only Git manages. */
-export function irreversibleInFiles(plan: ClusterPlan, before: Files): string[] {
+/** Returns the steps of a commit that need a preparation or cannot be undone. The state lacks the versions of what only Git manages. */
+export function announcedInFiles(plan: ClusterPlan, before: Files): Effect[] {
   const objects = Object.values(before).flatMap(objectsIn);
-  return irreversibleSteps(plan, { objects, charts: versionsIn(objects), downstream: deployedDownstream(objects) });
+  return announcedSteps(plan, { objects, charts: versionsIn(objects), downstream: deployedDownstream(objects) });
 }
 
 export function renderedCharts(files: Files): VersionOf {

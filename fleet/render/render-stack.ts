@@ -6,6 +6,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig, StackFiles } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
@@ -27,7 +28,8 @@ import { foldersOf } from "../project/folders.ts";
 import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
 import { engineWarnings } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
-import { irreversibleInFiles } from "./harmful-commits.ts";
+import { announcedInFiles } from "./harmful-commits.ts";
+import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { renderedDefaults } from "./rendered-defaults.ts";
 import type { Held, States } from "./staged-render.ts";
@@ -72,8 +74,12 @@ export async function planStaged(request: RenderRequest, project: string, given?
   const oldest = planRender(request, project);
   const planWith = (kept: KeptDefaults): RenderPlan =>
     Object.keys(kept).length > 0 ? planRender(request, project, { kept }) : oldest;
-  const { kept, doubt } = await renderedDefaults(request.stack, oldest, planWith, given);
+  const { kept, doubt, isAssumed } = await renderedDefaults(request.stack, oldest, planWith, given);
   const first = planWith(kept);
+  const recorded = (plan: RenderPlan): RenderPlan =>
+    isAssumed || changesIn(request.to, plan.part).size === 0
+      ? plan
+      : { ...plan, part: withRecord(plan.part, defaultsOf(plan.facts)) };
   const warnings = doubt ? [doubt] : [];
   const { delivery, keptForms } = first.downstream ?? {};
   // On the first render, the downstream clusters may already run, created by Pulumi. No earlier file then shows which
@@ -84,19 +90,19 @@ export async function planStaged(request: RenderRequest, project: string, given?
     !first.config.downstream?.talosForm &&
     !formsIn(Object.values(first.earlier).flatMap(objectsIn));
   const canWait = first.config.after !== undefined || Boolean(first.config.rollout.canaries?.length);
-  if (!canWait && !needsForms) return { plan: first, warnings };
+  if (!canWait && !needsForms) return { plan: recorded(first), warnings };
   // Imported on demand, because it loads the engine.
   const { readForms, stageRender, statesOf, unstagedInFiles } = await import("./staged-render.ts");
   const states = given ?? statesOf(request, project);
   const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
   warnings.push(...doubts);
   const plan = forms?.length ? planRender(request, project, { kept }, forms) : first;
-  if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan, warnings };
+  if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan: recorded(plan), warnings };
   const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, kept }, forms);
   const held = await stageRender(request.stack, states, plan, given !== undefined, planHeld);
   const staged = held.heldCharts || held.releases || held.defaults ? planHeld(held) : plan;
   return {
-    plan: staged,
+    plan: recorded(staged),
     warnings: [...warnings, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)],
   };
 }
@@ -175,9 +181,11 @@ function planRender(
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
   const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts), delivered);
+  const manifests = manifestsFor(plan.part);
   return {
     ...plan,
-    earlier: manifestsFor(plan.part),
+    part: withEarlierRecord(plan.part, manifests),
+    earlier: manifests,
     generated: generatedChartsIn({ ...noLongerRendered(folder, first), ...renderedAgain(folder, first) }),
   };
 }
@@ -215,7 +223,7 @@ export function renderStack(
   const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
   warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
-  warnings.push(...irreversibleInFiles(plan, applied(plan.earlier, plan)));
+  warnings.push(...announcedInFiles(plan, applied(plan.earlier, plan)).map(({ text }) => text));
   if (downstream?.delivery === "git")
     warnings.push(...disabledAddonWarnings(downstream, Object.values(plan.earlier).flatMap(objectsIn)));
   warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));

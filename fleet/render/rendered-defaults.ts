@@ -7,7 +7,8 @@ import { deployedDefaults, type KeptDefaults, needsState, siteDefaults } from ".
 import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
-import { closestDefaults, type Rendering } from "./closest-defaults.ts";
+import { closestDefaults } from "./closest-defaults.compat.ts";
+import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { States } from "./staged-render.ts";
 
@@ -15,6 +16,8 @@ export interface RenderedDefaults {
   kept: KeptDefaults;
   /** @default none */
   doubt?: string;
+  /** True if nothing shows the defaults of the cluster. The files must then not name any. @default false */
+  isAssumed?: true;
 }
 
 /**
@@ -53,14 +56,19 @@ export async function renderedDefaults(
   if (facts.release.defaults) return { kept: oldest };
   const keptWith = (defaults: Defaults): KeptDefaults =>
     defaults === oldestDefaults ? oldest : { ...oldest, defaults };
-  const closest = closestDefaults(earlier, (defaults) => render(keptWith(defaults)));
-  const [{ defaults, text }] = closest as [(typeof closest)[number]];
-  if (closest.every((each) => each.text === text)) return { kept: keptWith(defaults) };
+  const recorded = recordedDefaults(earlier);
+  if (recorded) return { kept: keptWith(recorded) };
   // Nothing is deployed or rendered, so the first `up` begins a new site.
   if (seen?.isKnown && objects.length === 0) return { kept: keptWith(newestDefaults) };
+  const closest = closestDefaults(earlier, (defaults) => render(keptWith(defaults)));
+  const [{ defaults, text }] = closest as [(typeof closest)[number]];
+  if (closest.length === 1) return { kept: keptWith(defaults) };
+  const assumed = { kept: keptWith(defaults), isAssumed: true } as const;
+  const newest = JSON.stringify(render(keptWith(newestDefaults)).part.files);
+  if (newest === text && closest.every((each) => each.text === text)) return assumed;
   const setting = `${pathOf(["releases", facts.releaseName, "defaults"])} in ${stackFileName(sharedStack)}`;
   return {
-    kept: keptWith(defaults),
+    ...assumed,
     doubt: `these files have the defaults ${defaults}, because no state shows those of the cluster; set ${setting}, for a new site to ${newestDefaults}`,
   };
 }

@@ -1,6 +1,6 @@
 /** Applies `after`, `soak` and canaries to the versions that an engine reads from Git. */
 
-import { releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { Defaults } from "../../config/defaults.ts";
 import { readStackFiles } from "../../config/load.ts";
@@ -24,8 +24,9 @@ import { prepare } from "../context/prepare.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
-import { closestDefaults, type Rendering } from "./closest-defaults.ts";
+import { closestDefaults } from "./closest-defaults.compat.ts";
 import { renderedCharts } from "./harmful-commits.ts";
+import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 import { manifestsOf } from "./write.ts";
 
@@ -68,7 +69,9 @@ export async function stageRender(
   const charts = plannedCharts(plan).filter(({ addon }) => !releaseKeys.has(addon));
   const isOfRelease = ({ releaseName }: PlannedChart): boolean => releaseName === facts.releaseName;
   // Charts wait separately, so their versions do not show the defaults.
-  const inFiles = defaultsInFiles(plan, (defaults) => planWith({ defaults, heldCharts: versionsOf(charts, before) }));
+  const inFiles =
+    recordedDefaults(plan.earlier) ??
+    guessedDefaults(plan, (defaults) => planWith({ defaults, heldCharts: versionsOf(charts, before) }));
   const imageTags = tagsIn(plan, [plan.earlier, plan.generated]);
   const newTags = Object.entries(tagsIn(plan, plan.part.files)).filter(([name]) => !(name in imageTags));
   const hasNewDefaults = facts.release.defaults && inFiles && !includesDefaults(inFiles, facts.release.defaults);
@@ -109,7 +112,7 @@ export async function stageRender(
       ...due,
       heldCharts: { ...versionsOf(charts.filter(isOfRelease), before), ...due.heldCharts },
       releases: { [facts.releaseName]: withStarted(current, { imageTags }, facts.release) },
-      defaults: inFiles === defaultsOf(facts) ? inFiles : (current.defaults ?? deployedDefaults(deployed)),
+      defaults: waitingDefaults(defaultsOf(facts), inFiles, current.defaults ?? deployedDefaults(deployed)),
     };
   });
   if (staged.isKnown) return staged.value;
@@ -117,8 +120,14 @@ export async function stageRender(
   return config.after === undefined ? held : withoutStates(held, `the states cannot be read: ${staged.reason}`);
 }
 
+/** Returns the defaults that stay in Git while a release waits. The files can be ahead of the state. */
+function waitingDefaults(wanted: Defaults, inFiles?: Defaults, inState?: Defaults): Defaults | undefined {
+  if (!inFiles || !includesDefaults(wanted, inFiles)) return inState;
+  return inFiles === wanted || !inState || includesDefaults(inFiles, inState) ? inFiles : inState;
+}
+
 /** Returns undefined if the earlier files do not show them, or if the stack file is not valid with all defaults. */
-function defaultsInFiles({ earlier }: Rendering, render: (defaults: Defaults) => Rendering): Defaults | undefined {
+function guessedDefaults({ earlier }: Rendering, render: (defaults: Defaults) => Rendering): Defaults | undefined {
   try {
     const [closest, other] = closestDefaults(earlier, render);
     return other ? undefined : closest?.defaults;
@@ -138,7 +147,7 @@ function versionsOf(charts: readonly PlannedChart[], versionOf: VersionOf): Reco
 
 /** Returns the `imageTags` of the release that some files contain. */
 function tagsIn({ facts }: ChartsPlan, files: unknown): Record<string, string> {
-  const words = new Set(JSON.stringify(files).split(/[^\w.-]+/));
+  const words = new Set(JSON.stringify(files).match(/[\w.-]+(@sha256:\w+)?/g));
   return Object.fromEntries(Object.entries(facts.release.imageTags ?? {}).filter(([, tag]) => words.has(tag)));
 }
 

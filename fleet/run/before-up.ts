@@ -24,7 +24,7 @@ interface StackPlan {
 
 /**
  * Asks about the plan that a stack has just made, unless it is harmless or the user has already agreed to it.
- * A run without questions only announces the steps that cannot be undone.
+ * A run without questions only announces the steps that need a preparation or cannot be undone.
  * @throws NotConfirmed
  */
 export async function confirmDeployment(run: StackRun, stack: EngineStack): Promise<void> {
@@ -32,7 +32,7 @@ export async function confirmDeployment(run: StackRun, stack: EngineStack): Prom
   const { ask, previewFirst } = fleet.options;
   if (!previewFirst) return;
   const own = planOf(run, stack);
-  if (!ask || fleet.request.yes || !fleet.selection.files.shared.confirm) return announceIrreversible(fleet, own);
+  if (!ask || fleet.request.yes || !fleet.selection.files.shared.confirm) return announceSteps(fleet, own);
   if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
   const all = run.stack === sharedStack ? [own, ...(await planClusters(fleet))] : [own];
   const plans = all.filter((plan) => keysOf(plan).some((key) => !fleet.confirmed?.includes(key)));
@@ -46,8 +46,10 @@ export async function confirmDeployment(run: StackRun, stack: EngineStack): Prom
   if (run.tracker !== tracker) run.returnTo(phase, tracker);
 }
 
-async function announceIrreversible(fleet: FleetRun, { stack, consequences }: StackPlan): Promise<void> {
-  const all = consequences.flatMap(({ kind, text }) => (kind === "irreversible" ? `${stack}: warning: ${text}` : []));
+async function announceSteps(fleet: FleetRun, { stack, consequences }: StackPlan): Promise<void> {
+  const all = consequences.flatMap(({ kind, text }) =>
+    kind === "irreversible" || kind === "preparation" ? `${stack}: warning: ${text}` : [],
+  );
   const lines = [...new Set(all)].filter((line) => !fleet.confirmed?.includes(line));
   if (lines.length === 0) return;
   fleet.confirmed = [...(fleet.confirmed ?? []), ...lines];
@@ -55,10 +57,10 @@ async function announceIrreversible(fleet: FleetRun, { stack, consequences }: St
   await (fleet.display.pause?.(print) ?? print());
 }
 
-function planOf({ stack, outcome, changes, tracker, irreversibleInGit }: StackRun, { opened }: EngineStack): StackPlan {
+function planOf({ stack, outcome, changes, tracker, announcedInGit }: StackRun, { opened }: EngineStack): StackPlan {
   const comparison = { before: viewOf(plainOutputs(opened)), after: viewOf(tracker.outputs) };
   const effects = plannedEffects({ ...outcome, changes, comparison }, tracker.reported);
-  for (const text of irreversibleInGit) effects.push({ kind: "irreversible", text });
+  effects.push(...announcedInGit.filter(({ text }) => !effects.some((each) => each.text === text)));
   return {
     stack,
     counts: changes.length === 0 && outcome.git ? "changes in Git" : countChanges(changes, true),

@@ -7,7 +7,7 @@ import { gitInSite } from "../../machines/tools/git.ts";
 import { verdictsIn } from "../../stacks/summary/reports.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Tracker } from "../progress/tracker.ts";
-import { irreversibleInFiles } from "../render/harmful-commits.ts";
+import { announcedInFiles } from "../render/harmful-commits.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../render/live-guards.ts";
 import { changesBeforeUp } from "../render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "../render/push-steps.ts";
@@ -45,7 +45,7 @@ export async function previewPush(run: StackRun): Promise<void> {
     if (before.size + after.size === 0) return;
     outcome.result = "planned";
     await warnOfTrial(run, clone);
-    outcome.warnings.push(...run.irreversibleInGit.filter((text) => !run.warnings.includes(text)));
+    outcome.warnings.push(...run.announcedInGit.flatMap(({ text }) => (run.warnings.includes(text) ? [] : text)));
     delete outcome.upToDate;
     if (before.size > 0) dropWaitingRefusals(tracker);
   });
@@ -157,7 +157,7 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
   const problem = reasonsIn(await prunedDataVerdicts(plan, wanted, deployed));
   if (problem) throw new Error(problem);
-  if (deployed.hasSecrets) run.irreversibleInGit = irreversibleInFiles(plan, plan.earlier);
+  if (deployed.hasSecrets) run.announcedInGit = announcedInFiles(plan, plan.earlier);
   const { added, changed, removed, kept } = rendered;
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));

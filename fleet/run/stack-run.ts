@@ -1,6 +1,6 @@
 import type { ReleaseChanges, UncheckedRelease } from "../../facts/chart-changes.ts";
 import { releaseKey, sortedReleases } from "../../facts/chart-text.ts";
-import type { Warning } from "../../facts/effects.ts";
+import type { Effect, Warning } from "../../facts/effects.ts";
 import type { Askpass } from "../../machines/tools/askpass.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -51,8 +51,8 @@ export class StackRun {
   hasUnrecordedFiles = false;
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
-  /** Steps that cannot be undone, in the files that this run pushes. */
-  irreversibleInGit: string[] = [];
+  /** Steps that need a preparation or cannot be undone, in the files that this run pushes. */
+  announcedInGit: Effect[] = [];
   /** Resources that a refresh must skip, and the warnings that say why. @default none */
   unreadable?: { urns: string[]; warnings: string[] };
   /** Only after a preview with `--refresh`. */

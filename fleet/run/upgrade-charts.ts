@@ -1,6 +1,7 @@
 /** Selects the charts for the steps of an upgrade before its last one. Pure functions. */
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { defaultVersion, releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
+import { releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { type ChartsPlan, type PlannedChart, plannedCharts } from "../../stacks/charts/planned-charts.ts";

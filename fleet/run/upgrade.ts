@@ -9,7 +9,8 @@ import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { startedIn, withStarted } from "../../stacks/charts/started-defaults.ts";
 import { storedCharts } from "../../stacks/charts/stored-charts.ts";
-import { irreversibleSteps, versionsInState } from "../../stacks/checks/irreversible-steps.ts";
+import { announcedSteps } from "../../stacks/checks/announced-steps.ts";
+import { versionsInState } from "../../stacks/checks/irreversible-steps.ts";
 import { waitingFor } from "../../stacks/checks/soak-time.ts";
 import { releaseProblem } from "../../stacks/checks/staging-health.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -89,8 +90,8 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
-  const irreversible = irreversibleSteps(withState, versionsInState(deployed));
-  const run = upOfSteps(fleet, { ...options, command }, path, irreversible);
+  const announced = announcedSteps(withState, versionsInState(deployed)).map(({ text }) => text);
+  const run = upOfSteps(fleet, { ...options, command }, path, announced);
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.
     const isStarted = step.talos === upgradingTo?.talos && step.kubernetes === upgradingTo.kubernetes;
@@ -113,19 +114,19 @@ export async function runUpgrade(
 
 /**
  * Returns the `up` for each step. Once the user has agreed to one step, the later ones do not ask.
- * @param irreversible what cannot be undone in all steps together
+ * @param announced what needs a preparation or cannot be undone in all steps together
  */
 function upOfSteps(
   request: FleetRequest,
   options: RunOptions,
   path: ReleaseVersions[],
-  irreversible: string[],
+  announced: string[],
 ): (stackFiles?: string) => Promise<FleetOutcome | undefined> {
   let { yes } = request;
   const later = path.map(({ talos, kubernetes }) => `  Talos ${talos}, Kubernetes ${kubernetes}`);
   const heading = "These steps follow without a question. Each new version of Talos reboots all nodes:";
   const ask = async (lines: string[]): Promise<boolean> => {
-    yes = await options.ask?.(later.length > 0 ? [...lines, heading, ...later, ...irreversible] : lines);
+    yes = await options.ask?.(later.length > 0 ? [...lines, heading, ...later, ...announced] : lines);
     return yes === true;
   };
   return (stackFiles) => {

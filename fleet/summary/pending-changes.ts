@@ -1,4 +1,4 @@
-import { namedVersion } from "../../catalogue/versions/chart-version.ts";
+import { namedVersion } from "../../catalogue/versions/named-version.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { onlineNodes } from "../../facts/offline.ts";
 import type { StoredCluster } from "../../operations/picture/stored.ts";

@@ -7,7 +7,7 @@ import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { providers } from "../../catalogue/versions/providers.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { minorNumber } from "../../config/compatibility.ts";
-import { defaultsVersions } from "../../config/defaults.ts";
+import { allDefaults } from "../../config/defaults.ts";
 import type { Release } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
@@ -98,7 +98,7 @@ export function publishVersions(versions: typeof otherVersions): void {
 export function defaultVersions(source: ChartSource, releases: readonly Release[]): string[] {
   if (!source.chart) return [];
   const relevant = typeof source.chart.version === "function" ? releases : [{}];
-  const versions = defaultsVersions
+  const versions = allDefaults
     .toReversed()
     .flatMap((defaults) =>
       relevant.map((release) => defaultVersion(source, { release: { ...release, defaults } } as ClusterFacts)),

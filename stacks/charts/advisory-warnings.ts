@@ -1,60 +1,138 @@
-/** Warns about versions with a known security fault or without support. Pure functions. */
-import { inRange } from "../../catalogue/charts/version-range.ts";
+/** Warns about versions with a known security fault or without support, and names the line that fixes each. Pure functions. */
 import { hasAddonFile } from "../../catalogue/plan/addon-folder.ts";
-import { type Advisory, advisories } from "../../catalogue/versions/advisories.ts";
-import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { type Advisory, advisories, faultsOf, fixOf } from "../../catalogue/versions/advisories.ts";
+import { kubernetesOf, neededDefaults } from "../../catalogue/versions/limits.ts";
+import { entryOf, refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { orrery } from "../../config/command-name.ts";
-import { newestDefaults } from "../../config/defaults.ts";
+import { compareVersions } from "../../config/compatibility.ts";
+import { pathOf, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { imageParts } from "../../facts/defaults/images.ts";
-import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
-import { plannedImages } from "./planned-images.ts";
+import { withoutDigest } from "../../facts/defaults/images.ts";
+import { sharedStack } from "../names.ts";
+import {
+  type ChartsPlan,
+  chartKey,
+  oneOfEachGroup,
+  type PlannedChart,
+  plannedCharts,
+  versionEdit,
+} from "./planned-charts.ts";
+import { type PlannedImage, plannedImages } from "./planned-images.ts";
+import type { VersionOf } from "./stored-charts.ts";
 
-interface Affected {
+interface Fault {
   kind: "add-on" | "image";
   name: string;
   cluster?: string;
   version: string;
-  /** Its version in the newest defaults. */
-  newest: string;
-  /** The setting of the cluster that overrides its release. @default none */
-  setting?: string;
-  /** Whether the values of a chart select its image. @default false */
-  hasOtherImage?: boolean;
+  /** Completes "version 1.0 ...". */
+  text: string;
+  hint: string;
 }
 
-/** Returns one warning for each version, however many faults it has, and however many downstream clusters have it. */
+/** What a cluster runs, as far as it differs from its stack files. */
+export interface Running {
+  /** The plan with the `defaults` and `imageTags` that are deployed. */
+  plan: ChartsPlan;
+  charts: VersionOf;
+}
+
+/** Returns one warning for each planned version, however many faults it has, and however many downstream clusters have it. */
 export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = advisories): string[] {
   // A version that is held already has a warning, and its successor is on its way.
-  const charts = oneOfEachGroup(plannedCharts(plan))
-    .filter(({ addon, source }) => source !== "held" && !hasAddonFile(addon))
-    .map(({ addon, cluster, chart, newest, source, clusterPath, values }): Affected => {
-      const setting = source === "cluster" ? `${clusterPath}.version` : undefined;
-      return {
-        kind: "add-on",
-        name: versionGroup(addon)[0] ?? addon,
-        cluster,
-        version: chart.version,
-        newest,
-        setting,
-        hasOtherImage: Boolean(valueAt(values, ["image", "tag"])),
-      };
-    });
-  const images = plannedImages(plan).map(({ name, cluster, tag }): Affected => {
-    const newest = imageParts(name, { release: { defaults: newestDefaults } }).tag;
-    return { kind: "image", name, cluster, version: tag, newest };
-  });
-  const groups = Map.groupBy([...charts, ...images], (each) => JSON.stringify({ ...each, cluster: undefined }));
-  return [...groups.values()].flatMap((group) => {
-    const [{ kind, name, version, newest, setting, hasOtherImage }] = group as [Affected];
-    const found = known
-      .filter((each) => ("chart" in each ? `add-on ${each.chart}` : `image ${each.image}`) === `${kind} ${name}`)
-      .filter(({ versions, isInImage }) => inRange(version, versions) && !(isInImage && hasOtherImage));
-    if (found.length === 0) return [];
-    const isFixed = found.some(({ versions, isInImage }) => isInImage || !inRange(newest, versions));
-    const command = `run \`${orrery(`outdated --update ${isFixed ? "defaults" : "newest"}`)}\``;
+  return warningsOf(
+    faultsIn(
+      plan,
+      plannedCharts(plan).filter(({ source }) => source !== "held"),
+      known,
+    ),
+  );
+}
+
+/** Like `advisoryWarnings`, but a fault counts until its fix is deployed. */
+export function runningFaults(plan: ChartsPlan, running: Running, known: readonly Advisory[] = advisories): string[] {
+  const planned = faultsIn(plan, plannedCharts(plan), known);
+  const charts = plannedCharts(running.plan).map((each) => ({
+    ...each,
+    chart: { ...each.chart, version: running.charts(each) ?? each.chart.version },
+  }));
+  return warningsOf(
+    faultsIn(running.plan, charts, known).map((fault) => {
+      const remaining = planned.find(({ name, cluster }) => name === fault.name && cluster === fault.cluster);
+      return { ...fault, hint: remaining?.hint ?? "the stack files have its fix, which is not deployed yet" };
+    }),
+  );
+}
+
+function faultsIn(plan: ChartsPlan, charts: readonly PlannedChart[], known: readonly Advisory[]): Fault[] {
+  const ofCatalogue = oneOfEachGroup(charts).filter(({ addon }) => !hasAddonFile(addon));
+  return [
+    ...ofCatalogue.flatMap((chart) => chartFaults(chart, known)),
+    ...plannedImages(plan).flatMap((image) => imageFaults(image, known)),
+  ];
+}
+
+function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[] {
+  const { addon, cluster, chart, values, releaseName } = planned;
+  const name = versionGroup(addon)[0] ?? addon;
+  const own = known.filter((each) => "chart" in each && each.chart === name);
+  const ofChart = own.filter(({ inImage }) => !inImage);
+  const ofImage = valueAt(values, ["image", "tag"])
+    ? []
+    : faultsOf(own, chart.version).filter(({ inImage }) => inImage);
+  const faultOf = (found: readonly Advisory[], hint: () => string): Fault[] =>
+    found.length > 0
+      ? [{ kind: "add-on", name, cluster, version: chart.version, text: textOf(found), hint: hint() }]
+      : [];
+  return [
+    ...faultOf(faultsOf(ofChart, chart.version), () => chartHint(planned, fixOf(ofChart, chart.version))),
+    ...ofImage.flatMap((each) => {
+      const later = known.filter((other) => "image" in other && other.image === each.inImage);
+      return faultOf([each], () => `to fix it, ${tagEdit(releaseName, `${each.inImage}`, fixOf(later, each.fix))}`);
+    }),
+  ];
+}
+
+/** Names what must come first, if `up` would not accept the line alone. */
+function chartHint(planned: PlannedChart, fix: string): string {
+  const { addon, chart, kubernetes, source, clusterPath } = planned;
+  const entry = entryOf(versionGroup(addon)[0] ?? addon) ?? {};
+  const { from = kubernetes } = kubernetesOf(entry, fix) ?? {};
+  if (compareVersions(kubernetes, from) < 0) return `its fix, ${fix}, needs Kubernetes ${from}, so upgrade that first`;
+  const defaults = neededDefaults(entry, fix, planned.defaults);
+  if (defaults) {
+    const own = source === "cluster" ? `remove ${clusterPath}.version, and ` : "";
+    return `its fix, ${fix}, needs the defaults ${defaults}; to get them, ${own}run \`${orrery("outdated --update defaults")}\``;
+  }
+  const { between } = refusedStep(addon, chart.version, fix) ?? {};
+  return between
+    ? `to get to its fix, ${fix}, first set ${versionEdit(planned, `the newest patch of ${between}`)}`
+    : `to fix it, set ${versionEdit(planned, fix)}`;
+}
+
+function imageFaults({ name, cluster, tag, facts }: PlannedImage, known: readonly Advisory[]): Fault[] {
+  const version = withoutDigest(tag);
+  const own = known.filter((each) => "image" in each && each.image === name);
+  const found = faultsOf(own, version);
+  if (found.length === 0) return [];
+  const fix = fixOf(own, version) + (tag === version ? "" : "@<its digest>");
+  const hint = `to fix it, ${tagEdit(facts.releaseName, name, fix)}`;
+  return [{ kind: "image", name, cluster, version, text: textOf(found), hint }];
+}
+
+function tagEdit(release: string, image: string, tag: string): string {
+  return `set ${pathOf(["releases", release, "imageTags", image])} to "${tag}" in ${stackFileName(sharedStack)}`;
+}
+
+function textOf(found: readonly Advisory[]): string {
+  return [...new Set(found.map(({ text }) => text))].join(", and ");
+}
+
+function warningsOf(faults: readonly Fault[]): string[] {
+  const groups = Map.groupBy(faults, (each) => JSON.stringify({ ...each, cluster: undefined }));
+  return [...groups.values()].map((group) => {
+    const [{ kind, name, version, text, hint }] = group as [Fault];
     const names = group.map(({ cluster }) => chartKey({ addon: name, cluster })).join(", ");
-    const texts = found.map(({ text }) => text).join(", and ");
-    return `${kind} ${names}: version ${version} ${texts}; to raise it, ${setting ? `remove ${setting}, and ` : ""}${command}`;
+    return `${kind} ${names}: version ${version} ${text}; ${hint}`;
   });
 }

@@ -3,9 +3,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
+import { neededDefaults } from "../../catalogue/versions/limits.ts";
 import { installingAddon } from "../../catalogue/versions/providers.ts";
-import { hasUpgradeRule, refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
-import { ConfigError, clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
+import { entryOf, hasUpgradeRule, refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { orrery } from "../../config/command-name.ts";
+import { compareVersions } from "../../config/compatibility.ts";
+import { newestDefaults } from "../../config/defaults.ts";
+import { ConfigError, clusterKey, locate, type Problem, pathOf, sharedKey, stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
@@ -19,6 +23,8 @@ import { type ChartsPlan, chartKey, oneOfEachGroup, type PlannedChart, plannedCh
 import { hasRenderedAddons } from "./rendered-addons.ts";
 import { type ChartsByCluster, isReconfigured, observeCharts, runningCharts, valueDigests } from "./running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./stored-charts.ts";
+
+const holdBack = "; to hold another chart back, name its version in `charts`";
 
 /** The versions that a chart can have. After a failed `up`, there are several. */
 type Candidates = (string | undefined)[];
@@ -53,7 +59,10 @@ function breakingProblems(
       if (onlyWarns || (runs && !wasPrevented)) return [];
       return located(stack, each, {
         message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
-        hint: `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
+        // `allowBreaking` would delete the object that prevents the failure.
+        hint: wasPrevented
+          ? `${hint}${holdBack}`
+          : `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
       });
     }),
   );
@@ -78,21 +87,34 @@ function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: Planne
     }),
   );
   return oneOfEachGroup(refused).flatMap((each) => {
-    const {
-      addon,
-      cluster = plan.facts.name,
-      from,
-      between,
-      clusterPath = `addons.${installingAddon(addon)}.chart`,
-    } = each;
-    const setting = each.clusterPath ? `${clusterPath}.version` : each.releasePath;
-    const way = between ? `first deploy the newest patch of ${between}, or keep ${from}` : `keep ${from}`;
+    const { addon, cluster = plan.facts.name, from } = each;
     return located(stack, each, {
       message: `cluster ${cluster} has ${addon} ${from}, which ${each.reason}`,
       allowed: each.allowed,
-      hint: `${way}: set it in ${setting}; if ${from} has never run, set ${clusterPath}.allowFrom to it`,
+      hint: pathHint(each, from, each.between),
     });
   });
+}
+
+/** @param between the minor version to deploy first */
+function pathHint(chart: PlannedChart, from: string, between: string | undefined): string {
+  const { addon, source, defaults, releaseName, clusterPath = `addons.${installingAddon(addon)}.chart` } = chart;
+  const neverRan = `if ${from} has never run, set ${clusterPath}.allowFrom to it`;
+  // With these defaults, the running version would be refused too.
+  const needed = neededDefaults(entryOf(versionGroup(addon)[0] ?? addon) ?? {}, from, defaults);
+  if (needed && source !== "cluster") {
+    const line = pathOf(["releases", releaseName, "defaults"]);
+    const own = source === "release" ? `, and ${chart.releasePath} to ${from}` : "";
+    return `to keep ${from}, set ${line} to ${needed}${own} in ${stackFileName(sharedStack)}${holdBack}; ${neverRan}`;
+  }
+  const setting = chart.clusterPath ? `${clusterPath}.version` : chart.releasePath;
+  const way = between ? `first deploy the newest patch of ${between}, or keep ${from}` : `keep ${from}`;
+  const isRaise =
+    source === "defaults" && defaults === newestDefaults && compareVersions(from, chart.chart.version) < 0;
+  const command = isRaise
+    ? `run \`${orrery("outdated --update defaults")}\`, which writes the next step; without that, `
+    : "";
+  return `${command}${way}: set it in ${setting}; ${neverRan}`;
 }
 
 /** Returns the versions that this `up` begins to install. A killed run does not store them in their resources. */

@@ -7,8 +7,10 @@ import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { withUnpacked } from "../../catalogue/charts/unpack.ts";
 import { type ChartInputs, ownDefinitionsNotice } from "../../catalogue/delivery/own-definitions.ts";
 import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../catalogue/versions/limits.ts";
-import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { entryOf, hasUpgradeRule, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { orrery } from "../../config/command-name.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { newestDefaults } from "../../config/defaults.ts";
 import { stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -31,15 +33,24 @@ export function untestedWarnings(charts: readonly PlannedChart[], stored?: Versi
   const untested = charts.filter((each) => each.isUntested && each.source !== "held" && !isSettled(each));
   const groups = Map.groupBy(untested, ({ addon, chart }) => `${versionGroup(addon)} ${chart.version}`);
   return [...groups.values()].map((group) => {
-    const [{ chart, usual, source, clusterPath, releasePath }] = group as [PlannedChart];
-    const setting =
-      source === "cluster" ? `${clusterPath}.version` : `${releasePath} from ${stackFileName(sharedStack)}`;
+    const [first] = group as [PlannedChart];
+    const { chart, usual } = first;
     const notes = [
       `${subjectOf(group)}: Orrery has not tested version ${chart.version}${usual === chart.version ? "" : `, only ${usual}`}`,
-      compareVersions(chart.version, usual) < 0 ? `to get that newer one, remove ${setting}` : "read its release notes",
+      compareVersions(chart.version, usual) < 0
+        ? `to get that newer one, ${wayToUsual(first)}`
+        : "read its release notes",
     ];
     return notes.join("; ");
   });
+}
+
+/** Only the command knows whether all clusters of the release can take the next step of an upgrade path. */
+function wayToUsual({ addon, source, clusterPath, releasePath, defaults }: PlannedChart): string {
+  if (source === "cluster") return `remove ${clusterPath}.version`;
+  return hasUpgradeRule(addon) && defaults === newestDefaults
+    ? `deploy this one to all clusters, and run \`${orrery("outdated --update defaults")}\``
+    : `remove ${releasePath} from ${stackFileName(sharedStack)}`;
 }
 
 function isPatchOfTested({ addon, chart: { version }, usual }: PlannedChart): boolean {

@@ -26,5 +26,5 @@ export function valuesIn(object: Objects[number]): unknown {
 /** Returns undefined if the objects have no image of the repository. */
 export function tagIn(objects: Objects, repository: string): string | undefined {
   const [, rest = ""] = JSON.stringify(objects.map(({ spec, data }) => [spec, data])).split(`${repository}:`);
-  return /^[\w.-]+/.exec(rest)?.[0];
+  return /^[\w.-]+(@sha256:\w+)?/.exec(rest)?.[0];
 }

@@ -41,7 +41,7 @@ export async function earlierVersionsOfStaging(
   if (config.after === undefined || defaultsOf(facts) !== oldestDefaults) return undefined;
   const added = plannedCharts(plan).filter(
     ({ addon, cluster, source, chart }) =>
-      source === "catalogue" &&
+      source === "defaults" &&
       earlierCharts[addon]?.replacedBy === chart.version &&
       !versionGroup(addon).some((each) => running({ addon: each, cluster })),
   );

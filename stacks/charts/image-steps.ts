@@ -3,7 +3,7 @@ import { openbaoOfChart, zitadelOfChart } from "../../catalogue/versions/earlier
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { locate, type Problem, pathOf, sharedKey, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { imageParts } from "../../facts/defaults/images.ts";
+import { imageParts, withoutDigest } from "../../facts/defaults/images.ts";
 import { sharedStack } from "../names.ts";
 import { type Objects, objectsOfAddon, tagIn, valuesIn } from "./delivered-addons.ts";
 import type { ChartId, ChartsPlan } from "./planned-charts.ts";
@@ -51,7 +51,7 @@ export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, befor
       const from = value ? tagOf(values, versionOf(id)) : tagIn(objectsOfAddon(before, id, "-objects"), repository);
       const to = value ? tagOf(planned.values, planned.version) : tagIn(planned.objects, repository);
       if (!isVersion(from) || !isVersion(to) || (to !== tag && to !== ofChart[planned.version])) return [];
-      const step = compareVersions(minorOf(to), minorOf(from));
+      const step = compareVersions(minorOf(withoutDigest(to)), minorOf(withoutDigest(from)));
       if (step === 0) return [];
       const releasePath = pathOf(["releases", facts.releaseName, "imageTags", name]);
       return { ...id, from, to, isUpgrade: step > 0, isNamed: facts.release.imageTags?.[name] === to, releasePath };

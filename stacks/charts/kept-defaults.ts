@@ -1,6 +1,6 @@
 /** Finds the defaults that a cluster keeps as long as its release names none. */
 
-import { type Defaults, defaultsVersions, newestDefaults, oldestDefaults } from "../../config/defaults.ts";
+import { type Defaults, newestDefaults, oldestDefaults, storedDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
 import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
@@ -21,7 +21,7 @@ export function defaultsOutput(defaults: Defaults): { orreryDefaults?: Defaults 
 }
 
 function recordedIn({ orreryDefaults = oldestDefaults }: Outputs): Defaults {
-  return defaultsVersions.find((each) => each === orreryDefaults) ?? newestDefaults;
+  return storedDefaults(orreryDefaults);
 }
 
 /** Returns the defaults that a site began with. @param shared the outputs of that stack; none before its first `up` */

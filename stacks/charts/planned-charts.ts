@@ -13,17 +13,25 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import {
   defaultVersion,
   isOtherVersion,
-  type NamedVersion,
-  namedVersion,
-  newestVersion,
-  releaseKeys,
+  type SelectedVersion,
+  selectVersion,
 } from "../../catalogue/versions/chart-version.ts";
 import { breaksOf } from "../../catalogue/versions/limits.ts";
-import { installingAddon, newestProvider, plannedProviders, providers } from "../../catalogue/versions/providers.ts";
+import { releaseKeys } from "../../catalogue/versions/named-version.ts";
+import {
+  installingAddon,
+  plannedProviders,
+  providerEntry,
+  providerNamed,
+  providers,
+} from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
-import { type ClusterConfig, pathOf } from "../../config/index.ts";
+import { type Defaults, newestDefaults } from "../../config/defaults.ts";
+import { type ClusterConfig, pathOf, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { defaultsOf, withDefaults } from "../../facts/defaults/defaults.ts";
+import { sharedStack } from "../names.ts";
 import { mergeAddons } from "../plan/downstream/addons.ts";
 import type { Downstream } from "../plan/downstream/downstream.ts";
 
@@ -37,7 +45,9 @@ export interface PlannedChart extends ChartId {
   chart: Chart;
   values: Values;
   releaseName: string;
-  source: NamedVersion["source"] | "catalogue";
+  source: SelectedVersion["source"];
+  /** Those of its cluster. */
+  defaults: Defaults;
   /** Whether another release can select another version. */
   followsRelease: boolean;
   /** Whether Orrery or the add-on's file has not been tested with the version. */
@@ -69,6 +79,13 @@ export function chartKey({ addon, cluster }: ChartId): string {
   return cluster === undefined ? addon : `${cluster}/${addon}`;
 }
 
+/** Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`. */
+export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, version: string): string {
+  return source === "cluster"
+    ? `${clusterPath}.version to ${version}`
+    : `${releasePath} to ${version} in ${stackFileName(sharedStack)}`;
+}
+
 /** Omits charts from the site's folders, which only have one version. */
 export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan): PlannedChart[] {
   const ofDownstream = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }) => {
@@ -92,11 +109,7 @@ export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan)
   const own = { facts, configured: config.addons };
   return [
     ...chartsAt({ ...own, keysOf: () => [] }, addons, catalogue()),
-    ...chartsAt(
-      own,
-      plannedProviders(addons),
-      providers.map((each) => ({ ...each, chart: { ...each.chart, version: newestProvider(each, facts) } })),
-    ),
+    ...chartsAt(own, plannedProviders(addons), providers.map(providerEntry)),
     ...ofDownstream,
   ];
 }
@@ -116,16 +129,16 @@ function chartsAt(
   return addons.flatMap(({ name, chart, values }): PlannedChart | [] => {
     if (!chart || chart.local) return [];
     const entry = entries.find((each) => each.name === name);
-    const { source, addon: written } = namedVersion(name, facts) ?? { source: "catalogue" as const, addon: name };
+    const { source, addon: written } = selectVersion(entry ?? { name, chart }, facts);
     const key = releaseKeys.get(name);
     const ofGroup = (setting: string): unknown[] =>
       versionGroup(name).map((addon) => valueAt(configured, [installingAddon(addon), "chart", setting]));
     return {
-      ...{ addon: name, chart, values, source, releaseName: facts.releaseName },
-      followsRelease: source === "release" || typeof entry?.chart?.version === "function",
+      ...{ addon: name, chart, values, source, releaseName: facts.releaseName, defaults: defaultsOf(facts) },
+      followsRelease: source === "release" || (typeof entry?.chart?.version === "function" && !providerNamed(name)),
       isUntested: entry !== undefined && isOtherVersion(entry, facts),
       usual: entry ? defaultVersion(entry, facts) : chart.version,
-      newest: entry ? newestVersion(entry, facts) : chart.version,
+      newest: entry ? defaultVersion(entry, withDefaults(facts, newestDefaults)) : chart.version,
       clusterPath: keysOf && pathOf([...keysOf(written), "addons", written, "chart"]),
       releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
       allowFrom: ofGroup("allowFrom").filter((version) => typeof version === "string"),

@@ -1,6 +1,6 @@
 /** Delays the new version of a chart until the cluster in `after` has run it for some time. */
 
-import { releaseKeys } from "../../catalogue/versions/chart-version.ts";
+import { releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { installingAddon } from "../../catalogue/versions/providers.ts";
 import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { stackFileName } from "../../config/index.ts";

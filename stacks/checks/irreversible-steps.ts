@@ -9,7 +9,7 @@ import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
 import type { Objects } from "../charts/delivered-addons.ts";
 import { imageSteps } from "../charts/image-steps.ts";
-import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "../charts/planned-charts.ts";
+import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts, versionEdit } from "../charts/planned-charts.ts";
 import { changedCharts, storedCharts, type VersionOf } from "../charts/stored-charts.ts";
 import { sharedStack } from "../names.ts";
 import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
@@ -63,15 +63,11 @@ function systemSteps(cluster: string, before?: Versions, next?: Versions): strin
 
 function chartSteps(plan: ChartsPlan, { charts }: EarlierVersions): string[] {
   return oneOfEachGroup(changedCharts(plannedCharts(plan), charts)).flatMap((each) => {
-    const { addon, from, chart, source, clusterPath, releasePath } = each;
+    const { addon, from, chart } = each;
     const back = refusedStep(addon, chart.version, from);
     if (!back || back.between) return [];
     const subject = `${providerNamed(addon) ? "provider" : "add-on"} ${chartKey(each)}`;
-    const edit =
-      source === "cluster"
-        ? `${clusterPath}.version to ${from}`
-        : `${releasePath} to ${from} in ${stackFileName(sharedStack)}`;
-    return `${stepText(subject, from, chart.version)}; to postpone it, set ${edit}`;
+    return `${stepText(subject, from, chart.version)}; to postpone it, set ${versionEdit(each, from)}`;
   });
 }
 

@@ -1,6 +1,8 @@
 /** The guards that compare a cluster's plan with what runs, in their order. */
 
 import { join } from "node:path";
+import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
+import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import type { Warning, WarningLog } from "../../facts/effects.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import type { GuardName } from "../../facts/guards.ts";
@@ -16,21 +18,16 @@ import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
-import {
-  definitionWarnings,
-  limitWarnings,
-  lostValueWarnings,
-  stepWarnings,
-  untestedWarnings,
-} from "../charts/chart-warnings.ts";
+import { definitionWarnings, limitWarnings, lostValueWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { ReleaseGuard } from "../charts/release-guard.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
+import { announcedSteps } from "../checks/announced-steps.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
 import { takeoverVerdict } from "../checks/foreign-objects.ts";
 import { installProblem } from "../checks/install-disks.ts";
-import { irreversibleSteps, versionsInState } from "../checks/irreversible-steps.ts";
+import { versionsInState } from "../checks/irreversible-steps.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
@@ -136,7 +133,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<v
     await warnOfSettings(context);
     await warnOfCharts(context);
   }
-  if (kind === "up") announceIrreversible(context);
+  if (kind === "up") announceSteps(context);
   warnOfDroppedVms(context);
 }
 
@@ -204,19 +201,23 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
 async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckContext): Promise<void> {
   const charts = plannedCharts(plan);
   const stored = storedCharts(deployed);
-  const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts), ...stepWarnings(charts, stored)];
+  const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts)];
   // The release that the cluster waits for can already have the fixes.
   if (!heldBecause) ofVersions.push(...advisoryWarnings(plan));
+  if (defaultsOf(plan.facts) === nextDefaults)
+    warn(
+      `the defaults ${nextDefaults} change with each update of Orrery; outside the lab, set released ones, such as ${newestDefaults}`,
+    );
   const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
   for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
     warn(warning);
 }
 
 /** The warnings of an update are shown at its end, which is too late for these. */
-function announceIrreversible({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
+function announceSteps({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
   const log = isPreview ? warn : hookLog("info");
-  for (const text of irreversibleSteps(plan, versionsInState(confirmed ?? deployed), canaries))
-    log(text, isPreview ? { effects: ["irreversible"] } : undefined);
+  for (const { kind, text } of announcedSteps(plan, versionsInState(confirmed ?? deployed), canaries))
+    log(text, isPreview ? { effects: [kind] } : undefined);
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

@@ -7,7 +7,7 @@ import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
 import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../catalogue/versions/chart-version.ts";
-import { hasOldDownstream } from "../../catalogue/versions/providers.ts";
+import { oldestDownstream } from "../../catalogue/versions/providers.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
@@ -285,7 +285,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(existing.kept ?? keptDefaults(config, deployed, published?.defaults)),
     // A downstream cluster whose release names no defaults has those of this cluster.
     ...(release.defaults ? { defaults: release.defaults } : {}),
-    ...(hasOldDownstream(config, shared) ? { hasOldDownstream: true as const } : {}),
+    ...oldestDownstream(config, shared),
   };
   const facts = withOverrides(ofRelease, config);
   // Another ID or suffix, or an invalid network, also changes addresses.

@@ -1,10 +1,12 @@
 /** Checks the catalogue against its charts: `npm run charts`. */
+
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { Chart } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import type { Bag, ChartFiles } from "../../catalogue/charts/chart-files.ts";
+import { newestDefaults } from "../../config/defaults.ts";
 import { images } from "../../facts/defaults/images.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
@@ -81,6 +83,7 @@ async function main(): Promise<number> {
   cases.push(...casesOf([], versioned, [newerRelease()]));
   if (values.published) {
     cases.push(...casesOf([], versioned, olderReleases()));
+    cases.push(...casesOf(plannedClusters(root, newestDefaults), entriesOf(positionals)));
   } else {
     cases.push(...monitoredCases(plans, entriesOf(positionals)));
   }

@@ -1,6 +1,6 @@
 /** Clusters for the catalogue check: those of the stack files, and variations with other nodes. */
 import { join } from "node:path";
-import { newestDefaults } from "../../config/defaults.ts";
+import { type Defaults, nextDefaults } from "../../config/defaults.ts";
 import type { DownstreamConfig } from "../../config/downstream.ts";
 import { type ClusterConfig, clusterSchema } from "../../config/index.ts";
 import { readStackFiles, type StackFiles } from "../../config/load.ts";
@@ -19,16 +19,16 @@ export function named(plans: readonly ClusterPlan[]): NamedCluster[] {
 
 const examples = join(import.meta.dirname, "../../examples");
 
-/** Reads the stack files of a folder as those of a new site, which gets the newest defaults. */
-export function newestSite(folder: string): StackFiles {
+/** Reads the stack files of a folder with other defaults. @param defaults by default, those of the source code */
+export function newestSite(folder: string, defaults: Defaults = nextDefaults): StackFiles {
   const site = structuredClone(readStackFiles(folder));
-  for (const release of Object.values(site.shared.releases)) release.defaults = newestDefaults;
+  for (const release of Object.values(site.shared.releases)) release.defaults = defaults;
   return site;
 }
 
 /** Plans the clusters of a folder, and those of the examples. */
-export function plannedClusters(folder: string): ClusterPlan[] {
-  const site = newestSite(folder);
+export function plannedClusters(folder: string, defaults?: Defaults): ClusterPlan[] {
+  const site = newestSite(folder, defaults);
   const examples = Object.entries(exampleClusters()).filter(([stack]) => !(stack in site.clusters));
   return [...Object.keys(site.clusters).map((stack) => planCluster(stack, site)), ...examples.map(([, plan]) => plan)];
 }

@@ -1,7 +1,9 @@
 import { join } from "node:path";
 import { type Addon, type ExpectedSecret, secretPlaceholder } from "../../catalogue/addon.ts";
 import { builtInFiles, catalogue } from "../../catalogue/addons/index.ts";
+import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { rangeText } from "../../catalogue/versions/limits.ts";
+import { newestDefaults } from "../../config/defaults.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { newestSite } from "../charts/sample-clusters.ts";
@@ -18,7 +20,7 @@ export function addonsPage(root: string): string {
     addon.description,
     testLevelOf(addon).isExperimental ? "experimental" : "",
     addon.byDefault ? "every cluster" : selectors(addon),
-    versionOf(addon, facts),
+    defaultVersion(addon, facts),
   ]);
   const table = [
     ["add-on", "description", "status", "selected by", "chart"],
@@ -47,7 +49,7 @@ function entryText(addon: Addon, facts: ClusterFacts): string {
   const provides = (addon.provides?.(facts, settings) ?? []).map((capability) => `\`${capability}\``);
   const level = addon.namespace.podSecurity ? `, pod security \`${addon.namespace.podSecurity}\`` : "";
   const chart = addon.chart
-    ? `chart: \`${addon.chart.name}\` ${versionOf(addon, facts)} from ${addon.chart.repository}`
+    ? `chart: \`${addon.chart.name}\` ${defaultVersion(addon, facts)} from ${addon.chart.repository}`
     : "no chart";
   const lines = [
     `- ${chart}; namespace: \`${addon.namespace.name}\`${addon.movable ? " or one that you choose" : ""}${level}`,
@@ -88,11 +90,6 @@ function secretText({ configKey, description, namespace, name, keys, labels, ran
   return `- secret \`orrery:${configKey}\`${random ? " (random)" : ""}: ${description}; Secret \`${namespace}/${name}\`, keys ${texts.join(", ")}${marks}`;
 }
 
-function versionOf({ chart }: Addon, facts: ClusterFacts): string {
-  if (!chart) return "";
-  return typeof chart.version === "string" ? chart.version : chart.version(facts);
-}
-
 function selectors({ selectedBy }: Addon): string {
   const sets = (selectedBy ?? []).map((labels) =>
     Object.entries(labels)
@@ -110,5 +107,5 @@ function settingsOf(addon: Addon): unknown {
 }
 
 function exampleFacts(root: string): ClusterFacts {
-  return planCluster("luna", newestSite(join(root, "examples/fleet"))).facts;
+  return planCluster("luna", newestSite(join(root, "examples/fleet"), newestDefaults)).facts;
 }

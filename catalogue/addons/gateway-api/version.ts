@@ -1,11 +1,18 @@
 import { plainVersion } from "../../../config/addons.ts";
 import { cli } from "../../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
-import { type ClusterFacts, chartVersionFor } from "../../addon.ts";
-import { namedVersion } from "../../versions/chart-version.ts";
+import { releasedRule } from "../../../facts/defaults/defaults.ts";
+import { applyRule, type VersionRule } from "../../../facts/defaults/version-rule.ts";
+import type { ClusterFacts } from "../../addon.ts";
+import { namedVersion } from "../../versions/named-version.ts";
 
 const defaults = { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" };
-const byCilium = chartVersionFor("cilium", defaults);
+export const gatewayApiRule: VersionRule = { cilium: defaults };
+
+/** Returns the version in the defaults of a cluster. */
+function byCilium(facts: ClusterFacts): string {
+  return applyRule(releasedRule("gateway-api", facts) ?? gatewayApiRule, () => facts.release.cilium);
+}
 
 /** Returns the version of the Gateway API. Cilium 1.19 needs a version of TLSRoute that 1.6 does not serve. */
 export function gatewayApiVersion(facts: ClusterFacts): string {
@@ -18,7 +25,7 @@ function wantedVersion(facts: ClusterFacts): string {
 }
 
 export function isTestedGatewayApi(version: string): boolean {
-  return [...Object.values(defaults), "1.6.1"].includes(version);
+  return ["1.3.0", "1.4.1", "1.5.1", "1.6.1", ...Object.values(defaults)].includes(version);
 }
 
 export function hasGatewayApi(facts: ClusterFacts, version: string): boolean {

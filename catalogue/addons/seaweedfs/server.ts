@@ -1,6 +1,6 @@
 /** Kubernetes objects of a SeaweedFS server: master, volume server, filer and S3 API in one process. */
 import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
-import { imageOf, imageParts } from "../../../facts/defaults/images.ts";
+import { imageOf, imageVersion } from "../../../facts/defaults/images.ts";
 import { type KubernetesObject, keptAnnotations } from "../../addon.ts";
 import { inRange } from "../../charts/version-range.ts";
 import { shellScript } from "../../shell-script.ts";
@@ -107,7 +107,7 @@ function podOf(store: Store, facts: DefaultsFacts): Record<string, unknown> {
   const server = {
     name,
     image: imageOf(name, facts),
-    command: serverCommand(store, imageParts(name, facts).tag),
+    command: serverCommand(store, imageVersion(name, facts)),
     // Without credentials, the S3 API would accept every request.
     envFrom: [{ secretRef: { name: adminSecret } }],
     env: [{ name: "BUCKETS_MASTER", value: `${internalHost}:9333` }],

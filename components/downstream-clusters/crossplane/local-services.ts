@@ -10,7 +10,7 @@ import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts"
 import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { hasChange } from "../../../facts/defaults/changes.ts";
-import { imageParts } from "../../../facts/defaults/images.ts";
+import { imageVersion } from "../../../facts/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
 import { tenantName } from "./applications.ts";
@@ -53,7 +53,7 @@ export function withLocalServices(
 
 /** If `imageTags` selects a provider without that option, Kubernetes refuses every release that has it. */
 function canForceConflicts(facts: ClusterFacts): boolean {
-  return !hasChange(facts, "olderHelmProvider") || compareVersions(imageParts("provider-helm", facts).tag, "1.4") >= 0;
+  return !hasChange(facts, "olderHelmProvider") || compareVersions(imageVersion("provider-helm", facts), "1.4") >= 0;
 }
 
 /** A chart can contain any kind, including roles. */

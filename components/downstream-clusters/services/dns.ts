@@ -8,7 +8,7 @@
 import { usualPrefix } from "../../../catalogue/external-dns.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
-import { imageOf, imageParts } from "../../../facts/defaults/images.ts";
+import { imageOf, imageVersion } from "../../../facts/defaults/images.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { deployment, podSpec, servicesNamespace } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
@@ -30,7 +30,7 @@ export function clusterDns(
 ): KubernetesObject {
   const literal = (text: string) => text.replaceAll(".", "[.]");
   const names = [`(.+[.])?${literal(domain)}`, ...(zone === domain ? [] : [literal(zone)])];
-  const hasOtherPrefix = compareVersions(imageParts("external-dns", management).tag, "0.22") >= 0;
+  const hasOtherPrefix = compareVersions(imageVersion("external-dns", management), "0.22") >= 0;
   const container = {
     name: "external-dns",
     image: imageOf("external-dns", management),

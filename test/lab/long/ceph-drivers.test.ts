@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { followEdit } from "../../support/follow-edit.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
@@ -18,10 +19,22 @@ describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
     await site.succeed("up x");
     const before = drivers().map(({ metadata }) => metadata.uid);
     setDefaults("v1.5");
+    site.edit("shared", (config) => Object.assign(config, { confirm: true }));
+    let question = "";
+    const ask = async (lines: string[]) => {
+      question = lines.join("\n");
+      return false;
+    };
+    await site.run("up x", undefined, { ask });
+    assert.match(question, /before you continue:\n.*start only while Ceph is healthy.*\n {2}upgrades permanently/);
     const faults = [
       { provider: "kubernetes", operation: "update", subject: "rook-ceph-cluster", kind: "error" } as const,
     ];
     assert.equal((await site.run("up x", undefined, { faults })).ok, false);
+    // A revert is refused, and its hint leads back to the raise.
+    setDefaults("v1.4");
+    followEdit(site.folder, JSON.stringify((await site.run("up x")).stacks.map(({ failure }) => failure)));
+    await site.succeed("up shared");
     // The release now waits for a staging cluster.
     writeFileSync(
       join(site.folder, "Pulumi.y.yaml"),
@@ -41,10 +54,9 @@ describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
       Object(config.addons)["rook-ceph"] = { chart: { version: "v1.20.7" } };
     });
     setDefaults("v1.4");
-    assert.match(
-      JSON.stringify((await site.run("up x")).stacks.map(({ failure }) => failure)),
-      /the CSI drivers are missing/,
-    );
+    const failures = JSON.stringify((await site.run("up x")).stacks.map(({ failure }) => failure));
+    assert.match(failures, /the CSI drivers are missing/);
+    assert.doesNotMatch(failures, /allowBreaking/);
     assert.equal(drivers().length, 2);
   });
 });

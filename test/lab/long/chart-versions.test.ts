@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { newestDefaults } from "../../../config/defaults.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { releasedVersions } from "../../../facts/defaults/defaults.ts";
 import { renderStaged } from "../../../fleet/render/render-stack.ts";
@@ -21,7 +22,7 @@ describe("versions of charts", () => {
   /** Changes the version of an add-on without an edit of a stack file, as a site's own add-on file or a fork can. */
   const setVersionInCode = (version: string): void => {
     reloader.version = version;
-    releasedVersions["v1.5"].charts.reloader = [version];
+    releasedVersions[newestDefaults].charts.reloader = version;
   };
   const clocks: (() => void)[] = [];
   const passHours = (hours: number): unknown => clocks.unshift(setClock(Date.now() + hours * 3_600_000));

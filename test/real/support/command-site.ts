@@ -5,7 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { dirname, join } from "node:path";
 import { archiveFile, chartsFolder } from "../../../catalogue/charts/archive.ts";
 import { packManifests } from "../../../catalogue/charts/repository.ts";
-import { defaultsVersions } from "../../../config/defaults.ts";
+import { allDefaults } from "../../../config/defaults.ts";
 import type { StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { releasedCharts } from "../../../stacks/plan/charts.ts";
@@ -142,7 +142,7 @@ export class CommandSite extends TestSite {
   private copyLocalCharts(): void {
     const folder = join(this.folder, ".orrery/lab/work", chartsFolder);
     mkdirSync(folder, { recursive: true });
-    for (const { chart } of defaultsVersions.flatMap((defaults) => releasedCharts(planOf(this, "luna", defaults)))) {
+    for (const { chart } of allDefaults.flatMap((defaults) => releasedCharts(planOf(this, "luna", defaults)))) {
       const [file, target] = [chart.manifests?.file, join(folder, archiveFile(chart))];
       const source = localSource(file ?? archiveFile(chart));
       if (!source || existsSync(target)) continue;

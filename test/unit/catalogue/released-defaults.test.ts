@@ -1,67 +1,80 @@
 import assert from "node:assert/strict";
-import type { ClusterFacts } from "../../../catalogue/addon.ts";
+import { type ClusterFacts, chartVersionFor } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import { defaultVersion, newestVersion, releaseKeys } from "../../../catalogue/versions/chart-version.ts";
-import { newestProvider, providers } from "../../../catalogue/versions/providers.ts";
-import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
-import { compareVersions } from "../../../config/compatibility.ts";
-import { defaultsVersions, imageNames, newestDefaults } from "../../../config/defaults.ts";
-import { releasedVersions, withDefaults } from "../../../facts/defaults/defaults.ts";
-import { images } from "../../../facts/defaults/images.ts";
-import manifest from "../../../package.json" with { type: "json" };
+import { chartVersionOf, selectVersion } from "../../../catalogue/versions/chart-version.ts";
+import { providerEntry, providers } from "../../../catalogue/versions/providers.ts";
+import { defaultsVersions } from "../../../config/defaults.ts";
+import { releasedVersions } from "../../../facts/defaults/defaults.ts";
+import { sourceVersions, withNewNames } from "../../../tools/defaults/released-file.ts";
 
-const networks = [
-  { cilium: "1.18.4" },
-  { cilium: "1.19.4" },
-  { cilium: "1.20.5" },
-  { cilium: "1.20.5", gatewayApi: "1.6.1" },
-];
-const clusters = [31, 32, 33, 34, 35, 36].flatMap((minor) =>
-  networks.map((network) => ({ release: { kubernetes: `1.${minor}.0`, ...network } }) as ClusterFacts),
-);
-
-function chartsBy(select: typeof defaultVersion) {
-  const entries = [
-    ...catalogue().filter(({ name, chart }) => chart && !releaseKeys.has(name)),
-    { name: autoscalerChart.name, chart: autoscalerChart },
-    ...providers.map((each) => ({
-      ...each,
-      chart: { ...each.chart, version: (facts) => newestProvider(each, facts) },
-    })),
-  ];
-  return Object.fromEntries(
-    entries.map((entry) => [
-      entry.name,
-      [...new Set(clusters.map((facts) => select(entry, facts)))].sort(compareVersions),
-    ]),
-  );
-}
+const entryOf = (name: string) =>
+  [...catalogue(), ...providers.map(providerEntry)].find((each) => each.name === name) ?? assert.fail(name);
+const factsWith = (release: object, others: object = {}) =>
+  ({ release: { kubernetes: "1.35.0", cilium: "1.20.5", defaults: "v1.5", ...release }, ...others }) as ClusterFacts;
 
 describe("released defaults", () => {
-  const inSource = () => ({
-    charts: chartsBy(newestVersion),
-    images: Object.fromEntries(imageNames.map((name) => [name, images[name].split(":")[1]])),
+  it("have an entry for each name, with each chart and image", () => {
+    assert.deepEqual(Object.keys(releasedVersions), defaultsVersions);
+    assert.deepEqual(releasedVersions, withNewNames(releasedVersions, sourceVersions()), "run `npm run defaults`");
   });
 
-  for (const defaults of defaultsVersions.filter((each) => compareVersions(each, manifest.version) <= 0)) {
-    it(`${defaults} selects exactly the versions that it was released with`, () => {
-      const released = releasedVersions[defaults];
-      assert.ok(released, `add this to facts/defaults/released.json: ${JSON.stringify({ [defaults]: inSource() })}`);
-      const selected = chartsBy((entry, facts) => defaultVersion(entry, withDefaults(facts, defaults)));
-      assert.deepEqual(selected, released.charts);
-      // With v1.4, Zitadel has the image of its chart.
-      const names = imageNames.filter((name) => defaults !== "v1.4" || name !== "zitadel");
-      assert.deepEqual(Object.keys(released.images).sort(), names.toSorted());
-      if (defaults === newestDefaults)
-        assert.deepEqual(inSource(), released, "a raised version needs a new entry in defaultsVersions");
-    });
-  }
+  it("stay when a version or a threshold in the source changes", () => {
+    const { chart } = entryOf("argocd");
+    const edited = { ...chart, version: chartVersionFor("kubernetes", { "1.31": "9.0.0", "1.33": "10.4.0" }) };
+    const versions = (defaults: string) =>
+      ["1.31.0", "1.33.0", "1.36.0"].map((kubernetes) =>
+        chartVersionOf("argocd", edited, factsWith({ kubernetes, defaults })),
+      );
+    assert.deepEqual(versions("v1.5"), ["9.3.7", "10.1.1", "10.4.0"]);
+    assert.deepEqual(versions("next"), ["9.0.0", "10.4.0", "10.4.0"]);
+  });
 
-  it("stay when any version in the catalogue is raised", () => {
-    const raised = chartsBy((entry, facts) => {
-      const version = `${newestVersion(entry, facts)}9`.replace(/\.09$/, ".9");
-      return defaultVersion({ ...entry, chart: { ...entry.chart, version } }, withDefaults(facts, "v1.4"));
+  it("select by Cilium, the Gateway API and the Kubernetes of downstream clusters", () => {
+    const versionOf = (name: string, ...facts: [object, object?]) =>
+      selectVersion(entryOf(name), factsWith(...facts)).version;
+    assert.equal(versionOf("gateway-api", { cilium: "1.19.4" }), "1.4.1");
+    assert.equal(versionOf("envoy-gateway", { cilium: "1.19.4", gatewayApi: "1.6.1" }), "v1.7.5");
+    assert.equal(versionOf("envoy-gateway", { gatewayApi: "1.6.1", kubernetes: "1.33.1" }), "v1.9.3");
+    assert.equal(versionOf("envoy-gateway", { gatewayApi: "1.6.1", defaults: "v1.4" }), "v1.9.0");
+    assert.equal(versionOf("cluster-api", {}), "v1.14.2");
+    assert.equal(versionOf("cluster-api", {}, { downstreamKubernetes: "1.30.9" }), "v1.12.10");
+    assert.equal(versionOf("cluster-api", { kubernetes: "1.32.1" }), "v1.12.10");
+  });
+
+  it("get a new add-on with its first version, and keep it when that is raised", () => {
+    const withShop = (version: unknown) => sourceVersions([...catalogue(), { name: "shop", chart: { version } }]);
+    const file = withNewNames(withNewNames(releasedVersions, withShop("1.0.0")), withShop("1.0.1"));
+    assert.deepEqual([file["v1.4"].charts.shop, file["v1.5"].charts.shop], ["1.0.0", "1.0.0"]);
+    assert.equal(file["v1.4"].images.zitadel, undefined);
+    assert.throws(() => withShop(() => "1.0.0"), /shop: defaults cannot store the function/);
+  });
+});
+
+describe("the version of a chart", () => {
+  it("comes from the first origin that has one", () => {
+    const facts = {
+      charts: { istiod: "1.30.1" },
+      heldCharts: { "istio-base": "1.30.2" },
+      release: { defaults: "v1.4", charts: { "istio-cni": "v1.30.3" } },
+      earlierVersions: { charts: { istiod: "1.29.6" } },
+    };
+    const found = [
+      [facts, "charts"],
+      [facts, "heldCharts"],
+      [facts.release, "charts"],
+      [facts, "earlierVersions"],
+      [{}],
+    ].map(([object, key]) => {
+      const { source, version } = selectVersion(entryOf("istiod"), facts);
+      delete object[key];
+      return `${source} ${version}`;
     });
-    assert.deepEqual(raised, releasedVersions["v1.4"]?.charts);
+    assert.deepEqual(found, ["cluster 1.30.1", "held 1.30.2", "release 1.30.3", "kept 1.29.6", "defaults 1.29.10"]);
+  });
+
+  it("comes from the defaults if the named Gateway API does not work with Cilium", () => {
+    const selected = (cilium: string) =>
+      selectVersion(entryOf("gateway-api"), factsWith({ cilium, gatewayApi: "1.6.1" }));
+    assert.deepEqual([selected("1.20.5").source, selected("1.19.4").source], ["release", "defaults"]);
   });
 });

@@ -7,6 +7,7 @@ import type { Release } from "../../../config/index.ts";
 import { leavesOf } from "../../../config/leaves.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { imageParts } from "../../../facts/defaults/images.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { backupJob } from "../../../operations/backup/data/openbao/jobs.ts";
 import type { DataContext } from "../../../operations/backup/data/types.ts";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
@@ -66,6 +67,21 @@ describe("imageTags of a release", () => {
     );
   });
 
+  it("can have a digest, which only the image with that name gets", () => {
+    const digest = (name: string): string => `@sha256:${sha256(name)}`;
+    const pinned = Object.fromEntries(imageNames.map((name) => [name, chosen[name] + digest(name)]));
+    const found = imagesOf(contentOf(planned(pinned)));
+    for (const tag of Object.values(pinned))
+      assert.ok(
+        found.some((image) => image.endsWith(tag)),
+        tag,
+      );
+    const unpinned = found.filter((image) => image.endsWith("-chosen"));
+    assert.deepEqual(unpinned, [chosen.zitadel], "only the login of Zitadel has another image with the same tag");
+    const stable = { ...testShared().releases.stable, imageTags: pinned };
+    assert.deepEqual(testShared({ releases: { stable } }).releases.stable.imageTags, pinned);
+  });
+
   it("apply to the cluster in which the image runs", () => {
     const { downstream, backups } = planned(undefined, chosen);
     const { clusters, addons } = downstream ?? assert.fail();
@@ -94,6 +110,8 @@ describe("imageTags of a release", () => {
       return problemLines(() => testShared({ releases: { stable } })).join("\n");
     };
     assert.match(errors({ seaweedfs: 4.44 }), /^.*write it in quotes: "4.44"\)$/);
+    for (const rclone of ["1.71.2@sha256:1111", `sha256:${"1".repeat(64)}`])
+      assert.match(errors({ rclone }), /^.*or a tag with its digest.*$/);
     assert.match(errors({ seaweed: "4.44" }), /^.*unknown key \(did you mean "seaweedfs"\?\)$/);
     assert.match(errors({ ceph: "v19" }), /^.*unknown key \(expected cloudflared, curl, .*$/);
   });

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { newestDefaults } from "../../../config/defaults.ts";
 import { planStaged, renderStack } from "../../../fleet/render/render-stack.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
@@ -12,7 +14,7 @@ describe("the defaults of rendered files", () => {
     isKnown: true,
     value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn({})),
   });
-  const newest = () => site.version("a", "istio-base", { kept: { defaults: "v1.5" } });
+  const newest = () => site.version("a", "istio-base", { kept: { defaults: newestDefaults } });
 
   async function render(given?: typeof states) {
     const request = { verb: "render", stack: "a", to: join(site.folder, "git"), json: false } as const;
@@ -34,6 +36,35 @@ describe("the defaults of rendered files", () => {
     });
   }
 
+  const files = () => globSync(join(site.folder, "git/**/*.yaml")).sort();
+  const texts = () => files().map((file) => readFileSync(file, "utf8"));
+  const records = () => texts().flatMap((text) => /^# Defaults: (.*)/m.exec(text)?.[1] ?? []);
+
+  for (const defaults of ["v1.4", "v1.5"]) {
+    it(`are only added to the files of Orrery 1.5 when those change: ${defaults}`, async () => {
+      site.release({ defaults });
+      await render();
+      for (const file of files()) writeFileSync(file, readFileSync(file, "utf8").replace(/^# Defaults: .*\n/m, ""));
+      const before = texts();
+      await render();
+      site.release();
+      await render();
+      assert.deepEqual(texts(), before);
+      edit({ defaultRevision: "mine" });
+      await render();
+      assert.deepEqual(records(), [defaults]);
+    });
+  }
+
+  it("are known from the record, although all defaults give the cluster the same files", async () => {
+    site.cluster("a", { addons: { flux: true, reloader: { delivery: "flux" } } });
+    site.release({ defaults: "v1.5" });
+    await render();
+    site.release();
+    edit();
+    assert.deepEqual([await render(), records()], [["1.31.4"], ["v1.5"]]);
+  });
+
   it("are those of the state in an empty repository", async () => {
     site.up("a", { "istio-base": "1.29.6" });
     assert.deepEqual(await render(states), ["1.29.6"]);
@@ -43,5 +74,6 @@ describe("the defaults of rendered files", () => {
 
   it("are the oldest, with a warning, if nothing shows them", async () => {
     assert.match(String(await render()), /^1.29.10,.*set releases.stable.defaults in Pulumi.shared.yaml/);
+    assert.deepEqual(records(), []);
   });
 });

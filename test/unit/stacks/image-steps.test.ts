@@ -35,6 +35,17 @@ describe("the images of servers with data", () => {
     assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
   });
 
+  it("have the same rules with digests", () => {
+    const pinned = (tags: object) =>
+      Object.fromEntries(Object.entries(tags).map(([name, tag]) => [name, `${tag}@sha256:${"1".repeat(64)}`]));
+    cluster("direct");
+    const before = { objects: objects(), charts: () => undefined };
+    site.release({ imageTags: pinned(older) });
+    assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
+    site.release({ imageTags: pinned({ seaweedfs: "4.55", zitadel: "v4.20.5" }) });
+    assert.match(String(irreversibleSteps(site.plan("a"), before)), upgrades);
+  });
+
   it("are only downgraded by `up` if the release names the tag", async () => {
     cluster("direct");
     site.release({ defaults: "v1.5" });

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { types } from "../../../facts/resource-types.ts";
-import { advisoryWarnings } from "../../../stacks/charts/advisory-warnings.ts";
 import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
@@ -142,20 +141,5 @@ describe("the defaults of a cluster", () => {
     const held = await hold(() => Promise.reject(new Error("access denied")));
     assert.match(held.reason.text, /defaults v1.4, because the state of cluster a cannot be read: access denied/);
     assert.equal(await hold(async () => deployedIn({})), undefined);
-  });
-
-  it("have one warning for a version with several faults, with a step that ends it", () => {
-    const known = ["has a fault", "has no support"].map((text) => ({ chart: "istio-base", versions: "<1.30", text }));
-    const warnings = () => advisoryWarnings(site.plan("a"), known);
-    site.cluster("a", { addons: { ...addons, istiod: true } });
-    assert.equal(warnings().length, 1);
-    assert.match(
-      warnings()[0],
-      /1.29.10 has a fault, and has no support; to raise it, run `.*outdated --update defaults/,
-    );
-    site.release({ defaults: "v1.5" });
-    assert.deepEqual(warnings(), []);
-    site.cluster("a", { addons: { "istio-base": { chart: { version: "1.29.3" } } } });
-    assert.match(String(warnings()), /to raise it, remove addons.istio-base.chart.version, and run/);
   });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Addon, secretPlaceholder } from "../../../../catalogue/addon.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { defaultsVersions } from "../../../../config/defaults.ts";
+import { allDefaults } from "../../../../config/defaults.ts";
 import { withDefaults } from "../../../../facts/defaults/defaults.ts";
 import { groupOf } from "../../../../facts/facts.ts";
 import { configOf, factsOf } from "../facts.ts";
@@ -34,7 +34,7 @@ describe("catalogue: every entry", () => {
       assert.match(typeof version === "string" ? version : version(factsOf("sol")), /^v?\d+\.\d+\.\d+$/);
     });
 
-    for (const facts of clusters.flatMap((name) => defaultsVersions.map((each) => withDefaults(factsOf(name), each)))) {
+    for (const facts of clusters.flatMap((name) => allDefaults.map((each) => withDefaults(factsOf(name), each)))) {
       const cluster = `${facts.name} with ${facts.release.defaults}`;
       it(`${addon.name}: only sets values that the chart supports, in ${cluster}`, () => {
         if (!addon.chart) {

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { stringify } from "yaml";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { type AddonPlan, planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { type Defaults, defaultsVersions, oldestDefaults } from "../../../../config/defaults.ts";
+import { allDefaults, type Defaults, nextDefaults, oldestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -17,7 +17,7 @@ const site = {
   clusters: { ...clusters, home: { ...home, backup: undefined, addons: { ...home.addons, volsync: true } } },
 };
 const plans = plansWith(oldestDefaults);
-const laterPlans = defaultsVersions.slice(1).map(plansWith);
+const laterPlans = allDefaults.slice(1).map(plansWith);
 
 function plansWith(defaults: Defaults): ClusterPlan[] {
   const releases = Object.entries(shared.releases).map(([name, release]) => [name, { ...release, defaults }]);
@@ -70,15 +70,18 @@ function isBag(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
-/** Returns the whole plan for sol, and the differences for all other clusters and for later defaults. */
+/** Returns the whole plan for sol, and the differences for all other clusters and for each later version of the defaults. */
 function textOf(name: string): string {
   const [first, ...others] = plans.map((plan) => readable(planned(name, plan)));
   const parts: Record<string, unknown> = { sol: first };
   for (const [index, other] of others.entries()) {
     parts[plans[index + 1]?.facts.name ?? ""] = other ? differences(first, other) : "refused";
   }
+  let previous = [first, ...others];
   for (const later of laterPlans) {
-    const changes = later.map((plan, index) => differences([first, ...others][index], readable(planned(name, plan))));
+    const results = later.map((plan) => readable(planned(name, plan)));
+    const changes = results.map((result, index) => differences(previous[index], result));
+    previous = results;
     for (const [index, { facts }] of later.entries()) {
       const own = differences(index === 0 ? {} : changes[0], changes[index]);
       if (Object.keys(own).length > 0) parts[`${facts.name} with ${facts.release.defaults}`] = own;
@@ -96,7 +99,14 @@ describe("catalogue: results for sol, luna, terra and home", () => {
         writeFileSync(file, text);
         assert.fail(`${name}.yaml was missing and is written now: read it`);
       }
-      assert.equal(text, readFileSync(file, "utf8"), `if this is intended, remove ${name}.yaml and run again`);
+      const stored = readFileSync(file, "utf8");
+      const released = (all: string) => all.split(new RegExp(`^\\w+ with ${nextDefaults}:`, "m"))[0];
+      assert.equal(
+        released(text),
+        released(stored),
+        'released defaults must not change; see "Change what an add-on deploys" in docs/contributing.md',
+      );
+      assert.equal(text, stored, `if this is intended, remove ${name}.yaml and run again`);
     });
   }
 

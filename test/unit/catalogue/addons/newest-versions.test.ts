@@ -3,7 +3,6 @@ import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { inRange } from "../../../../catalogue/charts/version-range.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { advisories } from "../../../../catalogue/versions/advisories.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { advisoryWarnings } from "../../../../stacks/charts/advisory-warnings.ts";
 import { limitWarnings, stepWarnings, untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
@@ -26,7 +25,7 @@ function addonOf(name: string, entry: unknown = true, release: object = {}, othe
 /** Includes each version that `up` would refuse. */
 function warningsOf(plan: ChartsPlan): string[] {
   const charts = plannedCharts(plan);
-  return [...untestedWarnings(charts), ...limitWarnings(charts), ...advisoryWarnings(plan)];
+  return [...untestedWarnings(charts), ...limitWarnings(charts)];
 }
 
 const old = { defaults: "v1.4" };
@@ -39,13 +38,9 @@ describe("the versions of init", () => {
     });
   }
 
-  it("fix each chart with an advisory, and the defaults v1.4 warn once", () => {
-    for (const each of advisories)
-      if ("chart" in each && !each.isInImage) assert.ok(!inRange(addonOf(each.chart).version, each.versions));
-    for (const name of ["envoy-gateway", "external-secrets", "istio-base", "rook-ceph", "seaweedfs", "zitadel"]) {
-      const warnings = advisoryWarnings(planOf({ [name]: true }, old));
-      assert.match(warnings.join("\n"), new RegExp(`^\\S+ ${name}: .*outdated --update defaults\`$`));
-    }
+  it("have no known fault, once the next defaults are released", () => {
+    for (const { name, example } of catalogue().filter(({ retired }) => !retired))
+      assert.deepEqual(advisoryWarnings(planOf({ [name]: { settings: example } }, { defaults: "next" })), []);
   });
 
   it("accept a value that only the list of an earlier chart lacks", () => {

@@ -5,7 +5,7 @@ import { join, matchesGlob } from "node:path";
 import jsonata from "jsonata";
 import { parse, stringify } from "yaml";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { releaseKeys } from "../../../../catalogue/versions/chart-version.ts";
+import { releaseKeys } from "../../../../catalogue/versions/named-version.ts";
 import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
 import { completedRenovateFile, renovateFiles } from "../../../../fleet/init/renovate.ts";
 import { dependencyOf, looksAt, type Manager, regexDependencies, sourceOf } from "../../../support/renovate.ts";

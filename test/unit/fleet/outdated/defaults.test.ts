@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { types } from "../../../../facts/resource-types.ts";
 import { compare, type UpdateKind } from "../../../../fleet/outdated/outdated.ts";
@@ -9,7 +10,7 @@ describe("outdated and the defaults", () => {
   const site = defaultsSite();
   const release = () => readStackFiles(site.folder).shared.releases.stable;
   const istio = (stack = "a") => site.version(stack, "istio-base");
-  const newest = () => site.version("a", "istio-base", { kept: { defaults: "v1.5" } });
+  const newest = () => site.version("a", "istio-base", { kept: { defaults: newestDefaults } });
   const down = () => Promise.reject(new Error("no Internet"));
 
   function run(update?: UpdateKind, { published = undefined, unreadable = new Map() } = {}) {
@@ -29,8 +30,8 @@ describe("outdated and the defaults", () => {
 
   it("lists what they change, and why it matters, without Internet", async () => {
     const text = outdatedText(await run());
-    assert.ok(text.includes(`defaults: v1.4; v1.5 changes:\n  istio-base 1.29.10 -> ${newest()}\n`), text);
-    assert.match(text, /warning: add-on istio-base: version 1.29.10 .*--update defaults/);
+    assert.ok(text.includes(`defaults: v1.4; ${newestDefaults} changes:\n  istio-base 1.29.10 -> ${newest()}\n`), text);
+    assert.match(text, /warning: add-on istio-base: version 1.29.10 .*set releases.stable.charts.istio-base to 1.30/);
     assert.match(text, /add --update deployed/);
   });
 
@@ -74,7 +75,7 @@ describe("outdated and the defaults", () => {
     assert.match(outdatedText(await run("defaults", { published })), /1.28.1 -> 1.29.10 .*run this command again/);
     site.up("a");
     assert.match(String((await run("defaults", { published })).skipped), /cluster b runs istio-base 1.28.1/);
-    assert.deepEqual([release().defaults, istio()], ["v1.5", "1.29.10"]);
+    assert.deepEqual([release().defaults, istio()], [newestDefaults, "1.29.10"]);
     for (let minor = 30; istio() !== goal; minor++) {
       for (const stack of ["a", "b"]) site.up(stack);
       await run("defaults", { published });
@@ -86,7 +87,7 @@ describe("outdated and the defaults", () => {
   it("names a chart's version if its next step is unknown", async () => {
     site.up("a", { "istio-base": "1.28.1" });
     const { ok, skipped } = await run("defaults");
-    assert.deepEqual([ok, release().defaults, istio()], [false, "v1.5", "1.29.10"]);
+    assert.deepEqual([ok, release().defaults, istio()], [false, newestDefaults, "1.29.10"]);
     assert.match(String(skipped), /next step of istio-base is unknown: no Internet/);
   });
 
@@ -94,7 +95,7 @@ describe("outdated and the defaults", () => {
     await run("patches");
     assert.equal(release().defaults, undefined);
     await run("newest");
-    assert.equal(release().defaults, "v1.5");
+    assert.equal(release().defaults, newestDefaults);
   });
 
   for (const update of ["deployed", "defaults", "newest"] as const) {

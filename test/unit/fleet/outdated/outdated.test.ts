@@ -106,7 +106,7 @@ describe("outdated", () => {
     deploy({ a: {} });
     assert.deepEqual(rowOf(await run({ kubernetes }), "kubernetes"), {
       ...{ cluster: "a", release: "stable", name: "kubernetes", status: "outdated", running: "1.34.1" },
-      ...{ wanted: "1.34.1", patch: "1.34.9", fits: "1.35.3", latest: "1.37.0", known: true },
+      ...{ wanted: "1.34.1", origin: "release", patch: "1.34.9", fits: "1.35.3", latest: "1.37.0", known: true },
       reason: "1.36.2 does not fit: cluster a runs Kubernetes 1.34.1, which is upgraded one minor version at a time",
     });
     assert.equal(readStackFiles(folder).shared.releases.stable?.kubernetes, "1.34.1");

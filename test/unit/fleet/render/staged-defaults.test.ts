@@ -61,6 +61,25 @@ describe("new defaults in the files of a cluster that waits for staging", () => 
     assert.deepEqual((await render(unknown)).has, ["4.99", true]);
   });
 
+  it("stay in Git ahead of the state while even newer ones wait, although those have the same files", async () => {
+    edit(10, {});
+    await render();
+    site.release({ defaults: "next" });
+    edit(20);
+    assert.deepEqual((await render()).has, ["4.55", true]);
+    site.release({ defaults: "v1.5", kubernetes: "1.35.5" });
+    edit(30);
+    assert.deepEqual((await render()).has, ["4.55", true]);
+  });
+
+  it("keep a rendered tag with a digest", async () => {
+    site.release({ defaults: "v1.5", imageTags: { seaweedfs: `4.99@sha256:${"1".repeat(64)}` } });
+    edit(10, {});
+    await render();
+    edit(20);
+    assert.deepEqual((await render()).has, ["4.99", true]);
+  });
+
   it("stay when the release begins to name the deployed ones", async () => {
     edit(10, {});
     up();

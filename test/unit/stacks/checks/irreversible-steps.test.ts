@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { deployedDownstream } from "../../../../components/downstream-clusters/deployed.ts";
-import { irreversibleInFiles } from "../../../../fleet/render/harmful-commits.ts";
+import { announcedInFiles } from "../../../../fleet/render/harmful-commits.ts";
 import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 import { type EarlierVersions, irreversibleSteps } from "../../../../stacks/checks/irreversible-steps.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
@@ -68,7 +68,10 @@ describe("the steps that cannot be undone", () => {
   it("are found in the files of clusters that only Git has", () => {
     const before = planned({}, { delivery: "git" });
     const earlier = repositoryPart(before.facts, before.addons, before.downstream).files;
-    assert.deepEqual(irreversibleInFiles(planned(minors, { delivery: "git" }), earlier), stepsIn("media"));
-    assert.deepEqual(irreversibleInFiles(before, earlier), []);
+    assert.deepEqual(
+      announcedInFiles(planned(minors, { delivery: "git" }), earlier).map(({ text }) => text),
+      stepsIn("media"),
+    );
+    assert.deepEqual(announcedInFiles(before, earlier), []);
   });
 });

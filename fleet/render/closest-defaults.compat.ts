@@ -1,18 +1,18 @@
-/** Recognizes the defaults of rendered files, which do not name them. Pure functions. */
-import { type Defaults, defaultsVersions } from "../../config/defaults.ts";
-import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
-import type { Delivered } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+/** Recognizes the defaults of rendered files that do not name them, as those of Orrery 1.5 and earlier. Pure functions. */
+import type { Defaults } from "../../config/defaults.ts";
 import type { RepositoryPart } from "../../stacks/plan/git-repository.ts";
 
 type Files = Readonly<Record<string, string>>;
-export type Rendering = ChartsPlan & { part: RepositoryPart; earlier: Files; generated?: ReturnType<Delivered> };
+
+/** Files with later defaults always name them, so never extend this list. */
+const unnamed: readonly Defaults[] = ["v1.4", "v1.5"];
 
 /** Returns the defaults that change the fewest lines of the earlier files, with the text of their files. */
 export function closestDefaults(
   earlier: Files,
-  render: (defaults: Defaults) => Rendering,
+  render: (defaults: Defaults) => { part: RepositoryPart },
 ): { defaults: Defaults; text: string }[] {
-  const candidates = defaultsVersions.map((defaults) => {
+  const candidates = unnamed.map((defaults) => {
     const { files } = render(defaults).part;
     return { defaults, text: JSON.stringify(files), distance: changedLines(earlier, files) };
   });
