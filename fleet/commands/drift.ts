@@ -5,8 +5,8 @@ const driftExitCode = 3;
 export default defineCommand({
   names: "[stacks...]",
   details: `Compares the stack files with the running resources and with the machine configurations of the nodes, and changes
-nothing. Also lists the health of each cluster, certificates that expire soon, and newer versions of Talos,
-Kubernetes and Cilium.
+nothing. Also lists the health of each cluster, certificates that expire soon, known security faults, and newer versions
+of Talos, Kubernetes and Cilium.
 
 Exit codes
   0  no drift

@@ -15,6 +15,7 @@ const titles: Record<keyof Drift, string> = {
   backend: "State",
   certificates: "Certificates that expire soon",
   newerVersions: "Newer versions",
+  knownFaults: "Known security faults",
 };
 
 /** Returns the drift that no change of the stack files explains. */

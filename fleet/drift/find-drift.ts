@@ -9,6 +9,7 @@ import type { FleetRequest } from "../command-line/arguments.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryNotices } from "../picture/expiry.ts";
+import { knownFaults } from "../picture/known-faults.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { reportGit } from "../run/git-status.ts";
@@ -37,6 +38,8 @@ export interface Drift {
   /** Credentials that expire within 60 days, and certificates of add-ons that must be renewed within 90. */
   certificates: string[];
   newerVersions: string[];
+  /** Deployed versions with a known security fault or without support. They do not change the exit code. Absent if there are none. */
+  knownFaults?: string[];
   /** Absent if no checked cluster is deployed. */
   health?: ClusterHealth[];
   /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
@@ -141,6 +144,8 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const files = clusterFiles(folders, run.stack);
   const { state, outputs } = picture;
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
+  const faults = run.plan ? knownFaults(run.stack, run.plan, run.fleet.selection.files, stack.deployed) : [];
+  if (faults.length > 0) found.knownFaults = sorted([...(found.knownFaults ?? []), ...named(faults)]);
   const { canaries, nodes } = stack.deployed;
   if (canaries && !canaries.isUnfinished) {
     found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];

@@ -18,6 +18,7 @@ import { checkoutVerdicts } from "../conditions/checkout.ts";
 import { clusterFiles, storeOf } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryNotices } from "../picture/expiry.ts";
+import { knownFaults } from "../picture/known-faults.ts";
 import { resourcesOf } from "../state/format.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { healthOf } from "../summary/health.ts";
@@ -86,6 +87,7 @@ export async function status(run: StackRun): Promise<void> {
     for (const node of summary.nodes) node.versions = versions.get(node.name) ?? {};
     if (summary.etcd?.advice) warnings.push(adviceText(summary.etcd.advice));
   }
+  if (stack && run.plan) warnings.push(...knownFaults(run.stack, run.plan, run.fleet.selection.files, stack.deployed));
   const store = storeOf(folders, run.stack);
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);
