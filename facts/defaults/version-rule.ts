@@ -21,3 +21,7 @@ export function applyRule(rule: VersionRule, inputOf: (input: RuleInput) => stri
   const [, row] = Object.entries(table).reduce((chosen, next) => (applies(next) ? next : chosen));
   return applyRule(row, inputOf);
 }
+
+export function versionsInRule(rule: VersionRule): string[] {
+  return typeof rule === "string" ? [rule] : Object.values(rule).flatMap(Object.values).flatMap(versionsInRule);
+}

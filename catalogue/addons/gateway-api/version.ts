@@ -1,13 +1,12 @@
 import { plainVersion } from "../../../config/addons.ts";
 import { cli } from "../../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
-import { releasedRule } from "../../../facts/defaults/defaults.ts";
-import { applyRule, type VersionRule } from "../../../facts/defaults/version-rule.ts";
+import { releasedRule, releasedVersions } from "../../../facts/defaults/defaults.ts";
+import { applyRule, type VersionRule, versionsInRule } from "../../../facts/defaults/version-rule.ts";
 import type { ClusterFacts } from "../../addon.ts";
 import { namedVersion } from "../../versions/named-version.ts";
 
-const defaults = { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" };
-export const gatewayApiRule: VersionRule = { cilium: defaults };
+export const gatewayApiRule: VersionRule = { cilium: { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" } };
 
 /** Returns the version in the defaults of a cluster. */
 function byCilium(facts: ClusterFacts): string {
@@ -25,7 +24,8 @@ function wantedVersion(facts: ClusterFacts): string {
 }
 
 export function isTestedGatewayApi(version: string): boolean {
-  return ["1.3.0", "1.4.1", "1.5.1", "1.6.1", ...Object.values(defaults)].includes(version);
+  const released = Object.values(releasedVersions).flatMap(({ charts }) => charts["gateway-api"] ?? []);
+  return [gatewayApiRule, ...released, "1.6.1"].flatMap(versionsInRule).includes(version);
 }
 
 export function hasGatewayApi(facts: ClusterFacts, version: string): boolean {
