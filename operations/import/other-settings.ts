@@ -99,9 +99,30 @@ export function nameOf({ path, value }: Pick<Setting, "path" | "value">): string
   return path.length > 0 ? path.join(".") : String(settingAt(value, "kind"));
 }
 
-/** Returns whether a worker needs a setting to pull its images and to find its cluster. */
-export function isForEveryNode(setting: Setting): boolean {
-  return /^(machine\.(registries|env|time|features\.hostDNS)|cluster\.(discovery|network))\b|^(Registry|TrustedRoots)/.test(
+/**
+ * Static pods and taints count too: in a cluster without workers, they serve the API or protect it.
+ * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config (`ControlplaneOnlyDocument`, v1alpha1_validation.go).
+ */
+const ofControlPlanes = new RegExp(
+  `^(${[
+    "cluster\\.(?!(discovery|network|externalCloudProvider\\.enabled)\\b)",
+    "machine\\.(controlPlane|pods|nodeTaints|features\\.kubernetesTalosAPIAccess|kubelet\\.extraConfig\\.registerWithTaints)\\b",
+    "Etcd|Kube(?!let|Span|Prism|Network|CredentialProvider)",
+  ].join("|")})`,
+);
+
+const controlPlaneLabel = /node-role\.kubernetes\.io\/|exclude-from-external-load-balancers/;
+
+/** Returns whether a setting describes the disks of a machine, which another one need not have. */
+export function isOfDisks(setting: Setting): boolean {
+  return /^(machine\.(install|disks|systemDiskEncryption)\b|\w*VolumeConfig$|LVM|RAID|UnattendedInstall)/.test(
     nameOf(setting),
   );
+}
+
+/** Returns whether the first worker gets a setting that all control planes have. */
+export function isForEveryNode(setting: Setting): boolean {
+  const name = nameOf(setting);
+  const isRoleLabel = name.startsWith("machine.nodeLabels") && controlPlaneLabel.test(JSON.stringify(setting));
+  return !ofControlPlanes.test(name) && !isRoleLabel && !isOfDisks(setting);
 }

@@ -40,7 +40,7 @@ describe("the import of clusters from public repositories", () => {
 
   it("checks the file once it has the document of an extension and its kernel module", async () => {
     const { config, secrets, text } = await imported("tailscale");
-    assert.equal(config.machine.controlPlanePatches.at(-1).name, "tailscale");
+    assert.equal(config.machine.patches.at(-1).name, "tailscale");
     assert.deepEqual([[...secrets.values()], text.includes("made-up")], [["TS_AUTHKEY=made-up"], false]);
     const { plan } = await imported("nvidia", sharedWith({ image: { source: "factory", secureBoot: true } }));
     assert.equal(plan().facts.nodes[0]?.image?.extensions.length, 2);
@@ -52,7 +52,7 @@ describe("the import of clusters from public repositories", () => {
     assert.match(invalid.error?.message ?? "", /metal\[0\]\.macAddress/);
     assert.match(invalid.text, /\/var\/lib\/longhorn.*vm\.nr_hugepages.*proxy/s);
     const { config, plan, nodes } = await imported("dry-run-without-patches");
-    const changes = firstChanges(plan({ machine: { ...config.machine, controlPlanePatches: [] } }), nodes);
+    const changes = firstChanges(plan({ machine: { ...config.machine, patches: [], controlPlanePatches: [] } }), nodes);
     assert.deepEqual(
       changes.map((text) => text.replace("on one, the first `up` changes ", "")),
       [

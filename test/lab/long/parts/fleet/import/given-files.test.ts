@@ -112,6 +112,33 @@ describe("the patch files of an import", () => {
     assert.deepEqual([config.machine.controlPlanePatches, config.machine.workerPatches], [["@a.yaml"], [{ machine }]]);
   });
 
+  it("apply to the first worker, except for the settings of control planes and disks", async () => {
+    const machine = { network: { nameservers: ["192.168.7.53"] }, sysctls: { "vm.swappiness": "1" } };
+    const common = { kubelet: { extraConfig: { imageMaximumGCAge: "24h" } }, nodeLabels: { rack: "r1" } };
+    const own = {
+      features: { kubernetesTalosAPIAccess: { enabled: true, allowedRoles: ["os:reader"] } },
+      nodeLabels: { "node-role.kubernetes.io/infra": "yes" },
+    };
+    const cluster = { apiServer: { extraArgs: { "event-ttl": "2h" } } };
+    const provisioning = { diskSelector: { match: "!system_disk" }, minSize: "10GiB" };
+    const volume = { apiVersion: "v1alpha1", kind: "UserVolumeConfig", name: "bulk", provisioning };
+    const { config, warnings } = await importWith({ machine }, {}, [
+      { machine: common },
+      { machine: own, cluster },
+      volume,
+    ]);
+    const [all, ofControlPlanes] = [config.machine.patches, config.machine.controlPlanePatches].map((each) =>
+      JSON.stringify(each),
+    );
+    assert.match(all ?? "", /^\["@a\.yaml",.*imageMaximumGCAge.*"rack"/);
+    for (const word of ["kubernetesTalosAPIAccess", "infra", "event-ttl", "UserVolumeConfig"])
+      assert.deepEqual([word, all?.includes(word), ofControlPlanes?.includes(word)], [word, false, true]);
+    assert.match(
+      warnings.join("\n"),
+      /workers that you add do not get UserVolumeConfig, because their disks can differ/,
+    );
+  });
+
   it("can repeat the cluster's ranges, and are named as encrypted or as JSON patches", async () => {
     const { config, reasons } = await importWith(
       { cluster: { network: { cni: { name: "none" }, podSubnets: ["10.244.0.0/16"] } } },
