@@ -14,7 +14,10 @@ export default defineCommand({
   ],
   options: {
     host: { type: "string", value: "name", description: "reboot all nodes on this host" },
-    "power-cycle": { type: "boolean", description: "restart the VMs, which applies their pending changes" },
+    "power-cycle": {
+      type: "boolean",
+      description: "restart the VMs, which applies their pending changes, and helps if they hang",
+    },
     yes: yesOption,
     verbose,
     ...commonOptions,

@@ -45,8 +45,12 @@ export class Gate extends Operation<GateOptions> {
       }
       await passage.trial?.();
       if (passage.reboot) {
-        passage.before = await stateBefore(node, seen, tools);
-        await this.drain(node, passage, seen, tools);
+        const before = stateBefore(node, seen, tools);
+        passage.before = await (passage.cutsPower ? before.catch(() => undefined) : before);
+        const isReady = seen.nodes?.some(({ name, ready }) => name === node.name && ready);
+        passage.isHung = passage.cutsPower && (seen.nodes?.length === 0 || (!passage.before && !isReady));
+        if (passage.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);
+        else await this.drain(node, passage, seen, tools);
       } else if (isLeading || passage.trial) await this.passages.waitForOthers(node, false, tools);
     } catch (error) {
       this.passages.passing.delete(node.name);
@@ -112,11 +116,18 @@ export class Gate extends Operation<GateOptions> {
     change: string,
     work: (tools: Tools, node: GateNode, passage: Passage) => Promise<void>,
     isSame = false,
-    formerName = name,
+    { formerName = name, cutsPower }: Pick<Passage, "formerName" | "cutsPower"> = {},
   ): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
     await this.tools.use(async (tools) => {
-      const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame, formerName };
+      const passage: Passage = {
+        reboot: true,
+        cordoned: false,
+        change,
+        changesLeaders: !isSame,
+        formerName,
+        cutsPower,
+      };
       await this.enter(node, tools, passage);
       try {
         await work(tools, node, passage);

@@ -4,13 +4,14 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
+import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHostOffline, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
+import type { Passage } from "../health/passages.ts";
 import type { Gate } from "./gate.ts";
-import { preferPowerButton } from "./stop-node.ts";
+import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
 
 export interface PendingVm extends VmAddress {
   node: string;
@@ -50,21 +51,29 @@ export function describePending({ node, keys, isRestarted }: PendingVm, stack: s
   return `${subject}, and \`up\` leaves the VM running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
 }
 
-/** Drains a node, and restarts its VM with the pending changes. */
+/**
+ * Drains a node, and restarts its VM with the pending changes.
+ * @param cutsPower whether a node that hangs loses its power. @default it is refused
+ */
 export async function restartVm(
   gate: Gate,
   vms: VmControl,
   node: string,
   vm: VmAddress,
   log?: (message: string) => void,
+  cutsPower = false,
 ): Promise<void> {
   const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
   await unlocked();
-  const restart = async ({ talosctl }: Tools, address: NodeAddress) => {
+  const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: Passage) => {
     await unlocked();
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
     await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
-    await vms.restart(await vms.locate(vm));
+    const located = await vms.locate(vm);
+    if (!isHung) return vms.restart(located);
+    // A reboot by Proxmox VE fails if the guest does not shut down.
+    if ((await vms.shutdown(located)) === "lost power") log?.(describePowerLoss([node], shutdownSeconds));
+    await vms.start(located);
   };
-  return gate.restart(node, "was restarted", restart, true);
+  return gate.restart(node, "was restarted", restart, true, { cutsPower });
 }

@@ -75,7 +75,7 @@ export class Reboot extends Operation<RebootOptions> {
     const { restarts } = this.options;
     const vm = restarts?.vmOf(name);
     return restarts && vm
-      ? restartVm(this.gate, restarts.vms, name, vm, this.options.progress)
+      ? restartVm(this.gate, restarts.vms, name, vm, this.options.progress, true)
       : this.gate.reboot(name);
   }
 }

@@ -81,6 +81,18 @@ async function quorumProblems(
   ];
 }
 
+/** Returns why a node can never pass the gate with an interruption; undefined if it can, or if etcd does not answer. */
+export async function pairProblem(nodes: GateNode[], name: string, talosctl: Talosctl): Promise<string | undefined> {
+  const node = controlPlanesOf(nodes).find((each) => each.name === name);
+  const members = node && (await talosctl.etcdMembers(node).catch(() => undefined));
+  if (members?.length !== 2 || members.some(({ learner }) => learner)) return undefined;
+  if ((await memberStates(members, talosctl)).some(({ healthy }) => !healthy)) return undefined;
+  return (
+    "etcd has two members, and would lose its quorum without one of them; " +
+    "revert the changes of the control planes, add or remove a control plane with `up`, and then repeat them"
+  );
+}
+
 export function readinessReasons(nodes: GateNode[], seen: KubernetesNode[], excused: ReadonlySet<string>): string[] {
   return seen
     .filter((node) => nodes.some(({ name }) => name === node.name))

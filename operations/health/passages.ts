@@ -21,6 +21,10 @@ export interface Passage {
   /** Whether it has answered after its reboot. @default nothing has waited for that yet */
   hasBooted?: boolean;
   cordoned: boolean;
+  /** Whether the user has asked to restart its VM, which needs no answer of the node. @default false */
+  cutsPower?: boolean;
+  /** Whether it can be neither drained nor expected to shut down. Only set with `cutsPower`. @default false */
+  isHung?: boolean;
   /** Whether the change can stop its controller manager or scheduler. @default false */
   changesLeaders?: boolean;
   /** Leaders that must work after the change. @default not checked */
@@ -67,7 +71,7 @@ export class Passages {
     const others = cluster.nodes.filter(({ name }) => name !== node.name);
     const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {
       const changing = new Set([...wave, ...this.passing.keys(), ...(isRepair ? this.broken : [])]);
-      const change = { node, interrupts, etcd, changing };
+      const change = { node, interrupts, etcd, changing, cutsPower: this.passing.get(node.name)?.cutsPower };
       etcd = undefined;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);

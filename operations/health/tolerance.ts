@@ -38,6 +38,8 @@ export interface Change {
   changing: ReadonlySet<string>;
   /** Recent state of etcd. @default read from the nodes */
   etcd?: EtcdHealth[];
+  /** Whether the user has asked to restart the node's VM. @default false */
+  cutsPower?: boolean;
 }
 
 /** Checks whether a cluster tolerates the absence of a node. */
@@ -62,7 +64,7 @@ export class Tolerance {
   }
 
   private async checkNodes(
-    { node, interrupts, changing }: Change,
+    { node, interrupts, changing, cutsPower }: Change,
     etcd: Promise<EtcdHealth[]>,
     tools: Tools,
   ): Promise<ToleranceResult> {
@@ -87,6 +89,9 @@ export class Tolerance {
     const kubelets = this.kubeletReasons(others, talosctl);
     const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
+    // The only control plane hangs. Its etcd has no quorum to lose, unless it answers and names other members.
+    if (kubernetes.status === "rejected" && isOnly && cutsPower && (await staysSilent(kubectl)))
+      return { reasons: (await etcd).some(({ healthy }) => healthy) ? await quorum : [], nodes: [] };
     // If the only API server is down, allow a change that may repair it. A drain is impossible then anyway.
     if (kubernetes.status === "rejected" && isOnly && (!interrupts || (await this.hasLostApi(node, tools))))
       return { reasons: await quorum, nodes: [] };

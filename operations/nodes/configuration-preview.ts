@@ -12,6 +12,7 @@ import { messageOf } from "../../facts/message.ts";
 import { changedPathsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
 import { changesBootSettings, rebootsOn } from "../configuration/boot-settings.ts";
 import { changedValues, patchedSettings } from "../configuration/changed-values.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
@@ -31,6 +32,8 @@ export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "clu
   describeUpgrade: () => Promise<void>;
   /** Receives a node that `up` drains. @default not reported */
   describeDrains?: (nodes: string[]) => Promise<void>;
+  /** Returns why a node is a control plane that can never reboot. @default none is */
+  pairProblem?: (node: string) => Promise<string | undefined>;
   /** Whether this run gives a deployed node an empty machine. @default false */
   isReplacing?: boolean;
   /** Nodes that an earlier run has configured. @default all */
@@ -93,9 +96,22 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     if (!node || installation) return installation;
     return this.tools.use(async ({ talosctl }) => {
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
-      const problem = await configurationProblem(node, running, await machineConfiguration(name), cluster, talosctl);
+      const problem = await this.problemOf(node, running, await machineConfiguration(name), talosctl);
       return problem ? this.refusal("its configuration", problem) : undefined;
     });
+  }
+
+  private async problemOf(
+    node: GateNode,
+    running: string,
+    next: string,
+    talosctl: Talosctl,
+  ): Promise<string | undefined> {
+    const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
+    // An upgrade can remove a control plane first.
+    if (problem || !sameVersions(versionsIn(running), versionsIn(next))) return problem;
+    if (!changesBootSettings(running, next, talosOf(node, this.options))) return undefined;
+    return this.options.pairProblem?.(node.name);
   }
 
   private async refusal(what: string, detail: string): Promise<PlannedChange> {
@@ -146,7 +162,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const { values } = this.options;
       const known = values?.publicOf(node.name) ?? { before: "", after: "" };
       values?.report(node.name, changedValues(running, next, known));
-      const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
+      const problem = await this.problemOf(node, running, next, talosctl);
       if (problem) return this.refusal(what, problem);
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();

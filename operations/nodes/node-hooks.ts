@@ -235,6 +235,7 @@ export class NodeHooks {
         const { diskGate } = await this.operations();
         return whileAnswering(() => diskGate.mayDrain(node).catch(() => undefined));
       },
+      pairProblem: async (node) => (await this.operations()).pairProblem(node),
       machineOf,
       describeDrain: async (node) => (await this.operations()).describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),

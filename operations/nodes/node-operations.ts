@@ -7,16 +7,19 @@ import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts
 import { onlineNodes, splitOffline } from "../../facts/offline.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { SnapshotOptions } from "../backup/snapshot.ts";
-import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { AnyNode, OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
+import { type AnyNode, ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import { DiskGate } from "../gate/disk-gate.ts";
 import type { Gate } from "../gate/gate.ts";
 import { NodeChanges } from "../gate/node-changes.ts";
 import type { Created } from "../health/absence.ts";
+import { pairProblem } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import { Readmission } from "../offline/readmission.ts";
 import { SetAside } from "../offline/set-aside.ts";
+import { clusterInState } from "../picture/deployed-nodes.ts";
 import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
 import { talosOf } from "../upgrade/survey.ts";
 import { Upgrade, type UpgradeOptions } from "../upgrade/upgrade.ts";
@@ -129,6 +132,7 @@ export class NodeOperations {
       isUpgrade,
       describeUpgrade,
       describeDrains,
+      pairProblem: this.pairProblem,
       canaries,
       values,
       configured: cluster.nodes.filter(({ name }) => !created.configurations.has(name)),
@@ -153,6 +157,14 @@ export class NodeOperations {
   /** Reports in a preview the disruption budgets and the alarm of etcd that would block the drains of these nodes. */
   readonly describeDrains = async (nodes: string[]): Promise<void> => {
     await Promise.all([this.budgetPreview.warn(nodes), nodes.length > 0 && this.quota.preview()]);
+  };
+
+  /** Only asks etcd if the state has two control planes. Previews often run without access to them. */
+  readonly pairProblem = async (node: string): Promise<string | undefined> => {
+    const { cluster } = this.options;
+    if (controlPlanesOf(clusterInState(this.args.deployed).nodes).length !== 2) return undefined;
+    const ask = () => new ClusterTools(cluster).use(({ talosctl }) => pairProblem(cluster.nodes, node, talosctl));
+    return whileAnswering(() => ask().catch(() => undefined));
   };
 
   /**

@@ -53,7 +53,7 @@ export class Renaming extends Operation<RenamingOptions> {
       "was renamed",
       (tools, _, passage) => rebootNode(node, tools, { passage, configuration: found.next, progress }),
       false,
-      former,
+      { formerName: former },
     );
   }
 

@@ -44,6 +44,8 @@ interface VmGates {
   end: () => Promise<void>;
   /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
   drainsForDisks: (node: string) => Promise<boolean | undefined>;
+  /** Returns why a node is a control plane that can never be interrupted. @default none is */
+  pairProblem?: (node: string) => Promise<string | undefined>;
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Reports in a preview what would block the drain of a node. @default not reported */
   describeDrain?: (node: string) => Promise<void>;
@@ -236,7 +238,10 @@ async function rejectionOf(
     { part: "storage", reason: isImported ? undefined : driveMoveProblem(node, old, next, site.stack) },
     { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
   ].find((each): each is Rejection => Boolean(each.reason));
-  return known ?? findObstacle(gates.api, update);
+  const obstacleInProxmox = known ?? (await findObstacle(gates.api, update));
+  if (obstacleInProxmox || isEmptied(next) || !effectOf(inputs, update)) return obstacleInProxmox;
+  const reason = await gates.pairProblem?.(node);
+  return reason ? { part: "VM", reason } : undefined;
 }
 
 function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
