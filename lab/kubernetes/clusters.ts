@@ -211,6 +211,8 @@ export class Clusters {
       delete api.state.cordonedByTalos[name];
       this.setUnschedulable(clusterId, name, true);
     }
+    const unschedulable = isNode(object) ? (change.fields as KubernetesObject).spec?.unschedulable : undefined;
+    if (unschedulable !== undefined) this.setUnschedulable(clusterId, name, unschedulable === true);
     api.note(object, change);
     // Controllers must process the object before it is deleted.
     this.refresh(clusterId);

@@ -1,6 +1,7 @@
 /**
  * The health of Ceph, as Rook copies it into the CephCluster once a minute. The lab has no placement groups: data is
- * degraded while an OSD is down and not yet out, or while a pool has fewer nodes than copies. A muted warning stays in the
+ * degraded while an OSD is down and not yet out, or while a pool has fewer nodes than copies, and inactive
+ * with fewer than half. A muted warning stays in the
  * details. Warnings and errors that a test has set stay too.
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster/cephstatus.go,
  * Documentation/Storage-Configuration/Advanced/cephx-key-rotation.md; github.com/ceph/ceph: doc/rados/operations/health-checks.rst.
@@ -24,6 +25,7 @@ const messages: Record<string, string> = {
   AUTH_INSECURE_KEYS_CREATABLE: "monitors allow the creation of insecure key types",
   MON_DOWN: "monitors are down",
   OSD_DOWN: "OSDs are down",
+  PG_AVAILABILITY: "placement groups are inactive",
   PG_DEGRADED: "data is degraded or undersized",
   POOL_NO_REDUNDANCY: "pools have no replicas configured",
   TOO_FEW_OSDS: "fewer OSDs than the default size of a pool",
@@ -59,6 +61,7 @@ function warningsOf(api: ClusterApi, { spec }: KubernetesObject, monitors: Daemo
   const found: Record<string, boolean> = {
     MON_DOWN: monitors.some(({ isUp }) => !isUp),
     OSD_DOWN: isDown,
+    PG_AVAILABILITY: nodes.size < Math.ceil(Math.max(...sizes) / 2),
     PG_DEGRADED: isDown || nodes.size < Math.max(...sizes),
     POOL_NO_REDUNDANCY: sizes.includes(1) && mon_warn_on_pool_no_redundancy !== "false",
     TOO_FEW_OSDS: osds.length < defaultSize,

@@ -66,7 +66,8 @@ function reconcile(api: ClusterApi, cluster: KubernetesObject, running: RunningN
 
   const isStopped = api.get("apps/v1", "Deployment", "rook-ceph-operator", namespace)?.spec?.replicas === 0;
   if (!isStopped) {
-    for (const node of without("rook-ceph-osd").filter(isSelected)) start("rook-ceph-osd", node);
+    for (const node of without("rook-ceph-osd").filter(isSelected))
+      if (!hasOnlyOldDisks(api, node)) start("rook-ceph-osd", node);
     for (const node of [...without("rook-ceph-mon"), undefined]) {
       const monitors = daemons("rook-ceph-mon");
       if (monitors.length > 0 && 2 * monitors.filter((each) => stateOf(each).isUp).length <= monitors.length) break;
@@ -82,6 +83,12 @@ function reconcile(api: ClusterApi, cluster: KubernetesObject, running: RunningN
     api.setStatus(daemon, stateOf(daemon).isUp ? { readyReplicas: 1 } : { conditions: [down] });
   }
   if (!isStopped) reportHealth(api, cluster, monitors.map(stateOf), osds.map(stateOf));
+}
+
+/** Rook skips a disk with a label of another Ceph cluster. Of bare metal, the lab usually only knows the system disk. */
+function hasOnlyOldDisks(api: ClusterApi, { hardware }: RunningNode): boolean {
+  const others = api.world.state.parts.talos?.machines[hardware?.key ?? ""]?.hardware.disks.slice(1) ?? [];
+  return others.length > 0 && others.every((disk) => disk.hasCephLabels || disk.contents?.format === "bluestore");
 }
 
 function nodeOf({ spec }: KubernetesObject): string | undefined {

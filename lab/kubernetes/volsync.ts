@@ -11,6 +11,7 @@ import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
 import { policyRefusal } from "./admission-policies.ts";
 import type { ClusterApi } from "./api.ts";
+import { mountsLost } from "./lost-volumes.ts";
 import { type Files, repositoryIn, runRestic } from "./restic.ts";
 
 declare module "../world/state.ts" {
@@ -87,7 +88,7 @@ function volumeFor(api: ClusterApi, metadata: KubernetesObject["metadata"], clai
     metadata,
     spec: { volumes: [{ persistentVolumeClaim: { claimName } }] },
   };
-  if (policyRefusal(api, pod)) return undefined;
+  if (policyRefusal(api, pod) || mountsLost(api, metadata.namespace, pod.spec)) return undefined;
   return api.get("v1", "PersistentVolumeClaim", claimName, metadata.namespace)?.spec.volumeName;
 }
 

@@ -12,6 +12,7 @@ import { diskWith } from "../talos/files.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { defaultClass } from "./chart-storage.ts";
+import { isLost, withoutFolder } from "./lost-volumes.ts";
 import { controlled, controllerOf, takeControl } from "./owners.ts";
 import type { ClusterState } from "./state.ts";
 import { populatedFiles, runVolsync, volumeFiles } from "./volsync.ts";
@@ -44,6 +45,8 @@ export function toleratedNodes(running: RunningNode[], tolerations: readonly { k
 
 /** Binds claims, and deletes volumes whose claims were deleted. */
 export function provisionVolumes(api: ClusterApi, running: RunningNode[] = []): void {
+  for (const volume of api.all("persistentvolumes"))
+    if (isLost(api, volume)) delete api.world.state.parts.volumeFiles?.[volume.metadata.name];
   runVolsync(api);
   if (settled.get(api.state) === api.state.revision) return;
   const databases = api.all("clusters.postgresql.cnpg.io");
@@ -104,6 +107,7 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
     },
   });
   volume.status = { phase: "Bound" };
+  if (isLost(api, volume)) Object.assign(volume.metadata.annotations ?? {}, { [withoutFolder]: "true" });
   if (Object.keys(files).length > 0) volumeFiles(api.world)[volumeName] = { ...files };
   reuseFolder(api, found, claim, volumeName);
   claim.spec = { ...claim.spec, storageClassName: found.metadata.name, volumeName };

@@ -2,6 +2,7 @@
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { conditionsOf } from "./fields.ts";
+import { mountsLost } from "./lost-volumes.ts";
 import { podLabels, podsOf } from "./pods.ts";
 
 /** The lab runs no container, so a workload from a manifest is ready, unless a controller of the lab sets its status. */
@@ -10,7 +11,8 @@ export function withPodCounts(api: ClusterApi, object: KubernetesObject, running
   const key = api.keyFor(object);
   const isOfChart = key in api.state.workloads;
   const wanted = kind === "DaemonSet" ? running.length : (spec?.replicas ?? 1);
-  const ready = (isOfChart ? api.runs(key) : !status) ? wanted : 0;
+  const canRun = isOfChart ? api.runs(key) : !status && !mountsLost(api, metadata.namespace, spec?.template?.spec);
+  const ready = canRun ? wanted : 0;
   const counts =
     kind === "DaemonSet"
       ? { desiredNumberScheduled: wanted, updatedNumberScheduled: wanted, numberReady: ready }

@@ -38,6 +38,8 @@ export interface LabDisk {
   properties?: object;
   /** Contents from another system: a partition table (`gpt`, `dos`) or a file system. @default nothing */
   contents?: { format: string; label?: string; partitions?: Partition[] };
+  /** Whether it has the copies of a label of Ceph, which a fast wipe leaves. Talos does not see them. @default false */
+  hasCephLabels?: boolean;
 }
 
 export interface Partition {

@@ -34,6 +34,10 @@ export function provision(machine: Machine): Record<string, object> {
   return Object.fromEntries((machine.active?.userVolumes ?? []).map((each) => [each.label, locate(machine, each)]));
 }
 
+export function hasFailed(machine: Machine, volume: string): boolean {
+  return (provision(machine)[`u-${volume}`] as Yaml | undefined)?.phase === "failed";
+}
+
 /** Only a boot enlarges a partition, and only into the space directly behind it. */
 export function growVolumes(machine: Machine): void {
   for (const disk of machine.hardware.disks) {

@@ -139,10 +139,6 @@ export class RecoveryDays {
         delete proxmox?.firewall[`vm/${vmId}`];
       }
       if (hasLostEtcd(world)) for (const etcd of Object.values(talos?.etcd ?? {})) etcd.leader = undefined;
-      // The lab keeps files apart from the disks that have them.
-      const left = JSON.stringify([talos?.machines, proxmox?.vms]);
-      for (const name of Object.keys(world.parts.volumeFiles ?? {}))
-        if (!left.includes(name)) delete world.parts.volumeFiles?.[name];
     });
     return realCopies(this.site.world())["shop/files"]?.length !== 1;
   }

@@ -1,6 +1,7 @@
 import { contentsOf, erase, specOf } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
+import { diskWith } from "../../talos/files.ts";
 import { kubeletServiceOf } from "../../talos/kubelets.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
@@ -22,7 +23,7 @@ import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
   values:
-    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail",
+    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail method",
   switches:
     "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure", k: "kubernetes" },
@@ -92,7 +93,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return "";
       }
       case "wipe":
-        return explain("error wiping", () => wipeDisk(session(), words));
+        return explain("error wiping", () => wipeDisk(session(), words, lastOf(parsed, "method")));
       case "image":
         return pull(world, talos, words, session("error pulling image"));
       case "upgrade":
@@ -123,7 +124,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   }
 
   /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`) and internal/app/mdd. */
-  function wipeDisk({ machine }: Session, [kind, name, ...others]: string[]): string {
+  function wipeDisk({ machine }: Session, [kind, name, ...others]: string[], method = "FAST"): string {
     const { hardware } = machine;
     if (kind === "md") {
       const array = hardware.disks.find((each) => `/dev/${each.name}` === name && specOf(each).secondary_disks);
@@ -141,6 +142,14 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     if (machine.installed) open.push("META");
     const used = contentsOf(machine, disk).partitions.find(({ label = "" }) => open.includes(label));
     if (used) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by volume "${used.label}"`);
+    for (const { label = "" } of contentsOf(machine, disk).partitions) {
+      const folder = `/var/mnt/${label.replace(/^u-/, "")}/`;
+      const files = diskWith(world.state, machine, folder) ?? {};
+      for (const path of Object.keys(files)) if (path.startsWith(folder)) delete files[path];
+    }
+    if (!["FAST", "ZEROES"].includes(method)) throw new ToolFailure(`invalid wipe method "${method}"`);
+    if (method === "ZEROES") delete disk.hasCephLabels;
+    else if (disk.contents?.format === "bluestore") disk.hasCephLabels = true;
     erase(machine, disk);
     world.record("disk.wiped", machine.hardware.key, { disk: disk.name });
     return "";
@@ -178,8 +187,10 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   }
 
   /** Lists the folder of a storage or of etcd. The latter exists on control planes, and is empty until they have joined a cluster. */
-  function listFolder({ node, machine }: Session, path: string | undefined): string {
-    const files = Object.keys(machine.systemFiles ?? {}).filter((file) => file.startsWith(`${path}/`));
+  function listFolder({ node, machine }: Session, path = ""): string {
+    const files = Object.keys(diskWith(world.state, machine, `${path}/`) ?? {}).filter((file) =>
+      file.startsWith(`${path}/`),
+    );
     const names = files.map((file) => file.slice(`${path}/`.length).split("/")[0] ?? "");
     if (names.length > 0) return table([["NODE", "NAME"], ...[".", ...new Set(names)].map((name) => [node, name])]);
     if (path !== "/var/lib/etcd" || machine.active?.role !== "controlplane") {
