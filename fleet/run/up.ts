@@ -10,6 +10,7 @@ import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
 import { stopsRun } from "../../facts/verdict.ts";
 import { describeWait } from "../../operations/downstream/control-plane-waits.ts";
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
+import { hasVolumeCordon } from "../../operations/nodes/volume-cordon.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { CheckMemory } from "../../stacks/charts/check-memory.ts";
@@ -195,6 +196,8 @@ async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
     summary.nodes.some(({ state, offline }) => !offline && !factsOfState(state).isReady)
   )
     return false;
+  const isCordoned = summary?.kind === "cluster" && summary.nodes.some(({ state }) => factsOfState(state).isCordoned);
+  if (isCordoned && (await hasVolumeCordon(summary.kubeconfig))) return false;
   if (await run.fleet.conditions.oldMarksWarning(stack)) return false;
   Object.assign(run.outcome, { upToDate: true, summary });
   return true;

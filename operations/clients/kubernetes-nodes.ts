@@ -22,6 +22,8 @@ export interface KubernetesNode {
   hasOutdatedTaint?: boolean;
   /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
   beforeOffline?: "cordoned" | "schedulable";
+  /** True if it is cordoned until its user volumes are ready. That cordon counts as a user's. @default false */
+  awaitsVolumes?: boolean;
   /** Set if its kubelet has stopped reporting. */
   silence?: { hasAddresses: boolean };
   /** Versions that its kubelet last reported. @default unknown */
@@ -56,6 +58,7 @@ export interface MirrorPod {
 /** Annotation of nodes that this program has cordoned. */
 const cordonMark = "orrery/maintenance";
 const offlineMark = "orrery/offline";
+const volumesMark = "orrery/awaits-volumes";
 const talosMark = "talos.dev/cordoned";
 export const catchUpMark = "orrery/catching-up";
 export const outdatedTaint = "orrery/outdated";
@@ -113,6 +116,7 @@ export class KubernetesNodes {
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
         ...(spec?.taints?.some(({ key }) => key === outdatedTaint) ? { hasOutdatedTaint: true } : {}),
+        ...(metadata.annotations?.[volumesMark] ? { awaitsVolumes: true } : {}),
         ...(beforeOffline ? { beforeOffline } : {}),
         ...(condition?.status === "Unknown" ? { silence: { hasAddresses: Boolean(status?.addresses?.length) } } : {}),
         name: metadata.name,
@@ -172,6 +176,20 @@ export class KubernetesNodes {
     const marks = [cordonMark, ...(hasRebooted ? [pendingMark("system"), pendingMark("configuration")] : [])];
     await this.run("uncordon", node);
     await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));
+  }
+
+  /** Cordons a node and marks it in one request, so that no interruption leaves only one of both. */
+  markAwaitedVolumes(node: string): Promise<void> {
+    return this.setAwaitedVolumes(node, true);
+  }
+
+  unmarkAwaitedVolumes(node: string): Promise<void> {
+    return this.setAwaitedVolumes(node, null);
+  }
+
+  private async setAwaitedVolumes(node: string, value: true | null): Promise<void> {
+    const patch = { metadata: { annotations: { [volumesMark]: value && "true" } }, spec: { unschedulable: value } };
+    await this.run("patch", "node", node, "--type", "merge", "--patch", JSON.stringify(patch));
   }
 
   /** Cordons an offline node. It takes over the cordon of a run or of Talos, which would end with its next boot. */

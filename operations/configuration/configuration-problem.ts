@@ -8,7 +8,7 @@ import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { smallerQuotaProblem } from "../etcd/smaller-quota.ts";
-import { newVolumeProblem } from "../picture/overwritten-disks.ts";
+import { newVolumeProblem } from "../picture/volume-disks.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";

@@ -7,11 +7,14 @@ import type { Created } from "../health/absence.ts";
 import { findMachine } from "../picture/find-machine.ts";
 import { notAvailable } from "./bootstrap.ts";
 import { type Awaited, type InstallationOptions, Installations } from "./installations.ts";
+import type { VolumeCordon } from "./volume-cordon.ts";
 
 interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {
   created: Created;
   /** Runs before a node that an earlier run has configured is awaited, and can reject that. @default nothing */
   beforeRepair?: () => Promise<void>;
+  /** @default no node is cordoned */
+  volumeCordon?: Pick<VolumeCordon, "check">;
 }
 
 export class Arrival extends Operation<ArrivalOptions> {
@@ -62,6 +65,9 @@ export class Arrival extends Operation<ArrivalOptions> {
       if (awaited.length === 0) return;
       const unjoined = async (): Promise<Awaited[]> => {
         const seen = await (await tools.kubectl()).nodes();
+        // A node becomes ready soon after it has joined, so it cannot wait for the others.
+        for (const node of seen.filter(({ name }) => awaited.some((each) => each.name === name)))
+          await this.options.volumeCordon?.check(node, tools);
         // Talos reports the stage `running` before the kubelet has a certificate.
         const unknown = awaited.filter(({ name }) => !seen.some((node) => node.name === name));
         return unknown.map((node) => ({ node, reason: "it has not joined yet" }));

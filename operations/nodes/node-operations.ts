@@ -36,6 +36,7 @@ import { Renaming } from "./renaming.ts";
 import { RepairFirst } from "./repair-first.ts";
 import { rolloutWaves } from "./rollout.ts";
 import { stopEmptied } from "./stop-emptied.ts";
+import { VolumeCordon } from "./volume-cordon.ts";
 
 export interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
@@ -82,6 +83,7 @@ export class NodeOperations {
   readonly configurationPreview: ConfigurationPreview;
   /** Undefined if the endpoint stays. */
   readonly newEndpoint?: NewEndpoint;
+  readonly volumeCordon: VolumeCordon;
   private readonly budgetPreview: BudgetPreview;
   private readonly args: NodeOperationsArgs;
 
@@ -123,7 +125,9 @@ export class NodeOperations {
     this.arrival = new Arrival({ ...options, created, beforeRepair });
     this.bootImages = new BootImages({ ...options, api, nodes: onlineNodes(facts.nodes), fileIds: image.fileIds });
     const isStarted = (node: string): boolean => deployed.nodes.get(node)?.isOff === true;
-    this.rejoin = new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages: this.bootImages });
+    this.volumeCordon = new VolumeCordon(options);
+    const { bootImages, volumeCordon } = this;
+    this.rejoin = new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages, volumeCordon });
     const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
     this.removal = new Removal({ ...options, leaving, joining: [...created.configurations] });
     this.quota = new LargerQuota({ ...options, leaving: leaving.concat(args.emptiedNode ?? []) });

@@ -60,6 +60,7 @@ import type { BootImages } from "./boot-images.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 import { renewLonghornDisks } from "./longhorn-disks.ts";
+import type { VolumeCordon } from "./volume-cordon.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
@@ -69,6 +70,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   isStarted?: (node: string) => boolean;
   /** @default no node is a VM */
   bootImages?: Pick<BootImages, "findIdle" | "boot">;
+  /** @default no node is cordoned */
+  volumeCordon?: Pick<VolumeCordon, "check">;
 }
 
 const answerSeconds = 30;
@@ -101,6 +104,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       const membership = await this.restore(tools, () => true);
       if (!membership) return;
       this.seen = membership.nodes;
+      for (const node of membership.nodes.filter(({ name }) => isInstalling(name)))
+        await this.options.volumeCordon?.check(node, tools);
       // A new node can have the name of one that was removed.
       await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
@@ -210,6 +215,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         // A node that a user has cordoned stays cordoned after its machine was replaced.
         const seen = membership.nodes.find(({ name }) => name === node.name);
         if (!seen?.beforeOffline && (remedy !== "configure" || seen?.cordonedByRun)) await this.uncordon(node, tools);
+        if (remedy === "configure" && seen) await this.options.volumeCordon?.check(seen, tools);
       } catch (error) {
         throw new RunError(
           `cannot restore ${node.name} in cluster ${cluster.name}: ${messageOf(error)}; ` +

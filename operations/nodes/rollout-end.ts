@@ -68,6 +68,7 @@ export class RolloutEnd {
         nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
       ]);
       const marked = [...this.describeOffline(operations), ...(await this.removeTaints(operations))];
+      marked.push(...(await this.endVolumeCordons(operations)));
       return { absent, pending: [...new Set([...pending, ...marked])] };
     }
     await this.args.lock.step(async () => {
@@ -80,6 +81,7 @@ export class RolloutEnd {
       await this.catchUp(operations);
       await this.finishVms(operations);
       await this.readmit(operations);
+      await this.endVolumeCordons(operations);
       await this.emptyDrives(operations);
       await this.args.lock.end();
     });
@@ -113,6 +115,16 @@ export class RolloutEnd {
       await this.args.repairs.requireUpdate();
       await readmission.run(node);
     }
+  }
+
+  /** Uncordons the nodes whose user volumes have become ready, and returns them. A preview only reports them. */
+  private async endVolumeCordons({ volumeCordon, rejoin, options: { log } }: NodeOperations): Promise<string[]> {
+    const ready = await volumeCordon.findReady(rejoin.seen);
+    for (const node of ready) {
+      if (this.args.isPreview) log(`the user volumes of ${node} are ready: \`up\` uncordons it`);
+      else await this.args.repairs.requireUpdate().then(() => volumeCordon.release(node));
+    }
+    return ready;
   }
 
   /** Reports and returns the nodes that become offline in Kubernetes, or return. */

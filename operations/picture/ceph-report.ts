@@ -20,6 +20,8 @@ export const keyTypeWarnings: readonly string[] = [
   "AUTH_INSECURE_KEYS_CREATABLE",
 ];
 
+const outageWarnings = ["PG_AVAILABILITY", "OBJECT_UNFOUND", "POOL_FULL", "FS_DEGRADED", "MDS_READ_ONLY"];
+
 export function isReportDisabled({ spec }: CephCluster): boolean {
   return spec?.healthCheck?.daemonHealth?.status?.disabled === true;
 }
@@ -43,6 +45,16 @@ export function errorCodes({ status }: CephCluster): string[] {
   if (/^HEALTH_(OK|WARN)$/.test(health)) return [];
   const codes = Object.keys(details).filter((code) => details[code]?.severity !== "HEALTH_WARN");
   return codes.length > 0 ? codes.filter((code) => code !== "MGR_MODULE_ERROR") : [health];
+}
+
+/**
+ * Returns the codes of the warnings with which reads or writes block or fail.
+ * Source: github.com/ceph/ceph: doc/rados/operations/health-checks.rst, doc/cephfs/health-messages.rst.
+ */
+export function outageCodes({ status }: CephCluster): string[] {
+  return Object.entries(status?.ceph?.details ?? {}).flatMap(([code, { message = "" }]) =>
+    outageWarnings.includes(code) || (code === "OSDMAP_FLAGS" && /\bpause(rd|wr)\b/.test(message)) ? code : [],
+  );
 }
 
 export function uncheckedReason({ metadata, status }: CephCluster): string {

@@ -10,6 +10,8 @@ import { isWritable, selectedDisks } from "./install-disk.ts";
 export interface SeenDisk extends Disk {
   /** Labels or formats. Undefined if Talos has not read the disk. */
   contents: string[] | undefined;
+  /** The disk itself and its partitions, as Talos has read them. */
+  volumes: Volume[];
   hasTalos: boolean;
   /** Whether an ISO image was written to it. */
   isBootMedium: boolean;
@@ -19,13 +21,21 @@ export interface SeenDisk extends Disk {
   arrays: Disk[];
 }
 
+/** Their labels are IDs, or names that do not tell what they are. */
+const formatNames: Record<string, string> = {
+  "lvm2-pv": "LVM",
+  zfs: "ZFS",
+  bluestore: "Ceph",
+  linux_raid_member: "RAID",
+};
+
 export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<SeenDisk[]> {
   const [disks, volumes] = await Promise.all([talosctl.disks(at), talosctl.volumes(at)]);
   const partitioned = await talosctl.partitionedDisks(at);
   return disks.map((disk) => {
     const own = volumes.filter((volume) => volume.disk === disk.dev_path);
     const names = own.flatMap(({ format, label, index }) =>
-      format === "gpt" && !index ? [] : label || format || (index ? "unknown partition" : []),
+      format === "gpt" && !index ? [] : formatNames[format] || label || format || (index ? "unknown partition" : []),
     );
     if (names.length === 0 && partitioned.includes(disk.dev_path)) names.push("unknown partitions");
     const arrays = disks.filter(
@@ -36,6 +46,7 @@ export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<Se
     return {
       ...disk,
       contents: own.length > 0 ? [...new Set(names)] : undefined,
+      volumes: own,
       hasTalos: own.some(isMeta),
       isBootMedium: own.some(({ format, size }) => format === "iso9660" && size === disk.size),
       looksEmpty:
@@ -51,14 +62,23 @@ function isMeta({ label, format, size, index }: Volume): boolean {
   return Boolean(index) && label === "META" && ["", "talosmeta"].includes(format) && size === 2 ** 20;
 }
 
-/** Talos refuses to wipe a member of an assembled RAID. @param command returns a line for `talosctl` */
-export function wipeHint({ dev_path, transport, arrays }: SeenDisk, command: (args: string) => string): string {
+/**
+ * Talos refuses to wipe a member of an assembled RAID. Its usual wipe leaves the copies of Ceph's label at 1, 10, 100 and
+ * 1,000 GiB, by which Rook still recognizes the disk.
+ * @param command returns a line for `talosctl`
+ */
+export function wipeHint(
+  { dev_path, transport, arrays, volumes }: SeenDisk,
+  command: (args: string) => string,
+): string {
+  const wipe = `wipe disk ${basename(dev_path)}`;
+  const hasCeph = volumes.some(({ format }) => format === "bluestore");
   const steps = [
     ...arrays.map(
       (array) =>
         `\`${command(`wipe md ${array.dev_path}`)}\`, which destroys the RAID on ${array.secondary_disks?.join(", ")}`,
     ),
-    `\`${command(`wipe disk ${basename(dev_path)}`)}\``,
+    hasCeph ? `\`${command(`${wipe} --method ZEROES`)}\`, which can take hours,` : `\`${command(wipe)}\``,
   ];
   const stick = transport === "usb" ? "it is not the boot stick and " : "";
   return `if ${stick}you do not need its data, run ${steps.join(", then ")} before the machine reboots`;

@@ -12,7 +12,7 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { describeDisk, listDisks, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
 import { configuredDisk, selectedDisks, selects } from "./install-disk.ts";
-import { overwriteProblem } from "./overwritten-disks.ts";
+import { overwriteProblem, usedDiskProblem } from "./volume-disks.ts";
 import { wantedVolumesIn } from "./wanted-volumes.ts";
 
 export interface Inspection {
@@ -67,18 +67,20 @@ async function inspectDisk(
   const disks = await readDisks(at, talosctl);
   const command = (args: string): string =>
     `${cliWithoutStack("talosctl")} -n ${at.leasedAddress ?? at.address} ${args} --insecure`;
-  const checkVolumes = (disk: string): Inspection => {
+  const checkVolumes = (system: SeenDisk, disk: string): Inspection => {
     const documents = configuration
       ? documentsOf(configuration)
       : (node.userVolumes ?? []).map((volume) => userVolumeDocument(volume, false));
-    const problem = overwriteProblem(wantedVolumesIn(documents).values(), disks, command);
+    const volumes = wantedVolumesIn(documents);
+    const problem =
+      overwriteProblem(volumes.values(), disks, command) ?? usedDiskProblem(volumes, disks, system, command);
     return problem ? { problem } : { disk };
   };
   // After a reset, or on a disk that was written from an image, Talos is installed and erases nothing.
   const system = disks.find(({ hasTalos }) => hasTalos);
   if (system) {
     const other = wanted && !selects(wanted, system) ? ", which `installDisk` does not select" : "";
-    return checkVolumes(`Talos stays on ${describeDisk(system)}${other}`);
+    return checkVolumes(system, `Talos stays on ${describeDisk(system)}${other}`);
   }
   if (disks.length === 0 && (await talosctl.isContainer(at))) return {};
   if (!wanted) return { problem: keptProblem(name) };
@@ -87,7 +89,7 @@ async function inspectDisk(
     return isVm ? {} : { problem: `\`installDisk\` selects no writable disk; ${otherDiskHint(node, disks)}` };
   if (!target.contents) throw new Error(`Talos has not read ${target.dev_path}; if that lasts, check the disk`);
   const several = others.length > 0 ? `, the first of ${others.length + 1} matching disks` : "";
-  if (target.contents.length === 0) return checkVolumes(`installs Talos on ${describeDisk(target)}${several}`);
+  if (target.contents.length === 0) return checkVolumes(target, `installs Talos on ${describeDisk(target)}${several}`);
   const next = target.isBootMedium ? ", which is a boot medium;" : `; ${wipeHint(target, command)}; otherwise`;
   return {
     problem: `the installation would erase ${describeDisk(target)}${several}${next} ${otherDiskHint(node, disks)}`,

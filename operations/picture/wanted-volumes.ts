@@ -12,6 +12,8 @@ export interface WantedVolume {
   /** NaN if it is relative to the disk. */
   max: number;
   grows: boolean;
+  /** True if it uses a disk as it is, or no disk. @default it is a partition */
+  hasNoPartition?: true;
 }
 
 const prefixes: Record<string, string> = {
@@ -34,7 +36,15 @@ export function wantedVolumesIn(documents: readonly Plain[]): Map<string, Wanted
     return [
       [
         label,
-        { name, label, match, min: bytesOf(min ?? 0), max: max ? bytesOf(max) : Number.POSITIVE_INFINITY, grows },
+        {
+          name,
+          label,
+          match,
+          min: bytesOf(min ?? 0),
+          max: max ? bytesOf(max) : Number.POSITIVE_INFINITY,
+          grows,
+          ...((document.volumeType ?? "partition") !== "partition" && { hasNoPartition: true }),
+        },
       ],
     ];
   });

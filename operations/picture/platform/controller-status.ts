@@ -2,7 +2,7 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../facts/facts.ts";
 import type { CephCluster } from "../../clients/custom-objects.ts";
-import { errorCodes, isReportDisabled } from "../ceph-report.ts";
+import { errorCodes, isReportDisabled, outageCodes } from "../ceph-report.ts";
 import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
 import { ofGateway, ofPolicy, ofRoute } from "./gateway-status.ts";
 import type { SeenObject } from "./types.ts";
@@ -92,12 +92,12 @@ function ofCilium(object: SeenObject): Unready | undefined {
   return fault ? failed(wordsOf({ ...fault, reason: fault.type })) : unmet(object, "Valid");
 }
 
-/** `HEALTH_WARN` does not count: Ceph then serves its data, and a small cluster can have a warning permanently. */
+/** A warning only counts if Ceph does not serve its data. A small cluster can have others permanently. */
 function ofCeph(object: SeenObject): Unready | undefined {
   const cluster = object as CephCluster;
   if (isReportDisabled(cluster)) return ofRook(object);
   if (!cluster.status?.ceph?.health) return ofRook(object) ?? pending("Rook has not reported the health of Ceph");
-  const errors = errorCodes(cluster).map((reason) =>
+  const errors = [...new Set([...errorCodes(cluster), ...outageCodes(cluster)])].map((reason) =>
     wordsOf({ reason, message: textAt(object, "ceph", "details", reason, "message") }),
   );
   return errors.length > 0 ? failed(`Ceph reports ${errors.join("; ")}`) : ofRook(object);

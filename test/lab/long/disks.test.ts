@@ -52,6 +52,9 @@ describe("a machine with used disks", () => {
     );
     installOn({ serial: "S2" });
     await printed("exec talosctl -n 10.0.60.11 wipe disk sdb --insecure");
+    assert.match(await printed("preview home --only"), /its volume bulk has no room on \/dev\/sda/);
+    // The check cannot read this selector.
+    set({ nodes: { userVolumes: [{ name: "bulk", diskMatch: "!system_disk && (true)", minSizeGiB: 100 }] } });
     assert.match(await printed("preview home --only"), /installs Talos on \/dev\/sdb \(SSD, 258 GB, sata, empty\)/);
   });
 
@@ -63,12 +66,35 @@ describe("a machine with used disks", () => {
     assert.equal(hasObject(/^Deployment.*openebs/), true);
   });
 
+  it("is cordoned as a new node, until its volume is ready", async () => {
+    const [one, key] = [{ name: "one", suffix: 11, role: "controlplane", macAddress }, "metal/02:00:00:00:00:21"];
+    const two = { name: "two", suffix: 21, role: "worker", macAddress: key.slice("metal/".length) };
+    const metal = [one, two].map((each, index) => ({
+      ...each,
+      installDisk: { serial: `S${index + 2}` },
+      releaseExtensions: false,
+    }));
+    set({ metal, machine: { scheduleOnControlPlanes: true } });
+    await site.pass(60);
+    site.changeWorld(({ parts }) =>
+      parts.talos?.machines[key]?.hardware.disks.push({ name: "sda", sizeGiB: 4000, isData: true }),
+    );
+    const cordoned = () => Object.values(site.world().parts.kubernetes?.clusters ?? {})[0]?.unschedulable;
+    assert.match(await printed("up home --only"), /two stays cordoned until its user volumes are ready/);
+    await printed("up home --only");
+    assert.deepEqual(cordoned(), ["two"]);
+    await printed("exec --stack home talosctl -n 10.0.60.21 wipe disk sda");
+    await printed("up home --only");
+    assert.deepEqual(cordoned(), []);
+  });
+
   it("reports a volume that fails later, and still accepts changes", async () => {
     change(({ hardware }) => Object.assign(hardware.disks[0] ?? {}, { isData: true }));
     set({ addons: { openebs: { settings: { ...openebs.settings, defaultClass: false } } } });
     const { home } = await site.succeed("up home --only");
     assert.match(String(home?.warnings), failure);
     assert.match(JSON.stringify(home?.summary.platform.causes), failure);
+    assert.deepEqual(Object.values(site.world().parts.kubernetes?.clusters ?? {})[0]?.unschedulable, []);
     for (const line of ["status home", "doctor"]) assert.match(await printed(line), failure);
   });
 });

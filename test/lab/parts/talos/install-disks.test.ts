@@ -45,6 +45,8 @@ describe("the disk of an installation", () => {
       "META",
     ],
     ["an old operating system", table("gpt", "vfat", "ext4"), "vfat, ext4"],
+    ["LVM, whose label is an ID", { format: "lvm2-pv", label: "gq25KH-U2W7" }, "LVM"],
+    ["ZFS", table("gpt", "vfat", "zfs"), "vfat, ZFS"],
     ["a file system that Talos does not know", table("gpt", ""), "unknown partition"],
     ["an MBR, which Talos does not read", table("dos", "ext4"), "unknown partitions"],
   ] as const) {
@@ -100,6 +102,49 @@ describe("the disk of an installation", () => {
     for (const match of ["system_disk", "!system_disk && disk.size < 1u * TB", 'disk.transport != "sata"'])
       assert.equal((await withVolume(match))?.impact, "none");
     assert.equal((await withVolume("!system_disk", 5000))?.impact, "none");
+  });
+
+  describe("with a user volume", () => {
+    const withVolume = (diskMatch = "!system_disk") =>
+      preview({ installDisk: "/dev/sdb", userVolumes: [{ name: "a", diskMatch, minSizeGiB: 10, filesystem: "xfs" }] });
+    const filled = (format: string, sizeGiB: number, label?: string) => ({
+      format: "gpt",
+      partitions: [{ format, sizeGiB, label }],
+    });
+
+    for (const [shown, contents] of [
+      ["LVM", { format: "lvm2-pv" }],
+      ["ZFS", filled("zfs", 3995)],
+      ["Ceph", { format: "bluestore" }],
+    ] as const) {
+      it(`is refused while ${shown} leaves that no room, until the user runs the printed command`, async () => {
+        await boot({ contents });
+        const refusal = (await withVolume())?.refusal?.error ?? "";
+        assert.ok(refusal.includes(`its volume a has no room on /dev/sda (4.3 TB, sata, contains ${shown});`), refusal);
+        // EPHEMERAL fills the system disk.
+        assert.equal((await withVolume('disk.transport == "sata"'))?.impact, "refusal");
+        const [command = ""] = refusal.match(/wipe [^`]+/) ?? [];
+        await tools().use(({ talosctl }) => talosctl.call(node, command.split(" ")));
+        assert.equal((await withVolume())?.impact, "none");
+        assert.equal(
+          (rig.lab.talos.api.machines.get(hardware(21).key) ?? assert.fail()).hardware.disks[0]?.hasCephLabels,
+          undefined,
+        );
+      });
+    }
+
+    for (const [what, first, match] of [
+      ["free space behind old data", { contents: filled("ext4", 3000) }],
+      ["its own earlier partition", { contents: filled("lvm2-pv", 4000, "u-a") }],
+      ["the boot stick as the only other disk", { contents: { format: "iso9660" } }],
+      ["a used disk that it does not match", { contents: { format: "zfs" } }, 'disk.transport == "nvme"'],
+      ["a selector that only Talos can read", { contents: { format: "zfs" } }, "disk.rotational || !system_disk"],
+    ] as [string, Partial<LabDisk>, string?][]) {
+      it(`is accepted with ${what}`, async () => {
+        await boot(first);
+        assert.equal((await withVolume(match))?.impact, "none");
+      });
+    }
   });
 
   it("can be an empty USB disk, and one of several", async () => {

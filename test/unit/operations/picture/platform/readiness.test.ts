@@ -81,6 +81,9 @@ const cases: Record<string, [string, object?, object?][]> = {
   "cilium.io CiliumClusterwideNetworkPolicy": [["ready"], ["failed Invalid", has("Valid=False:Invalid")]],
   "ceph.rook.io CephCluster": [
     ["ready", ceph("HEALTH_WARN", "POOL_NO_REDUNDANCY")],
+    ["ready", ceph("HEALTH_WARN", "PG_DEGRADED")],
+    ["failed Ceph reports PG_AVAILABILITY", ceph("HEALTH_WARN", "PG_AVAILABILITY")],
+    ["failed Ceph reports POOL_FULL", ceph("HEALTH_WARN", "POOL_FULL")],
     ["failed Ceph reports OSD_FULL", ceph("HEALTH_ERR", "OSD_FULL")],
     ["pending Rook has not reported the health of Ceph"],
     ["ready", {}, { healthCheck: { daemonHealth: { status: { disabled: true } } } }],

@@ -1,13 +1,16 @@
 /**
- * Finds data that a new volume would overwrite. Talos does not read an MBR, so it treats such a disk as empty.
+ * Finds old data that a new volume would overwrite, or that leaves it no room. Talos does not read an MBR, so it treats such
+ * a disk as empty. It refuses any other format, and only uses the free space of a GPT.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes/disk.go (`CheckDiskForProvisioning`).
  */
 import { cli } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { Disk, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { describeDisk, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
-import { selects } from "./install-disk.ts";
+import { isWritable, selects } from "./install-disk.ts";
 import { type WantedVolume, wantedVolumesIn } from "./wanted-volumes.ts";
+
+const defaultMinBytes = 100 * 2 ** 20;
 
 /** Checks the volumes for which a configuration makes a running node search a disk. @throws Error if it does not answer */
 export async function newVolumeProblem(
@@ -33,7 +36,7 @@ export function overwriteProblem(
   command: (args: string) => string,
 ): string | undefined {
   for (const { name, label, match, min } of volumes) {
-    if (disks.some(({ contents }) => contents?.includes(label))) continue;
+    if (exists(label, disks)) continue;
     const disk = disks.find(
       (each) => each.looksEmpty && !each.readonly && each.size > (min || 0) && isMatch(match, each),
     );
@@ -44,6 +47,46 @@ export function overwriteProblem(
       );
   }
   return undefined;
+}
+
+/**
+ * Checks a machine before its installation, after which Talos activates old LVM volumes and no longer wipes their disk.
+ * A volume without any matching disk passes, because the installed system can have further drivers.
+ * @param system the disk that will have Talos
+ */
+export function usedDiskProblem(
+  volumes: ReadonlyMap<string, WantedVolume>,
+  disks: readonly SeenDisk[],
+  system: SeenDisk,
+  command: (args: string) => string,
+): string | undefined {
+  const { match: place, max, grows } = volumes.get("EPHEMERAL") ?? {};
+  const isSystemFull = place === "system_disk" && grows && max === Number.POSITIVE_INFINITY;
+  for (const { name, label, match, min, hasNoPartition } of volumes.values()) {
+    if (hasNoPartition || exists(label, disks)) continue;
+    if (!isSystemFull && !match.includes("!system_disk") && isMatch(match, system)) continue;
+    const needed = min || defaultMinBytes;
+    const matching = disks.filter(
+      (disk) => disk !== system && isWritable(disk) && !disk.isBootMedium && disk.size > needed && isMatch(match, disk),
+    );
+    const [first] = matching;
+    if (first && matching.every((disk) => freeBytes(disk) < needed))
+      return (
+        `its volume ${name} has no room on ${matching.map(describeDisk).join(" or ")}; ` +
+        `select another disk in \`diskMatch\`, or free ${first.dev_path}: ${wipeHint(first, command)}`
+      );
+  }
+  return undefined;
+}
+
+function exists(label: string, disks: readonly SeenDisk[]): boolean {
+  return disks.some(({ volumes }) => volumes.some((volume) => volume.label === label));
+}
+
+/** Returns an upper limit, because the free space can be in several parts. */
+function freeBytes({ size, volumes }: SeenDisk): number {
+  if (volumes.some(({ format, index }) => !index && format && format !== "gpt")) return 0;
+  return volumes.reduce((free, volume) => free - (volume.index ? volume.size : 0), size);
 }
 
 /** Evaluates CEL for a data disk. Returns false for anything but simple conditions that are joined by `&&`. */

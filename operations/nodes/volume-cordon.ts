@@ -1,0 +1,55 @@
+/**
+ * Keeps pods off a new node until its user volumes are ready. The node is ready without them, and pods would write to the
+ * system disk instead. Longhorn's DaemonSet ignores the cordon, but Longhorn puts no replica on such a node.
+ */
+import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { quickKubectl } from "../clients/query-cluster.ts";
+import { volumeCausesOf } from "../picture/platform/volume-causes.ts";
+
+export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "machineConfiguration" | "log">> {
+  private readonly checked = new Set<string>();
+  private readonly cordoned = new Set<string>();
+
+  /** Checks a node that has just joined or was installed again, once in a run. A user's cordon stays the user's. */
+  async check({ name, cordoned }: KubernetesNode, { talosctl, kubectl }: Tools): Promise<void> {
+    const { cluster, machineConfiguration } = this.options;
+    // A new cluster has no pods, and its add-ons wait for their volumes.
+    if (cluster.isNew || cordoned || this.checked.has(name)) return;
+    const hasVolumes = /kind: "?(User|Existing)VolumeConfig/.test(await machineConfiguration(name));
+    if (hasVolumes && (await volumeCausesOf(nodeOf(cluster, name), talosctl)).length > 0) {
+      await (await kubectl()).markAwaitedVolumes(name);
+      this.cordoned.add(name);
+    }
+    this.checked.add(name);
+  }
+
+  /** Returns the cordoned nodes whose volumes are ready now, and warns of the others. */
+  async findReady(seen: readonly KubernetesNode[]): Promise<string[]> {
+    const { cluster, log } = this.options;
+    const nodes = cluster.nodes.filter(
+      ({ name }) => this.cordoned.has(name) || seen.some((each) => each.name === name && each.awaitsVolumes),
+    );
+    if (nodes.length === 0) return [];
+    const causes = await this.tools.use(({ talosctl }) =>
+      Promise.all(nodes.map((node) => volumeCausesOf(node, talosctl))),
+    );
+    return nodes.flatMap(({ name }, index) => {
+      if (causes[index]?.length === 0) return name;
+      log(`${name} stays cordoned until its user volumes are ready: see docs/disks.md#a-user-volume-has-failed`);
+      return [];
+    });
+  }
+
+  release(node: string): Promise<void> {
+    return this.tools.use(async ({ kubectl }) => (await kubectl()).unmarkAwaitedVolumes(node));
+  }
+}
+
+/** Returns whether `up` may have a cordon to end. @param kubeconfig path of the file */
+export function hasVolumeCordon(kubeconfig: string): Promise<boolean> {
+  return new KubernetesNodes(quickKubectl(kubeconfig)).nodes().then(
+    (nodes) => nodes.some(({ awaitsVolumes }) => awaitsVolumes),
+    () => true,
+  );
+}
