@@ -4,9 +4,11 @@ import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
-import { itemId } from "../../operations/backup/data/record.ts";
+import { commandToRestore, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../../operations/backup/data/types.ts";
+import type { ClaimObject } from "../../operations/clients/objects.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
+import { isLostClaim } from "../../operations/picture/lost-claims.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { type ClusterCommand, notDeployed, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
@@ -46,7 +48,8 @@ export async function restoreData(cluster: string, request: DataRequest, termina
       if (!request.yes && confirmRestore && !(await confirmRestore(consequence, item.name)))
         throw new Error("nothing was restored");
       const lock = new ClusterLock({ cluster: found.cluster, command: "restore", progress: found.log });
-      await lock.use(() => rollBack(cluster, item, restored, context));
+      const isLost = (claim: ClaimObject): Promise<boolean> => isLostClaim(claim, found.cluster, context.kubectl);
+      await lock.use(() => rollBack(cluster, item, restored, { ...context, isLost }));
       return { cluster, item, backups, restored };
     });
     if (result) return result;
@@ -72,12 +75,11 @@ export function restoredText({ cluster, item, backups, restored }: RestoredData)
             : "";
     return `  ${shownTime(point)}  ${point.id}  ${note}`.trimEnd();
   };
-  const option = item.kind === "openbao" ? "--openbao" : `--${itemId(item)}`;
   const what = item.kind === "database" ? "one, or any time between them" : "one";
   return [
     `backups of ${itemId(item)}:`,
     ...backups.map(lineOf),
-    `to restore ${what}, run ${orrery(`restore ${cluster} ${option} --at <time>`)}`,
+    `to restore ${what}, run ${commandToRestore(cluster, item, "<time>")}`,
   ].join("\n");
 }
 

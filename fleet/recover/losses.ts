@@ -1,6 +1,5 @@
 /** Lists the data that a recovery restores or keeps, and what does not come back. Pure functions. */
-import { orrery } from "../../config/command-name.ts";
-import { itemId } from "../../operations/backup/data/record.ts";
+import { commandToRestore, isPlaceOf, itemId } from "../../operations/backup/data/record.ts";
 import type { StepRecord } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -121,8 +120,7 @@ function addItem({ restored, kept, missing }: Report, listed: ListedItem, before
 }
 
 export function restoreCommand(stack: string, { item, downstream }: ListedItem, at: string): string {
-  const option = item.kind === "openbao" ? "--openbao" : `--${itemId(item)}`;
-  return orrery(`restore ${downstream ? `${stack}/${downstream}` : stack} ${option} --at ${at}`);
+  return commandToRestore(downstream ? `${stack}/${downstream}` : stack, item, at);
 }
 
 function afterEmptyStart(before: Before): Report["missing"] {
@@ -169,10 +167,4 @@ function unlistedPlaces({ data, items }: Before): Place[] {
 
 function isOnly({ nodes }: Place, names: readonly string[]): boolean {
   return nodes.length > 0 && nodes.every((node) => names.includes(node));
-}
-
-/** Returns whether the backups of an item contain a PVC or a database. */
-export function isPlaceOf(place: Place, item: BackupItem): boolean {
-  if (item.kind !== "openbao") return itemId(item) === itemId(place);
-  return item.namespace === place.namespace && place.name.startsWith(`data-${item.name}-`);
 }

@@ -3,6 +3,7 @@ import { discardLost, type ErasedItem, isStillLost, sightsOf } from "../../opera
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
+import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { restoreData } from "../backup/restore-data.ts";
 import { notDeployed, withStoredCluster } from "../context/with-cluster.ts";
@@ -82,8 +83,10 @@ async function withKubernetes<T>(
   cluster: string,
   work: (kubeconfig: string, nodes: string[]) => Promise<T>,
 ): Promise<T> {
-  const result = await withStoredCluster(cluster, request, terminal, async (found) => ({
-    value: await work((await found.kubeconfig()) ?? notDeployed(cluster), [...found.picture.deployed.nodes.keys()]),
-  }));
+  const result = await withStoredCluster(cluster, request, terminal, async (found) => {
+    // In another subnet, the state has the previous endpoint until the last `up`.
+    const kubeconfig = await fetchKubeconfig(found.cluster).catch(() => found.kubeconfig());
+    return { value: await work(kubeconfig ?? notDeployed(cluster), [...found.picture.deployed.nodes.keys()]) };
+  });
   return (result ?? notDeployed(cluster)).value;
 }

@@ -10,6 +10,9 @@ import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { nodesWithVolumes } from "../../machines/config/planned-volumes.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { readLostCauses } from "../../operations/backup/data/lost-causes.ts";
+import { backupsIn } from "../../operations/backup/data/record.ts";
+import { quickRequests } from "../../operations/clients/query-cluster.ts";
 import { plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { quickManagement, readDownstreamCluster } from "../../operations/downstream/running-cluster.ts";
 import { checkCauses } from "../../operations/health/check-causes.ts";
@@ -18,7 +21,7 @@ import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { stateOf } from "../../operations/picture/platform/causes.ts";
 import { observePlatformAt, unknownPlatform } from "../../operations/picture/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../operations/picture/platform/talos-causes.ts";
-import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { Cause, PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { readVolumeCauses } from "../../operations/picture/platform/volume-causes.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { expectedPlatform } from "../../stacks/read/expected-platform.ts";
@@ -33,7 +36,7 @@ const unread = { state: "unknown", reason: "its status in the management cluster
 
 /** Sets `summary.platform`. @param checks the user's health checks, which then count too */
 export async function addPlatform(
-  { plan, outcome: { summary, conditions = [] } }: StackRun,
+  { stack: name, plan, outcome: { summary, conditions = [] } }: StackRun,
   stack: EngineStack,
   deployed: Deployed,
   checks: readonly HealthCheck[] = [],
@@ -50,17 +53,22 @@ export async function addPlatform(
   const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
   // `up` reads the state without its secrets.
   const cluster = { ...clusterInState(deployed), talosconfig: () => readFile(summary.talosconfig, "utf8") };
-  const [platform, failed, ofVolumes] = await Promise.all([
+  const items = plan?.backups?.items ?? backupsIn(deployed.outputs?.())?.items;
+  const [platform, failed, ofVolumes, lost] = await Promise.all([
     observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
     readVolumeCauses(cluster, withVolumes.filter(readyAmong(summary.nodes))),
+    readLostCauses(cluster, quickRequests(summary.kubeconfig), { cluster: name, items }),
   ]);
   // Without a plan, a silent node may have no volume at all.
-  summary.platform = withFailed(platform, [...ofVolumes.filter(({ state }) => plan || state !== "unknown"), ...failed]);
+  const unmounted = ofVolumes.filter(({ state }) => plan || state !== "unknown");
+  summary.platform = withFailed(platform, [...unmounted, ...failed], lost);
 }
 
-function withFailed(platform: PlatformHealth, failed: PlatformHealth["causes"]): PlatformHealth {
-  const causes = [...platform.causes, ...failed];
+/** Lost data comes first, because its pods fail too. A cluster that does not answer is only reported once. */
+function withFailed(platform: PlatformHealth, failed: Cause[], lost: Cause[]): PlatformHealth {
+  const seen = lost.filter(({ state }) => state !== "unknown" || platform.state !== "unknown");
+  const causes = [...seen, ...platform.causes, ...failed];
   return { ...platform, causes, state: stateOf(causes) };
 }
 
@@ -91,15 +99,20 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", requireCredential(await cluster.storedKubeconfig?.(), "kubeconfig"));
-      const [platform, ofTalos, ofVolumes, failed, expiring] = await Promise.all([
+      const backups = {
+        cluster: fullName({ stack: run.stack, cluster: name }),
+        items: downstream?.clusters.find((each) => each.name === name)?.backups?.items,
+      };
+      const [platform, ofTalos, ofVolumes, failed, expiring, lost] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
         readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
         expiringCertificates(file, downstream?.addons[name] ?? []),
+        readLostCauses(cluster, quickRequests(file), backups),
       ]);
       run.outcome.warnings.push(...expiring.map((text) => `downstream cluster ${name}: ${text}`));
-      return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed]), ofTalos);
+      return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed], lost), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };
   const readings = summary.downstream

@@ -7,6 +7,7 @@ import { isCephDriver, readCeph } from "./volume-ceph.ts";
 import { longhornDriver, readLonghorn } from "./volume-longhorn.ts";
 import { onOtherServers } from "./volume-servers.ts";
 import {
+  type Copy,
   type Holding,
   isReady,
   onlyCopy,
@@ -66,6 +67,35 @@ export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]):
   );
 }
 
+export interface ClaimCopies {
+  claims: ClaimObject[];
+  /** The PVCs whose volumes are bound to a node or belong to Longhorn. Each has at least one copy. */
+  located: { claim: ClaimObject; copies: Copy[] }[];
+  /** Empty if no PVC can have a copy on a node. */
+  nodes: StorageNode[];
+}
+
+/** Needs one request if the cluster has no PVC. @throws Error if Kubernetes does not answer one of the requests */
+export async function readClaimCopies(kubectl: Kubectl): Promise<ClaimCopies> {
+  const claims = await listObjects<ClaimObject>(kubectl, "persistentvolumeclaims", "--all-namespaces");
+  const volumes = claims.length > 0 ? await listObjects<VolumeObject>(kubectl, "persistentvolumes") : [];
+  const used = usedVolumes(volumes, claims);
+  const ofLonghorn = used.filter(({ driver }) => driver === longhornDriver);
+  const pinned = used.filter(
+    ({ driver, spec }) => spec.nodeAffinity && ![longhornDriver, ...remoteDrivers].includes(driver),
+  );
+  if (ofLonghorn.length + pinned.length === 0) return { claims, located: [], nodes: [] };
+  const nodes = await readNodes(kubectl);
+  const parts = pinned.map((volume) => localCopies(volume, nodes));
+  if (ofLonghorn.length > 0) parts.push(await readLonghorn(kubectl, ofLonghorn, nodes, new Set(volumes.map(handleOf))));
+  const byLabel = new Map(parts.flatMap(({ holdings }) => holdings).map((each) => [each.volumes[0], each.copies]));
+  const located = claims.flatMap((claim) => {
+    const copies = byLabel.get(`${claim.metadata.namespace}/${claim.metadata.name}`);
+    return copies?.length ? { claim, copies } : [];
+  });
+  return { claims, located, nodes };
+}
+
 async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Promise<StorageNode[]> {
   const nodes = await listObjects<NodeObject>(kubectl, "nodes");
   return nodes.map(({ metadata: { name, labels = {}, creationTimestamp }, spec, status }) => ({
@@ -119,7 +149,12 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
   const { driver, label, spec } = volume;
   const node = pinnedNode(spec, nodes);
   if (node === undefined) return { holdings: [], unlocated: [volume] };
-  const copy = { node, path: (spec.local ?? spec.hostPath)?.path, isUsable: true };
+  const path = (spec.local ?? spec.hostPath)?.path;
+  // Another folder can be one that only the kubelet sees, or that it creates for the first pod.
+  const mustExist = path?.includes(`/${volume.handle}`)
+    ? volume.handle.startsWith("pvc-")
+    : spec.local?.path.startsWith("/var/mnt/");
+  const copy = { node, path, ...(mustExist && { folder: path }), isUsable: true };
   const holding: Holding = { driver, volumes: [label], copies: [copy], harmOf: () => onlyCopy };
   return { holdings: [holding], unlocated: [] };
 }

@@ -11,13 +11,17 @@ const folders: Record<string, RegExp> = {
 
 /** Returns the paths of the data. @throws Error if a folder cannot be read */
 export async function readStorageFolders(node: NodeAddress, talosctl: Talosctl): Promise<string[]> {
-  const found = Object.entries(folders).map(async ([folder, pattern]) => {
-    const { stdout } = await talosctl.call(node, ["list", folder]).catch((error: unknown) => {
-      if (!failedWith(error, "missing-file")) throw error;
-      return { stdout: "" };
-    });
-    const names = stdout.split("\n").map((line) => line.trim().split(/\s+/).at(-1) ?? "");
-    return names.filter((name) => pattern.test(name)).map((name) => `${folder}/${name}`);
-  });
+  const found = Object.entries(folders).map(async ([folder, pattern]) =>
+    (await listFolder(node, folder, talosctl)).filter((name) => pattern.test(name)).map((name) => `${folder}/${name}`),
+  );
   return (await Promise.all(found)).flat();
+}
+
+/** Returns the names in a folder, and none if it does not exist. @throws Error if it cannot be read */
+export async function listFolder(node: NodeAddress, folder: string, talosctl: Talosctl): Promise<string[]> {
+  const { stdout } = await talosctl.call(node, ["list", folder]).catch((error: unknown) => {
+    if (!failedWith(error, "missing-file")) throw error;
+    return { stdout: "" };
+  });
+  return stdout.split("\n").map((line) => line.trim().split(/\s+/).at(-1) ?? "");
 }

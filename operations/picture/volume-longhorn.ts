@@ -3,6 +3,7 @@
  * Source: github.com/longhorn/longhorn-manager, v1.12.1: k8s/pkg/apis/longhorn/v1beta2 (node.go, replica.go, volume.go),
  * controller/volume_controller.go (`isSafeAsLastReplica`), controller/node_controller.go (`shouldEvictReplica`).
  */
+import { posix } from "node:path";
 import { cli } from "../../config/command-name.ts";
 import { type Kubectl, listObjects, listType } from "../clients/kubectl.ts";
 import type { WorkloadObject } from "../clients/objects.ts";
@@ -46,6 +47,7 @@ export interface Replica {
     nodeID?: string;
     diskID?: string;
     diskPath?: string;
+    dataDirectoryName?: string;
     dataEngine?: string;
     active?: boolean;
     healthyAt?: string;
@@ -126,9 +128,12 @@ function copiesOf(replicas: Replica[], disks: ReadonlySet<string>): Copy[] {
   // Replicas only become healthy when their volume is attached for the first time.
   const isEmpty = replicas.every(({ spec }) => !spec.healthyAt && !spec.lastHealthyAt && !spec.failedAt);
   return replicas.flatMap(({ spec }) => {
-    const { nodeID: node, diskID = "", diskPath: path, dataEngine } = spec;
+    const { nodeID: node, diskID = "", diskPath: path, dataDirectoryName: name, dataEngine } = spec;
     if (!node) return [];
-    return { node, path, isDevice: dataEngine === "v2", isUsable: disks.has(diskID) && (isEmpty || isComplete(spec)) };
+    const isDevice = dataEngine === "v2";
+    const copy = { node, path, isDevice, isUsable: disks.has(diskID) && (isEmpty || isComplete(spec)) };
+    const isInDoubt = !copy.isUsable && !isEmpty && !isDevice;
+    return isInDoubt && path && name ? { ...copy, folder: posix.join(path, "replicas", name) } : copy;
   });
 }
 

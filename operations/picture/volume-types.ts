@@ -5,6 +5,8 @@ export interface Copy {
   node: string;
   /** Folder on the node. @default unknown */
   path?: string;
+  /** Folder whose absence on the node proves that this copy is gone. @default nothing proves that */
+  folder?: string;
   /** True if it has a whole block device instead of a folder. @default false */
   isDevice?: boolean;
   /** Whether it is complete and can be read now. */

@@ -1,9 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonWait } from "../../components/platform-addons/addon-wait.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { nodesWithVolumes } from "../../machines/config/planned-volumes.ts";
 import { waitForVolumes } from "../../operations/addons/volume-wait.ts";
+import { readLostCausesWith } from "../../operations/backup/data/lost-causes.ts";
 import { requireKnown } from "../../operations/hooks/after-up.ts";
 import { hookLog, resourceHook, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { once, runningCluster } from "../../operations/nodes/node-operations.ts";
@@ -50,9 +52,13 @@ export async function warnOfFailedVolumes(plan: CheckedPlan, talos: TalosCluster
   if (pulumi.runtime.isDryRun() || isMocked()) return;
   // An `up --target` can skip the secrets.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
-  const causes = await readVolumeCauses(
-    { ...runningCluster(plan.facts, talos.talosconfig), talosconfig },
-    nodesWithVolumes(plan),
-  );
-  for (const cause of causes) if (cause.state === "failed") hookLog("warn")(describeVolumeCause(cause));
+  const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
+  // A recovery restores data after its last `up`.
+  const kubeconfig = plan.recovery ? undefined : plan.deployed.kubeconfig?.();
+  const backups = { cluster: hintedStack(plan.facts.name), items: plan.backups?.items };
+  const causes = await Promise.all([
+    readVolumeCauses(cluster, nodesWithVolumes(plan)),
+    kubeconfig ? readLostCausesWith(cluster, kubeconfig, backups) : [],
+  ]);
+  for (const cause of causes.flat()) if (cause.state === "failed") hookLog("warn")(describeVolumeCause(cause));
 }

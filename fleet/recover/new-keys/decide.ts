@@ -2,7 +2,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import { askAll, decided, type GuardName } from "../../../facts/guards.ts";
 import { refusedIf, type Verdict } from "../../../facts/verdict.ts";
-import { backupsIn, itemId } from "../../../operations/backup/data/record.ts";
+import { backupsIn, isPlaceOf, itemId } from "../../../operations/backup/data/record.ts";
 import type { StoreAccess } from "../../../operations/backup/store.ts";
 import { returnProblem } from "../../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../../operations/nodes/node-operations.ts";
@@ -17,7 +17,6 @@ import type { DataList } from "../../recovery-file/records.ts";
 import { hasBootAddress } from "../../run/empty-metal.ts";
 import { isSamePlace } from "../bucket.ts";
 import type { Look } from "../look.ts";
-import { isPlaceOf } from "../losses.ts";
 import type { Session } from "../session.ts";
 import { discardHint, nameOfItem } from "./verify.ts";
 

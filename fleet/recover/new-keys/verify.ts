@@ -5,13 +5,12 @@ import { messageOf } from "../../../facts/message.ts";
 import { allowed, enforce, refused, type Verdict } from "../../../facts/verdict.ts";
 import { latestOf, unrelatedWarning } from "../../../operations/backup/data/folders.ts";
 import { methodOf } from "../../../operations/backup/data/methods.ts";
-import { itemId } from "../../../operations/backup/data/record.ts";
+import { isPlaceOf, itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext } from "../../../operations/backup/data/types.ts";
 import { withDataContext } from "../../backup/data-context.ts";
 import { drillData, drilledText } from "../../backup/drill-data.ts";
 import type { ClusterCommand } from "../../context/with-cluster.ts";
 import type { DataList } from "../../recovery-file/records.ts";
-import { isPlaceOf } from "../losses.ts";
 
 export function nameOfItem({ namespace, name }: Pick<BackupItem, "namespace" | "name">): string {
   return `${namespace}/${name}`;

@@ -64,17 +64,26 @@ export async function readCoverage(kubectl: Kubectl): Promise<Coverage[]> {
   ]);
   const databases = clusters.map((cluster) => ofDatabase(cluster, backups));
   const volumes = claims
-    .filter(
-      (claim) =>
-        !ownerOf(claim, "volsync.backube") && !Object.keys(passLabels).some((label) => claim.metadata.labels?.[label]),
-    )
+    .filter((claim) => !isTemporary(claim))
     .map((claim): Coverage => {
       const own = ofVolume(claim, sources);
-      const partOf = ownerOf(claim, "postgresql.cnpg.io");
+      const partOf = databaseOf(claim);
       const database = databases.find(({ name, namespace }) => name === partOf && namespace === own.namespace);
       return database ? { ...own, lastBackup: database.lastBackup, partOf } : own;
     });
   return [...databases, ...volumes];
+}
+
+/** Returns whether a PVC is a cache or a copy of a backup. */
+export function isTemporary(claim: NamespacedObject): boolean {
+  return (
+    Boolean(ownerOf(claim, "volsync.backube")) ||
+    Object.keys(passLabels).some((label) => claim.metadata.labels?.[label])
+  );
+}
+
+export function databaseOf(claim: NamespacedObject): string | undefined {
+  return ownerOf(claim, "postgresql.cnpg.io");
 }
 
 function ofVolume(claim: NamespacedObject, sources: Observation<Source[]>): Coverage {

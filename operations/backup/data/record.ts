@@ -1,5 +1,6 @@
 /** The output `backups` of a cluster, from which the program and the commands make their context. */
 
+import { orrery } from "../../../config/command-name.ts";
 import { oldestDefaults } from "../../../config/defaults.ts";
 import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
 import { imageOf } from "../../../facts/defaults/images.ts";
@@ -65,4 +66,15 @@ export function dataPasswords(
 /** Returns a text that identifies an item: `volume photos/library`. */
 export function itemId({ kind, namespace, name }: BackupItem): string {
   return `${kind} ${namespace}/${name}`;
+}
+
+/** Returns whether the backups of an item contain a PVC or a database. */
+export function isPlaceOf(place: BackupItem, item: BackupItem): boolean {
+  if (item.kind !== "openbao") return itemId(item) === itemId(place);
+  return item.namespace === place.namespace && place.name.startsWith(`data-${item.name}-`);
+}
+
+/** @param cluster its name in commands */
+export function commandToRestore(cluster: string, item: BackupItem, at: string): string {
+  return orrery(`restore ${cluster} ${item.kind === "openbao" ? "--openbao" : `--${itemId(item)}`} --at ${at}`);
 }

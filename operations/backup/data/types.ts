@@ -1,6 +1,8 @@
 /** Types for the backups of applications' data, which the program and the commands share. */
+
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
+import type { ClaimObject } from "../../clients/objects.ts";
 import type { StoreAccess } from "../store.ts";
 
 /** Something whose data has backups. */
@@ -45,6 +47,8 @@ export interface DataContext {
   until?: string;
   /** Whose backups lost items get if two clusters have written them. @default such items are not restored */
   line?: Line;
+  /** Returns whether no copy of a PVC's volume is left. @default that is unknown */
+  isLost?: (claim: ClaimObject) => Promise<boolean>;
   progress: (message: string) => void;
   /** Receives what the user must know after the run. @default `progress` */
   warn?: (message: string) => void;

@@ -20,7 +20,17 @@ import { createMissing, placeOf } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
-import { claimFrom, classBeside, discardClaim, originOf, readClaim, resultOf } from "./volsync/claims.ts";
+import {
+  type ClaimManifest,
+  claimFrom,
+  classBeside,
+  discardClaim,
+  isStatic,
+  originOf,
+  readClaim,
+  resultOf,
+  unbound,
+} from "./volsync/claims.ts";
 import { fill, requirePoint } from "./volsync/fill.ts";
 import { endLook } from "./volsync/look.ts";
 import { Mover } from "./volsync/mover.ts";
@@ -167,21 +177,33 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
   const held = await readHold<Restore>(item, context);
   const isChecked = held?.point?.id === point.id;
   const live = await readClaim(item, kubectl);
+  const successor = live && (await successorIfLost(live, context));
   if (!isChecked && live) await drill(item, point, context);
   const source = new Mover(item, "backup", kubectl);
   // A killed mover would leave its lock in the repository. The backup of a damaged volume can fail.
   if (await source.isRunning()) await source.finish(`the backup of ${itemId(item)}`, context).catch(() => {});
   await requirePoint(item, point, context);
-  const note = isChecked && held ? held : { point, replaces: live?.metadata.uid };
-  if (!isChecked) await hold(item, context, note);
+  const continues = isChecked && held && !successor;
+  const note: Restore = continues ? held : { point, replaces: live?.metadata.uid, successor };
+  if (!continues) await hold(item, context, note);
   await endLook(item, context);
   await new VolumeRestore(item, point, saved, note, context).run().catch((error: unknown) => {
     const command = restoreCommand(item, point.id, context);
     throw new Error(
       `${messageOf(error)}; no pod can use the volume until \`${command}\` has finished` +
-        (live ? "; to restore into a new volume, delete the PVC before that" : ""),
+        (live && !note.successor ? "; to restore into a new volume, delete the PVC before that" : ""),
     );
   });
+}
+
+/** No pod can mount a lost volume, so its PVC is replaced. @throws Error if a new PVC would not get a new volume */
+async function successorIfLost(claim: ClaimObject, { isLost }: DataContext): Promise<ClaimManifest | undefined> {
+  if (!(await isLost?.(claim))) return undefined;
+  if (!isStatic(claim)) return unbound(claim);
+  throw new Error(
+    `the folder of PersistentVolume ${claim.spec.volumeName} is gone, and no storage class creates it; ` +
+      "create that folder, or another PersistentVolume and PVC, and run the command again",
+  );
 }
 
 /** Returns the PVC if it has a volume. @throws Error if it can have half of a backup */

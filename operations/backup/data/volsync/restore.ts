@@ -2,7 +2,6 @@
  * Brings the files of a held volume back, and releases it. The result is about one object, not about a name: Flux deletes
  * the PVC of a chart when an installation fails, and a new PVC needs its own restore.
  */
-import { orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { annotated } from "../../../../facts/annotated.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
@@ -17,14 +16,15 @@ import {
   type Hold,
   hasHeldNeighbor,
   hold,
+  podsWith,
   refuseSuccessor,
   release,
   resumeUnlessHeld,
   stopPods,
   updateHold,
 } from "../hold.ts";
-import { createMissing } from "../objects.ts";
-import { itemId } from "../record.ts";
+import { createMissing, placeOf } from "../objects.ts";
+import { commandToRestore, itemId } from "../record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 import { type ClaimManifest, claimFrom, markResult, originOf, type Result, readClaim, unbound } from "./claims.ts";
 import { type Filling, fill } from "./fill.ts";
@@ -37,6 +37,8 @@ import { withCurrentClass } from "./storage-class.ts";
 export interface Restore extends Hold {
   /** UID of the PVC whose files the restore replaces. @default the PVC is new */
   replaces?: string;
+  /** Takes the place of that PVC, whose volume is lost. The backup has an older size and older labels. @default it stays */
+  successor?: ClaimManifest;
   /**
    * The volume was empty, and no application has had it since. A new PVC of the same class is either empty or has the same
    * folder. @default it was not seen
@@ -70,7 +72,8 @@ export class VolumeRestore {
   async run(): Promise<Result> {
     const { item, context } = this;
     await new Mover(item, "backup", context.kubectl).remove();
-    let manifest: ClaimManifest | undefined;
+    let manifest = this.note.successor;
+    if (manifest) await this.discardLost();
     for (let count = 1; count <= maxClaims; count++) {
       await admitSuccessor(item, context);
       await stopPods(item, context);
@@ -92,6 +95,17 @@ export class VolumeRestore {
         "; ",
       ),
     );
+  }
+
+  /** Any pod that names a PVC delays its deletion, even one that has ended. */
+  private async discardLost(): Promise<void> {
+    const { item, context } = this;
+    const lost = await readClaim(item, context.kubectl);
+    if (!lost || lost.metadata.uid !== this.note.replaces) return;
+    context.progress(`replacing the PVC of ${itemId(item)}, whose volume is lost`);
+    await new Mover(item, "restore", context.kubectl).remove();
+    for (const object of [lost, ...(await podsWith(item.namespace, [item.name], context.kubectl))])
+      await context.kubectl("delete", ...placeOf(object), "--ignore-not-found", "--wait=false");
   }
 
   private async claim(manifest: ClaimManifest | undefined): Promise<ClaimObject> {
@@ -232,8 +246,8 @@ export class VolumeRestore {
   }
 }
 
-export function restoreCommand({ namespace, name }: BackupItem, at: string, { cluster }: DataContext): string {
-  return orrery(`restore ${hintedStack(cluster)} --volume ${namespace}/${name} --at ${at}`);
+export function restoreCommand(item: BackupItem, at: string, { cluster }: DataContext): string {
+  return commandToRestore(hintedStack(cluster), item, at);
 }
 
 /** Returns from where a PVC gets its files, unless a pod can look at them now. */

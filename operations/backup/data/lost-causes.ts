@@ -1,0 +1,84 @@
+/** Reports bound PVCs of which no copy is left, each with the step that brings its data back. */
+import { cli } from "../../../config/command-name.ts";
+import { messageOf } from "../../../facts/message.ts";
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import type { RunningCluster } from "../../clients/cluster-tools.ts";
+import type { Kubectl } from "../../clients/kubectl.ts";
+import type { ClaimObject } from "../../clients/objects.ts";
+import { quickRequests } from "../../clients/query-cluster.ts";
+import { type LostClaims, readLostClaims } from "../../picture/lost-claims.ts";
+import { foreignText } from "../../picture/platform/foreign-text.ts";
+import type { Cause } from "../../picture/platform/types.ts";
+import { databaseOf, isTemporary } from "./coverage.ts";
+import { commandToRestore, isPlaceOf } from "./record.ts";
+import type { BackupItem } from "./types.ts";
+
+export interface Backups {
+  /** Name of the cluster in commands. */
+  cluster: string;
+  /** @default none */
+  items?: readonly BackupItem[];
+}
+
+const guide = "docs/lost-nodes.md#restore-the-data";
+
+/** Never throws: after a failed request, a cause is unknown. */
+export function readLostCauses(cluster: RunningCluster, kubectl: Kubectl, backups: Backups): Promise<Cause[]> {
+  return readLostClaims(cluster, kubectl).then(
+    (seen) => lostCauses(seen, backups),
+    (error: unknown) => [unread("Kubernetes", messageOf(error))],
+  );
+}
+
+/** Like {@link readLostCauses}, with a short timeout for each request. @param kubeconfig text of the file */
+export function readLostCausesWith(cluster: RunningCluster, kubeconfig: string, backups: Backups): Promise<Cause[]> {
+  return withPrivateFolder(async ({ write }) =>
+    readLostCauses(cluster, quickRequests(await write("kubeconfig", kubeconfig)), backups),
+  );
+}
+
+function lostCauses({ lost, others, unread: silent }: LostClaims, backups: Backups): Cause[] {
+  const causes = lost
+    .filter(({ claim }) => !isTemporary(claim))
+    .map(
+      ({ claim, nodes, hasLeft }): Cause => ({
+        object: `PersistentVolumeClaim ${claim.metadata.namespace}/${claim.metadata.name}`,
+        reason: `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : "and the files are gone"}`,
+        next: remedyFor(claim, others, backups),
+        state: "failed",
+        addons: [],
+      }),
+    );
+  return [...causes, ...[...silent].map(([node, reason]) => unread(`Node ${node}`, reason))];
+}
+
+/** A restore would take the instances that have survived back in time, so they come first. */
+function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items = [] }: Backups): string {
+  const { namespace, name } = claim.metadata;
+  const ownerOf = (each: ClaimObject): BackupItem => {
+    const database = databaseOf(each);
+    const place = { kind: database ? "database" : "volume", namespace, name: database ?? each.metadata.name } as const;
+    return items.find((item) => isPlaceOf(place, item)) ?? place;
+  };
+  const owner = ownerOf(claim);
+  const remove = `\`${cli("kubectl")} delete pvc ${name} --namespace ${namespace} --wait=false\``;
+  const hasSurvivor = others
+    .filter(({ metadata, status }) => metadata.namespace === namespace && status?.phase === "Bound")
+    .filter(({ metadata }) => !metadata.deletionTimestamp)
+    .map(ownerOf)
+    .some((each) => each.kind === owner.kind && each.name === owner.name);
+  if (hasSurvivor)
+    return `restore nothing, because another instance of ${owner.name} has a volume: run ${remove}, and delete its pod; see ${guide}`;
+  if (items.includes(owner)) return `run \`${commandToRestore(cluster, owner, "latest")}\``;
+  return `the setting backup does not cover it: run ${remove}, delete its pods, and restore your own backup; see ${guide}`;
+}
+
+function unread(object: string, failure: string): Cause {
+  return {
+    object,
+    reason: `cannot check that the volumes on nodes have their data: ${foreignText().line(failure)}`,
+    next: "run `status` again",
+    state: "unknown",
+    addons: [],
+  };
+}
