@@ -14,13 +14,13 @@ const addonSettings = z.strictObject({
   existingSecrets: z.boolean().optional(),
 });
 
-/** Objects that another tool installs, so that add-ons can refer to them. */
+/** Objects that another tool installs, so that add-ons can refer to them. The catalogue decides which names exist. */
 export const providedElsewhere = z.array(
   z
     .string()
     .regex(
-      /^(alert-receiver|cni|default-storage-class|delivery:(argocd|flux)|load-balancer|reloader|(cluster-issuer|crd|dns|ingress-class|storage-class):[a-z0-9.-]+|(gateway|secret|service):[a-z0-9-]+\/[a-z0-9.-]+)$/,
-      "a kind and a name, such as cluster-issuer:corporate or gateway:edge/public",
+      /^([a-z0-9-]+|delivery:(argocd|flux)|(gateway|secret|service):[a-z0-9-]+\/[a-z0-9.-]+|(?!(delivery|gateway|secret|service):)[a-z0-9-]+:[a-z0-9.-]+)$/,
+      "a name such as load-balancer, or a kind and a name, such as cluster-issuer:corporate or gateway:edge/public",
     ),
 );
 

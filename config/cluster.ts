@@ -301,7 +301,8 @@ export const clusterSchema = z.strictObject({
    * `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps
    * the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names
    * custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons.
-   * `alert-receiver` ends the warning about alerts without a receiver.
+   * `alert-receiver` ends the warning about alerts without a receiver. Whatever else [an add-on provides](add-ons.md) is
+   * valid too, such as `kubelet-serving-certificates`.
    * @default none
    */
   provided: providedElsewhere.default([]),

@@ -27,6 +27,7 @@ import { inOrder, withoutTransitive } from "./order.ts";
 import { builtInGroups, builtInNamespaces, ownDefinerOf, withOwnAddons } from "./own-addons.ts";
 import { secretNamespaceProblems } from "./own-secrets.ts";
 import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
+import { providedNameProblems } from "./provided-names.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
@@ -57,7 +58,7 @@ export function planAddons(
   problems.push(...placed.problems, ...ofOwn, ...overrideProblems(config, known, isDownstream));
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
-  problems.push(...ownershipProblems(config, chosen));
+  problems.push(...ownershipProblems(config, chosen), ...providedNameProblems(config, known, selected, facts));
   // An own add-on can install the network plugin that `provided` names.
   const hasOwnPlugin = selected.some(
     ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),

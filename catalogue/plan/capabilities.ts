@@ -167,15 +167,18 @@ export function providedHint(capability: string, { clusterApi }: ClusterFacts): 
 
 /** Capabilities that add-ons with invalid settings may provide; settings can name anything. */
 function capabilitiesOf(addons: readonly Addon[], facts: ClusterFacts): (capability: string) => boolean {
-  const capabilities = new Set(
-    addons.flatMap(({ settings, example, provides, providesWith = {} }) => {
-      const read = settings.safeParse(example ?? {});
-      return [...Object.keys(providesWith), ...(read.success ? (provides?.(facts, read.data) ?? []) : [])];
-    }),
-  );
+  const capabilities = new Set(possibleCapabilities(addons, facts));
   const kinds = new Set([...capabilities].flatMap((one) => (one.includes(":") ? [kindOf(one)] : [])));
   return (capability) =>
     capabilities.has(capability) || (kindOf(capability) in namedKinds && kinds.has(kindOf(capability)));
+}
+
+/** Returns what add-ons provide with their default or example settings, or with one more setting. */
+export function possibleCapabilities(addons: readonly Addon[], facts: ClusterFacts): string[] {
+  return addons.flatMap(({ settings, example, provides, providesWith = {} }) => {
+    const read = settings.safeParse(example ?? {});
+    return [...Object.keys(providesWith), ...(read.success ? (provides?.(facts, read.data) ?? []) : [])];
+  });
 }
 
 function kindOf(capability: string): string {

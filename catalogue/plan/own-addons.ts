@@ -22,8 +22,11 @@ export const builtInGroups = new Set([
   rbac.authorization.k8s.io scheduling.k8s.io storage.k8s.io`.split(/\s+/),
 ]);
 
-/** Kinds of Kubernetes without a namespace, other than those whose name begins with `Cluster`. */
-const clusterWideKinds =
+/**
+ * Kinds of Kubernetes without a namespace. It lacks rare ones such as `ServiceCIDR`: the API drops their namespace, and adding
+ * them would change deployed resources.
+ */
+export const clusterWideKinds =
   /^(APIService|CSIDriver|CustomResourceDefinition|FlowSchema|(Device|Ingress|Priority|Runtime|Storage|VolumeAttributes)Class|(Mutating|Validating)(AdmissionPolicy(Binding)?|WebhookConfiguration)|Namespace|PersistentVolume|PriorityLevelConfiguration|Cluster[A-Z]\w*)$/;
 
 /** Returns the catalogue with the own add-ons of a cluster, and their problems with paths below `orrery:cluster`. */

@@ -12,12 +12,12 @@ import { settingsLayers, settingsPlaces } from "./node-settings.ts";
  * with all changes of the same request.
  */
 const permitted =
-  /^((kubelet|node)\.kubernetes\.io\/|topology\.kubernetes\.io\/(zone|region)$|kubernetes\.io\/(os|arch|hostname)$)/;
+  /^(([^/]+\.)?(kubelet|node)\.kubernetes\.io\/|(topology|failure-domain\.beta)\.kubernetes\.io\/(zone|region)$|beta\.kubernetes\.io\/instance-type$|kubernetes\.io\/(os|arch|hostname)$)/;
 /** The kubelet sets these labels itself, and would overwrite other values with every heartbeat. */
 const ofKubelet = /^kubernetes\.io\/(os|arch|hostname)$/;
 
 function isRestricted(key: string): boolean {
-  const [domain = ""] = key.split("/");
+  const domain = key.includes("/") ? key.slice(0, key.indexOf("/")) : "";
   return /(^|\.)(kubernetes|k8s)\.io$/.test(domain) && (!permitted.test(key) || ofKubelet.test(key));
 }
 

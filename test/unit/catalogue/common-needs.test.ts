@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { catalogue } from "../../../catalogue/addons/index.ts";
 import { planAddons } from "../../../catalogue/plan/addon-plan.ts";
+import { possibleCapabilities } from "../../../catalogue/plan/capabilities.ts";
 import { describe as sentence } from "../../../config/problems.ts";
 import { configOf, factsOf } from "./facts.ts";
 
@@ -200,9 +202,31 @@ describe("missing objects that settings refer to", () => {
     });
   }
 
+  it("accepts whatever the catalogue provides from another tool or an own add-on", () => {
+    const capability = "kubelet-serving-certificates";
+    const addons = { "metrics-server": true, "kubelet-csr-approver": false };
+    const manifests = [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" } }];
+    assert.match(problems(addons).join(), /needs kubelet-serving-certificates/);
+    assert.deepEqual(problems(addons, [capability]), []);
+    assert.deepEqual(problems({ ...addons, approver: { manifests, provides: [capability] } }), []);
+    const all = possibleCapabilities(catalogue(), factsOf("sol")).filter((each) => each !== "delivery:sveltos");
+    assert.doesNotMatch(problems({}, all).join(), /is nothing that/);
+  });
+
+  it("refuses a name that no add-on has", () => {
+    const manifests = [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" } }];
+    assert.deepEqual(
+      problems({ own: { manifests, provides: ["kubelet-serving-certificate"] } }, ["clusterissuer:acme"]),
+      [
+        'provided[0]: is nothing that an add-on provides or needs (found "clusterissuer:acme"; did you mean "cluster-issuer:"?)',
+        'addons.own.provides[0]: is nothing that an add-on provides or needs (found "kubelet-serving-certificate"; did you mean "kubelet-serving-certificates"?)',
+      ],
+    );
+  });
+
   it("accepts objects of other tools only with their type and name", () => {
     assert.throws(
-      () => configOf({ provided: ["clusterissuer:acme"] }),
+      () => configOf({ provided: ["gateway:public"] }),
       /a kind and a name, such as cluster-issuer:corporate or gateway:edge\/public/,
     );
   });
