@@ -145,7 +145,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.state = readDeployed(name, args.facts, args.deployed);
     const secrets = this.createSecrets(args);
     this.talosconfig = this.renderTalosconfig(args, secrets);
-    const configurations = renderConfigurations(args, { secrets, state: this.state, parent: this });
+    const { configurations, forms } = renderConfigurations(args, { secrets, state: this.state, parent: this });
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
     const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
     const publicRecords = new PublicRecords(args);
@@ -200,11 +200,12 @@ export class TalosCluster extends pulumi.ComponentResource {
         return [];
       }
     };
-    this.recordCluster(args, hooks, publicRecords);
+    const records = nodeRecords(args.facts, args.deployed, (node) => publicRecords.forState(node), forms);
+    this.recordCluster(args, hooks, records);
     created?.(this);
   }
 
-  private recordCluster(args: TalosClusterArgs, hooks: NodeHooks, publicRecords: PublicRecords): void {
+  private recordCluster(args: TalosClusterArgs, hooks: NodeHooks, nodes: ReturnType<typeof nodeRecords>): void {
     const { talos, kubernetes, cilium } = args.facts.release;
     const { schematic } = args.image;
     const release = { name: args.facts.releaseName, talos, kubernetes, cilium, schematic };
@@ -218,7 +219,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       talosconfig: this.talosconfig,
       release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
       ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
-      nodes: nodeRecords(args.facts, args.deployed, (node) => publicRecords.forState(node)),
+      nodes,
       ...(args.facts.tokenIssuer ? { tokenIssuer: args.facts.tokenIssuer } : {}),
       ...(args.deployedStack?.checkout ? { checkout: args.deployedStack.checkout } : {}),
       ...(args.cilium ? { isCiliumFirst: true } : {}),

@@ -285,10 +285,25 @@ export interface DeployedNode {
   growsVolumes?: true;
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
+  /** Form of its patches since the last `up` that has started to change it. @default one of Orrery 1.5 or earlier */
+  patchForm?: FormRecord;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;
   /** Address for Talos API requests; absent until the node has been configured. */
   address?: string;
+}
+
+/** A form of Orrery's own patches. */
+export interface RecordedForm {
+  /** Key in `patchForms`. */
+  name: string;
+  /** Whether the node was created with volumes that do not grow. @default false */
+  hasFixedVolumes?: true;
+}
+
+export interface FormRecord extends RecordedForm {
+  /** The configuration before that `up`, and its form if it was recorded. @default it had the same form, or the node is new */
+  replaces?: { hash: string; form?: RecordedForm };
 }
 
 /** A release as a cluster stack has recorded it. Stacks of interrupted first runs have only the versions. */

@@ -13,16 +13,18 @@ import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../..
 import { revealed } from "../../facts/secret-marks.ts";
 import { bootTimeoutWarning } from "../../machines/config/boot-timeout.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
-import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
+import { startsWithFixedVolumes } from "../../machines/config/disk-volumes.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
+import { currentForm, flagsOf } from "../../machines/config/patch-forms.ts";
 import { clusterPatches } from "../../machines/config/patches.ts";
 import { SimilarNodes } from "../../machines/config/similar-nodes.ts";
-import { hasLimitedVolume } from "../../machines/config/volume-growth.compat.ts";
+import type { PatchForm } from "../../machines/config/types.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
-import { appliedConfiguration } from "./applied-configuration.compat.ts";
+import { type AppliedConfiguration, appliedConfiguration } from "./applied-configuration.ts";
+import { guessedForms } from "./guessed-forms.compat.ts";
 
 export interface ConfigurationArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */
@@ -46,44 +48,63 @@ interface Cluster {
 /** Texts of a node's patches. They can contain secrets. */
 type Patches = pulumi.Output<string[]>;
 
-/** Returns the secret configuration of each node, by name. */
-export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Map<string, pulumi.Output<string>> {
+interface Configurations {
+  /** The secret configuration of each node, by name. */
+  configurations: Map<string, pulumi.Output<string>>;
+  /** Their forms, for the records of the nodes. */
+  forms: Map<string, AppliedConfiguration["record"]>;
+}
+
+export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Configurations {
   const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
   // Without `deployed`, any node can be one that must keep its time server.
   const shared = deployed
     ? args.shared
     : { ...args.shared, ntpServers: namedTimeServers(args.shared) ?? [defaultTimeServer] };
-  const forms = [{}, fixedVolumesForm, ...earlierForms].map((form) =>
-    clusterPatches({ ...args, shared, requirements, ...form }),
-  );
+  const patchesIn = onceForEachForm((form) => clusterPatches({ ...args, shared, requirements, ...form }));
   const similar = new SimilarNodes();
-  const configurations = facts.nodes.map((node) => {
+  const nodes = facts.nodes.map((node) => {
     const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
     const installer = pulumi.output(own ?? image.installer);
-    const [current, fourth, third, second, first] = forms.map(
-      (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
-    ) as [() => Patches, () => Patches, () => Patches, () => Patches, () => Patches];
-    const latest = hasLimitedVolume(node) ? [fourth, third] : [third];
-    const before = deployed?.nodes.get(node.name);
+    const patches = (form: PatchForm): Patches =>
+      installer.apply((each) => pulumi.all(resolveTexts(patchesIn(form)(node, each), secretKeys)));
     // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
-    if (!hasDocuments(facts.release.talos)) {
-      const generate = (patches: Patches) => withProvider(facts, node, patches, cluster);
-      const earlier = [...latest, second, first].map((patches) => () => generate(patches()));
-      return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
-    }
-    const ofProvider = (facts.configurationVersion ? [second, first] : []).map(
-      (patches) => () => formerText(facts, node, patches(), cluster),
+    const generate = onceForEachForm((form) =>
+      hasDocuments(facts.release.talos)
+        ? withTalosctl(facts, node, patches(form), cluster, similar)
+        : withProvider(facts, node, patches(form), cluster),
     );
-    const generate = (patches: Patches) => withTalosctl(facts, node, patches, cluster, similar);
-    const earlier = [...[...latest, second].map((patches) => () => generate(patches())), ...ofProvider];
-    return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
+    const applied = appliedConfiguration(deployed?.nodes.get(node.name), {
+      next: { name: currentForm, ...(startsWithFixedVolumes(args, node) && { hasFixedVolumes: true }) },
+      generate: (form) => generate(flagsOf(form)),
+      guesses: guessedForms(facts, node).map(
+        ({ form, isOfProvider }) =>
+          () =>
+            isOfProvider ? formerText(facts, node, patches(form), cluster) : generate(form),
+      ),
+    });
+    return { name: node.name, ...applied };
   });
   // Only the finished text shows whether a node keeps an earlier form.
-  pulumi.all(configurations.map(([, text]) => text)).apply((texts) => {
+  pulumi.all(nodes.map(({ text }) => text)).apply((texts) => {
     const warning = isMocked() ? undefined : bootTimeoutWarning(args, texts);
     if (warning) void pulumi.log.warn(warning);
   });
-  return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));
+  return {
+    configurations: new Map(nodes.map(({ name, text }) => [name, pulumi.secret(text)])),
+    // Without `deployed`, every node appears to be new.
+    forms: new Map(deployed ? nodes.map(({ name, record }) => [name, record]) : []),
+  };
+}
+
+function onceForEachForm<T>(create: (form: PatchForm) => T): (form: PatchForm) => T {
+  const results = new Map<string, T>();
+  return (form) => {
+    const key = JSON.stringify(form);
+    const result = results.get(key) ?? create(form);
+    results.set(key, result);
+    return result;
+  };
 }
 
 function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster, similar: SimilarNodes) {

@@ -2,6 +2,7 @@ import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../facts
 import { splitOffline } from "../../facts/offline.ts";
 import { keepsTimeServer } from "../../machines/config/time-servers.ts";
 import { mustGrowVolumes } from "../../machines/config/volume-growth.compat.ts";
+import type { AppliedConfiguration } from "./applied-configuration.ts";
 
 type NodeRecord = Pick<
   DeployedNode,
@@ -25,12 +26,20 @@ export function nodeRecords(
   { nodes: all, addresses, dnsDomain }: ClusterFacts,
   deployed?: Deployed,
   publicValuesOf?: (node: NodePlan) => string | undefined,
+  forms?: ReadonlyMap<string, AppliedConfiguration["record"]>,
 ): Record<string, NodeRecord> {
   const timeOf = (name: string) =>
     !deployed || keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true };
-  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName, dnsDomain }]) => [
+  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName, dnsDomain, patchForm }]) => [
     name,
-    { image, number, ...(hostName ? { hostName } : {}), ...(dnsDomain ? { dnsDomain } : {}), ...timeOf(name) },
+    {
+      image,
+      number,
+      ...(hostName ? { hostName } : {}),
+      ...(dnsDomain ? { dnsDomain } : {}),
+      ...(patchForm ? { patchForm } : {}),
+      ...timeOf(name),
+    },
   ]);
   const { nodes, offline = [] } = splitOffline(all);
   const kept = offline.map(({ name }) => {
@@ -55,6 +64,7 @@ export function nodeRecords(
     {
       ...(values[index] ? { publicValues: values[index] } : {}),
       ...(growing[index] ? { growsVolumes: true } : {}),
+      ...(forms?.has(name) ? { patchForm: forms.get(name) } : {}),
       image,
       number: { clusterId, suffix },
       ...((deployed?.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),

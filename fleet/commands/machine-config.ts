@@ -13,7 +13,7 @@ import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",
-  details: `Generates the configuration from the stack files, with all patches, and does not connect to the cluster.
+  details: `Generates the configuration that a new cluster would get from the stack files, with all patches. It does not connect to the cluster.
 The keys of the cluster are replaced by "[secret]", and references to secret keys stay as they are.
 The installer has no digest, and a cluster that was created with an earlier Talos keeps the format of that version.
 After a change of the endpoint, the issuer of tokens is the one that up or status has last read on this machine.`,
@@ -31,7 +31,13 @@ After a change of the endpoint, the issuer of tokens is the one that up or statu
       throw new UsageError(`cluster ${stack} has no node "${name}"; use ${either(nodes.map((each) => each.name))}`);
     }
     const tokenIssuer = readTokenIssuer(foldersOf(projectFolder(options), options.lab), stack);
-    const context = { ...plan, facts: { ...plan.facts, tokenIssuer }, requirements: machineRequirements(plan.addons) };
+    const deployed = { nodes: new Map(), clusterNames: [], hasSecrets: false, urns: [] };
+    const context = {
+      ...plan,
+      facts: { ...plan.facts, tokenIssuer },
+      deployed,
+      requirements: machineRequirements(plan.addons),
+    };
     const text = printedConfiguration(context, node, installerOf(plan.facts.release, node));
     const warnings = [...(plan.tolerated ?? []).map(describe), ...(plan.patchWarnings ?? [])];
     for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);

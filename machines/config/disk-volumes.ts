@@ -1,8 +1,8 @@
 import type { NodeSettings } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { settingAt, stackPatches } from "./stack-patches.ts";
+import { type Plain, settingAt, stackPatches } from "./stack-patches.ts";
 import type { ConfigDocument, PatchContext } from "./types.ts";
-import { mustGrowVolumes } from "./volume-growth.compat.ts";
+import { hasLimitedVolume, mustGrowVolumes } from "./volume-growth.compat.ts";
 
 /** Encrypts the partitions STATE and EPHEMERAL with a key from the machine itself. */
 export function encryptionPatches({ config }: PatchContext): ConfigDocument[] {
@@ -20,17 +20,28 @@ export function userVolumePatches(context: PatchContext, node: NodePlan): Config
 }
 
 /** Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (`Grow`, `CompareVolumeConfigs`). */
-function growsToLimit({ config, deployed, hasFixedVolumes }: PatchContext, node: NodePlan, volume: string): boolean {
-  const before = deployed?.nodes.get(node.name);
+function growsToLimit(context: PatchContext, node: NodePlan, volume: string): boolean {
+  const { config, deployed, hasFixedVolumes } = context;
   // Without `deployed`, any node can be one that must keep its configuration.
-  if (!deployed || (hasFixedVolumes && !mustGrowVolumes(node, before))) return false;
-  const patched = stackPatches(config, node)
+  if (!deployed || (hasFixedVolumes && !mustGrowVolumes(node, deployed.nodes.get(node.name)))) return false;
+  // A growing volume ignores a limit such as `50%`.
+  const isLimited = (each: Plain) => each.name === volume && settingAt(each, "provisioning.maxSize");
+  return !patchedVolumes(config, node).some(isLimited) && !startsWithFixedVolumes(context, node);
+}
+
+/** Talos creates growing volumes last, so on a new node, the volume of a patch could take their space. */
+export function startsWithFixedVolumes(
+  { config, deployed }: Pick<PatchContext, "config" | "deployed">,
+  node: NodePlan,
+): boolean {
+  if (!hasLimitedVolume(node) || deployed?.nodes.get(node.name)?.address !== undefined) return false;
+  return patchedVolumes(config, node).some((each) => !settingAt(each, "provisioning.grow"));
+}
+
+function patchedVolumes(config: PatchContext["config"], node: NodePlan): Plain[] {
+  return stackPatches(config, node)
     .map(({ content }) => content)
     .filter(({ kind, provisioning }) => /^(User|Raw|Swap)VolumeConfig$/.test(String(kind)) && provisioning);
-  // A growing volume ignores a limit such as `50%`.
-  if (patched.some((each) => each.name === volume && settingAt(each, "provisioning.maxSize"))) return false;
-  // Talos creates growing volumes last, so the volume of a patch could take their space.
-  return before?.address !== undefined || patched.every((each) => settingAt(each, "provisioning.grow"));
 }
 
 export function userVolumeDocument(

@@ -8,6 +8,7 @@ import type { Deployed } from "../../../facts/facts.ts";
 import { openContents } from "../../../lab/talos/contents.ts";
 import { generateSecrets, type MachineSecrets } from "../../../lab/talos/generate.ts";
 import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
+import { currentForm } from "../../../machines/config/patch-forms.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import { runMocked } from "../../support/mocks.ts";
 import { planned } from "../machines/config/planned.ts";
@@ -65,5 +66,23 @@ describe("the configurations of a TalosCluster with Talos 1.14", () => {
   it("have the form of the state, even if the facts were planned without it", async () => {
     const { text } = await mocked({ firstTalos: "v1.13.9", applied: "earlier text" });
     assert.match(text, /^ {4}kubelet:$/m);
+  });
+});
+
+describe("a changed node whose record names the form of its patches", () => {
+  it("has its configuration generated once", async () => {
+    const { plan = assert.fail() } = planned({});
+    const node = { vmId: 101011, configurationHash: sha256("before"), patchForm: { name: currentForm } };
+    const deployed = { nodes: new Map([["solcp01", node]]), hasSecrets: true, clusterNames: [], urns: [] };
+    const image = { schematic: "abc", installer: "installer:v1.13.9", fileIds: { pve01: "files:iso/talos.iso" } };
+    let runs = 0;
+    await runMocked(
+      () => new TalosCluster("sol", { ...plan, image, network: [], deployed } as never),
+      { "talos:machine/secrets:Secrets": () => ({ state: { machineSecrets: {}, clientConfiguration: {} } }) },
+      "sol",
+      { "talos:machine/getConfiguration:getConfiguration": () => ({ machineConfiguration: `run ${++runs}` }) },
+      true,
+    );
+    assert.equal(runs, 1);
   });
 });

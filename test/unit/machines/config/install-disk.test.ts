@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
-import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { appliedConfiguration } from "../../../../components/talos-cluster/applied-configuration.compat.ts";
-import type { DeployedNode } from "../../../../facts/facts.ts";
 import { clusterPatches } from "../../../../machines/config/patches.ts";
-import { sha256 } from "../../../../machines/tools/checksums.ts";
-import { resolved } from "../../../support/mocks.ts";
 import { externalNetwork } from "../../../support/site.ts";
 import { generated, planned } from "./planned.ts";
 
@@ -53,20 +48,4 @@ describe("the form of a configuration", () => {
       install: { image: "installer", disk: "/dev/sda" },
     });
   });
-
-  const installed = { vmId: 101011, address: "fd00:101::11", configurationHash: sha256("first") };
-  const cases: [title: string, before: DeployedNode | undefined, form: string][] = [
-    ["a new node", undefined, "current"],
-    ["an unchanged node", installed, "first"],
-    ["an unchanged bare-metal node", { ...installed, vmId: undefined, isMetal: true }, "first"],
-    ["a node that changes anyway", { ...installed, configurationHash: sha256("other") }, "current"],
-    ["a node with an empty system disk", { ...installed, isEmptied: true }, "current"],
-    ["a node whose VM was lost", { ...installed, vmId: undefined }, "current"],
-  ];
-  for (const [title, before, form] of cases) {
-    it(`is the ${form} one for ${title}`, async () => {
-      const earlier = ["second", "first"].map((text) => () => pulumi.output(text));
-      assert.equal(await resolved(appliedConfiguration(before, pulumi.output("current"), earlier)), form);
-    });
-  }
 });

@@ -1,0 +1,52 @@
+/** Keeps the form of an unchanged node's configuration, so that an update of Orrery shows no changes. */
+import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
+import type { DeployedNode, FormRecord, RecordedForm } from "../../facts/facts.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import { knownValue } from "../../operations/hooks/after-up.ts";
+
+/** Generates the configuration of a node in one form. */
+export type Text = () => pulumi.Output<string>;
+
+export interface AppliedConfiguration {
+  text: pulumi.Output<string>;
+  /** Value for the node's record. It only differs from the stored one if the node changes. */
+  record: pulumi.Input<FormRecord | undefined>;
+}
+
+interface Forms {
+  /** The form that the node gets with a change. */
+  next: RecordedForm;
+  generate: (form: RecordedForm) => pulumi.Output<string>;
+  /** The texts that a node without a record can have. */
+  guesses: readonly Text[];
+}
+
+/** @param before the node in the state of the stack; undefined for a new one */
+export function appliedConfiguration(
+  before: DeployedNode | undefined,
+  { next, generate, guesses }: Forms,
+): AppliedConfiguration {
+  const isInstalled = before !== undefined && !before.isEmptied && (before.isMetal || before.vmId !== undefined);
+  const hash = isInstalled ? before.configurationHash : undefined;
+  if (hash === undefined) return { text: generate(next), record: next };
+
+  const stored = before?.patchForm;
+  const form = stored && appliedForm(stored, hash);
+  const search = ([first, ...others]: readonly Text[]): pulumi.Output<{ text: string; record?: FormRecord }> =>
+    first
+      ? first().apply((text) => (sha256(text) === hash ? pulumi.output({ text, record: stored }) : search(others)))
+      : generate(next).apply((text) => {
+          const isSame = sha256(text) === hash || isDeepStrictEqual(form, next);
+          return { text, record: isSame ? next : { ...next, replaces: { hash, ...(form && { form }) } } };
+        });
+  const found = search(form ? [() => generate(form)] : guesses);
+  // The text stays unknown if `--target` skips the installer, and the node then does not change.
+  const ifUnknown = pulumi.runtime.isDryRun() ? (pulumi.runtime.unknownValue as never) : stored;
+  return { text: found.text, record: knownValue(found).then((known) => (known ? known.record : ifUnknown)) };
+}
+
+/** An `up` stores its records before it changes the nodes, and can fail before it reaches this one. */
+function appliedForm({ replaces, ...form }: FormRecord, hash: string): RecordedForm | undefined {
+  return replaces?.hash === hash ? replaces.form : form;
+}
