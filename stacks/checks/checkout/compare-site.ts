@@ -1,7 +1,13 @@
-/** Compares the files of a stack in this checkout with the deployed ones. */
+/**
+ * Compares the files of a stack in this checkout with the deployed ones.
+ *
+ * This guard is frozen, and gets no further rules. Git cannot show whether a deployed change was dropped on purpose, so each
+ * rule for one history misjudges another. For a history that it refuses, `docs/team.md` has the ways out.
+ */
 import type { Checkout, DeployedContent, DeployedFiles, SiteCommit } from "../../../facts/checkout.ts";
 import { GitError, GitHistory } from "../../read/git-history.ts";
 import { countOf, lackingFiles, recordFiles } from "./deployed-files.ts";
+import { hasChangedSameParts } from "./file-edits.ts";
 import { FileVersions, isWithin, type Selection } from "./file-versions.ts";
 import { ownPaths } from "./own-files.ts";
 import { compareCommit, filesOfCommit } from "./stored-commit.compat.ts";
@@ -94,7 +100,7 @@ async function compareFiles(
     const isOwn = inherited && (!clone.isDetached || head.id === commit.id);
     difference = isOwn
       ? await ownDifference(files, lacking, commit, content)
-      : await otherDifference(files, lacking, content);
+      : await reviewedDifference(files, lacking, commit, content);
   }
 
   // The edits of a job, such as `pulumi config set`, never reach a commit that the next job could have.
@@ -131,6 +137,28 @@ async function ownDifference(
   if (refused.length > 0) return otherDifference(files, refused, content);
   if (await git.isAncestor(commit.id, files.selection.commit)) return {};
   return { doubt: `and this checkout replaces the changes of ${lacking.join(", ")} that the same clone has deployed` };
+}
+
+/** A review can change what a trial has deployed. No commit then has the deployed values, and `git pull` cannot help. */
+async function reviewedDifference(
+  files: FileVersions,
+  lacking: string[],
+  commit: SiteCommit,
+  content: DeployedContent,
+): Promise<Difference> {
+  const { git, selection } = files;
+  const isSuperseded = async (path: string, branch: string): Promise<boolean> => {
+    const [edits, last] = [content.files[path]?.edits, await files.lastChange(path, branch)];
+    if (!edits || !last || !(await git.isAncestor(last, selection.commit))) return false;
+    const isLater = (await git.log("-1", last)).some(({ committedAt }) => committedAt >= commit.committedAt);
+    return isLater && hasChangedSameParts(await files.at(last), path, edits);
+  };
+  const branches = await git.defaultBranches();
+  const open: string[] = [];
+  for (const path of lacking)
+    if (!(await Promise.all(branches.map((branch) => isSuperseded(path, branch)))).includes(true)) open.push(path);
+  if (open.length > 0) return otherDifference(files, open, content);
+  return { doubt: `and the default branch replaces the deployed changes of ${lacking.join(", ")} with its own` };
 }
 
 /** Missing content only proves that a checkout is older if its history reaches back to the deployment. */

@@ -49,6 +49,15 @@ export async function hasEdits(files: FileVersions, path: string, edits: FileEdi
   return false;
 }
 
+/** Returns whether the commits since the base of the edits have changed each edited part too, to whatever value. */
+export async function hasChangedSameParts(files: FileVersions, path: string, edits: FileEdits): Promise<boolean> {
+  if (!(await files.git.isAncestor(edits.base, files.selection.commit))) return false;
+  const versions = await files.since(path, edits.base);
+  const first = versions.at(-1) ?? absent;
+  const changed = differingPaths(await Promise.all(versions.map((version) => partsOf(files, path, first, version))));
+  return edits.paths.every((edited) => changed.some((each) => isDeepStrictEqual(each, edited)));
+}
+
 /** Returns the settings of a stack file, which Pulumi and formatters keep, and the changed lines of any other file. */
 async function partsOf(files: FileVersions, path: string, first: string, version: string): Promise<unknown> {
   return isStackFile(path) ? settingsIn(await files.text(path, version)) : files.hunks(path, first, version);

@@ -42,12 +42,20 @@ const harmless = {
 };
 
 const warned = {
+  "a value that the review has changed before the squash": `${trial}; a=3; save; switch main; ${squash}`,
+  "such a value among others of the trial": `${trial}; b=2; save; up; a=3; save; switch main; ${squash}`,
+  "another value in the commit than in the deployment": "a=2; up; a=3; save; push; fresh",
   "a hard reset of the clone's own commit": "a=2; save; up; reset --hard HEAD~1",
   "a return from the clone's own trial": `${trial}; switch main`,
   "a shallow clone with later changes": "a=2; save; up; a=3; save; push; fresh --depth 1",
 };
 
 const harmful = {
+  "an old job that runs again": "a=2; save; push; up; a=3; save; push; up; fresh; checkout HEAD~1",
+  "an old job from before the merge of a trial": `${trial}; switch main; a=3; save; merge --no-edit -X theirs try; push; fresh; checkout HEAD~1`,
+  "an own, unmerged value for a setting that a colleague has tried": `${trial}; second; a=3; save`,
+  "a trial of which main has only changed one setting": `${trial}; b=2; save; up; second; a=3; save; push`,
+  "a trial of which main has only changed one file": `${trial}; edit patch.yaml; save; up; second; a=3; save; push`,
   "a missing pull": "a=2; save; push; up; second",
   "own commits after a mere fetch": "a=2; save; push; up; second; b=2; save; fetch",
   "a colleague's commit after the deployment": "a=2; up; save; push; second; b=2; save",
@@ -148,8 +156,26 @@ describe("the Git history of a site", () => {
     assert.deepEqual(await compare(pinned), expected);
   });
 
-  it("names the way out if another value was committed than deployed", async () => {
-    await team.play("a=2; up; a=3; save; push; fresh");
+  it("warns the job for `shared` after Renovate has raised a tried branch again", async () => {
+    team.stack = "shared";
+    const raise = (talos: string, steps: string) => {
+      team.write("Pulumi.shared.yaml", `config: { orrery:shared: { releases: { stable: { talos: ${talos} } } } }\n`);
+      return team.play(steps);
+    };
+    await raise("v1.14.0", "save; push; second; pull; first; switch -c renovate");
+    await raise("v1.14.1", "save; up; second; switch -c renovate");
+    await raise("v1.14.2", "save; switch main; merge --no-ff --no-edit renovate; push; fresh");
+    const env = { GITHUB_ACTIONS: "true" };
+    const { verdicts, warnings, needsRecord } = await compareCheckout("shared", team.site, team.stored, { env });
+    assert.deepEqual([verdicts.map(({ kind }) => kind), needsRecord], [["allowed", "allowed"], true]);
+    assert.match(
+      warnings.join(),
+      /, and the default branch replaces the deployed changes of Pulumi\.shared\.yaml with its own$/,
+    );
+  });
+
+  it("names the way out if a deployed edit was discarded", async () => {
+    await team.play("a=2; up; checkout .; b=2; save; push; fresh");
     const { verdicts } = await compareCheckout("x", team.site, team.stored, { env: {} });
     assert.match(JSON.stringify(verdicts), /run `up` in the clone that has deployed them/);
     await team.play("first; up");
