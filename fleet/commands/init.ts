@@ -16,7 +16,7 @@ import { hasUntestedSdk, installTestedSdk, missingNpmSettings, withPinnedSdk } f
 import { teamBackend, teamBackendText } from "../init/team-backend.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { placeNotes, workflowPlace } from "../init/workflow-place.ts";
-import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
+import { githubWorkflows, withHostTokens, withoutPins } from "../init/workflows.ts";
 import { localPackageProblem } from "../project/local-package.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
@@ -163,7 +163,9 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       lines.push("They cannot reach the state on this machine, so move it first: node_modules/orrery/docs/state.md");
     }
     if (repository) lines.push(...placeNotes(repository, folder));
-    if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
+    if (
+      Object.entries(workflows).some(([file, text]) => withoutPins(readFileSync(join(folder, file), "utf8")) !== text)
+    ) {
       lines.push(
         "The kept workflows differ from those of this version: node_modules/orrery/docs/update-orrery.md#update-the-workflows",
       );

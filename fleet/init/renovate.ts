@@ -40,6 +40,17 @@ const imageRepositories = Object.fromEntries(
   Object.entries(images).map(([name, image]) => [name, image.split(":")[0]]),
 );
 
+/**
+ * JSONata. Renovate only replaces a tag together with its digest if the file contains `depName`, so such an image gets
+ * the name of its key.
+ * Source: github.com/renovatebot/renovate, c2dd4f856f: lib/workers/repository/update/branch/auto-replace.ts (`firstIndexOf`).
+ */
+const imageQuery = `config.\`orrery:shared\`.releases.*.imageTags.$each($, function($v, $k) {(
+  $image := $lookup(${JSON.stringify(imageRepositories)}, $k);
+  $parts := $split($string($v), '@');
+  { 'depName': $parts[1] ? $k : $image, 'packageName': $image, 'currentValue': $parts[0], 'currentDigest': $parts[1] }
+)})[packageName]`.replace(/\s+/g, " ");
+
 const rules = {
   $schema: "https://docs.renovatebot.com/renovate-schema.json",
   extends: ["config:recommended"],
@@ -108,9 +119,7 @@ const rules = {
       description: imageRuleDescription,
       fileFormat: "yaml",
       managerFilePatterns: sharedFile,
-      matchStrings: [
-        `config.\`orrery:shared\`.releases.*.imageTags.$each($, function($v, $k) { { 'depName': $lookup(${JSON.stringify(imageRepositories)}, $k), 'currentValue': $v } })[depName]`,
-      ],
+      matchStrings: [imageQuery],
       datasourceTemplate: "docker",
     },
     {
@@ -142,6 +151,12 @@ const rules = {
       description: "The tags of MinIO are dates",
       matchPackageNames: [imageRepositories.minio, imageRepositories["minio-client"]],
       versioning: "regex:^RELEASE\\.(?<major>\\d{4})-(?<minor>\\d{2})-(?<patch>\\d{2})T[\\d-]+Z$",
+    },
+    {
+      // The rule of the preset `helpers:pinGitHubActionDigests`. As a rule, it also reaches existing files.
+      description: "The workflows have the secrets of the fleet, and the tag of an action can move",
+      matchDepTypes: ["action"],
+      pinDigests: true,
     },
     {
       description: "Orrery decides the version of the Pulumi SDK",

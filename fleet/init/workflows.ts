@@ -69,3 +69,8 @@ function proxmoxIn(text: string): ProxmoxServer | undefined {
     return undefined;
   }
 }
+
+/** Returns a workflow with tags in place of the commits to which Renovate has pinned its actions. */
+export function withoutPins(workflow: string): string {
+  return workflow.replace(/(\buses: \S+)@[\da-f]{40,64} +# (\S+)/g, "$1@$2");
+}

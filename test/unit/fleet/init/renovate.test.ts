@@ -79,6 +79,27 @@ for (const [title, rules] of Object.entries(sites)) {
       ]);
     });
 
+    it("reads the digest of an image tag, under a name that Renovate finds in the file when it replaces both", async () => {
+      const digest = `sha256:${"0123abcd".repeat(8)}`;
+      const stable = { imageTags: { openbao: `2.6.7@${digest}`, curl: "9.0.0", unknown: `1@${digest}` } };
+      const managers: Manager[] = JSON.parse(rules() ?? "").customManagers;
+      const query = managers.flatMap(({ matchStrings }) => matchStrings).find((text) => text.includes("imageTags"));
+      const found = await jsonata(query ?? "").evaluate([{ config: { "orrery:shared": { releases: { stable } } } }]);
+      const curl = "docker.io/curlimages/curl";
+      assert.deepEqual(JSON.parse(JSON.stringify(found)), [
+        { depName: "openbao", packageName: "quay.io/openbao/openbao", currentValue: "2.6.7", currentDigest: digest },
+        { depName: curl, packageName: curl, currentValue: "9.0.0" },
+      ]);
+    });
+
+    it("pins actions to digests, and nothing else", () => {
+      const all: { pinDigests?: true; matchDepTypes?: string[] }[] = JSON.parse(rules() ?? "").packageRules;
+      assert.deepEqual(
+        all.filter((rule) => rule.pinDigests).map((rule) => rule.matchDepTypes),
+        [["action"]],
+      );
+    });
+
     it("finds add-on files and Orrery itself", async () => {
       const charts = `{ chart: { version: '1.0.0', name: 'a', repository: 'oci://example.net/c/' }, namespace: { name: "n" } }
         { chart: { repository: "https://example.net", name: "b", version: "2.0.0" } }`;

@@ -265,7 +265,12 @@ describe("fleet/init", function () {
     const args = [join(projectFolder, "fleet/main.ts"), "init", "--ci", "github", "--folder", folder];
     const init = () => spawnSync(process.execPath, args, { env: offline, encoding: "utf8" }).stdout;
     assert.doesNotMatch(init(), /differ/);
-    writeFileSync(join(folder, ".github/workflows/orrery-deploy.yml"), "name: older\n");
+    const deploy = join(folder, ".github/workflows/orrery-deploy.yml");
+    const pinned = readFileSync(deploy, "utf8").replace(/(uses: \S+)@(\S+)/g, `$1@${"0a".repeat(20)} # $2`);
+    assert.match(pinned, /checkout@\w{40} # v/);
+    writeFileSync(deploy, pinned);
+    assert.doesNotMatch(init(), /differ/);
+    writeFileSync(deploy, "name: older\n");
     assert.match(
       init(),
       /^kept +\S+deploy\.yml\n[\s\S]*differ from those of this version: \S+#update-the-workflows\n$/m,
