@@ -65,6 +65,8 @@ function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items =
   const hasSurvivor = others
     .filter(({ metadata, status }) => metadata.namespace === namespace && status?.phase === "Bound")
     .filter(({ metadata }) => !metadata.deletionTimestamp)
+    // The WAL or a tablespace alone is no instance.
+    .filter(({ metadata }) => (metadata.labels?.["cnpg.io/pvcRole"] ?? "PG_DATA") === "PG_DATA")
     .map(ownerOf)
     .some((each) => each.kind === owner.kind && each.name === owner.name);
   if (hasSurvivor)

@@ -59,7 +59,6 @@ describe("recover, with other stack files than the deployed ones", function () {
       lost = isFirst ? "lunawk01" : "lunawk02";
     });
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01", lost], "delete"));
-    site.changeWorld(({ parts }) => void delete parts.volumeFiles?.[volume]);
     moveBucket("backups", "copy");
     greet("changed");
 

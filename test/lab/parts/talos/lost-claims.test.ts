@@ -64,6 +64,18 @@ describe("PVCs whose copies are gone", () => {
     assert.equal((await causes(items)).match(/restore luna --openbao --at latest/g)?.length, 2);
   });
 
+  it("get a restore if only the WAL of a database is left", async () => {
+    const api = rig.kubernetes();
+    const [data] = [await claim("db-1"), await claim("db-1-wal")];
+    const ownerReferences = [{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", name: "db", uid: "1" }];
+    for (const [name, role] of Object.entries({ "db-1": "PG_DATA", "db-1-wal": "PG_WAL" })) {
+      const { metadata } = api.get("v1", "PersistentVolumeClaim", name, namespace) ?? assert.fail();
+      Object.assign(metadata, { ownerReferences, labels: { "cnpg.io/pvcRole": role } });
+    }
+    delete rig.machineOf("node21").systemFiles?.[`/var/openebs/local/${data}`];
+    assert.match(await causes([{ kind: "database", namespace, name: "db" }]), /restore luna --database default\/db /);
+  });
+
   it("are unknown if their node does not show its folders", async () => {
     await claim();
     emptyDisk("node21");
