@@ -1,7 +1,9 @@
 /** Decides which rendered files reach Git before `up`, and which after it. */
+
 import type { KubernetesObject } from "../../catalogue/addon.ts";
 import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { idOfObject, isPruneDisabled } from "../../operations/picture/git-readers.ts";
+import { withoutRecord } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { FileChanges } from "./repository.ts";
@@ -20,6 +22,8 @@ export function changesBeforeUp(plan: RenderPlan, changes: FileChanges, hasWaits
     // If Pulumi creates the downstream clusters, `up` waits for their nodes, which need the CNI from these charts.
     if (path.startsWith(`${part.charts}/`)) return !isByGit;
     if (!(path in earlier)) return false;
+    // The record of the defaults goes with the files that get them.
+    if (text !== undefined && withoutRecord(text) === withoutRecord(earlier[path] ?? "")) return false;
     if (path.startsWith(`${folders.downstream}/`)) return !isByGit || hasWaits || text === undefined;
     const addon = addons.find(({ name }) => name === addonOfFile(plan, path));
     // Push removals and add-ons that Pulumi also applies first. Otherwise, Argo CD or Flux would recreate what `up`

@@ -44,6 +44,10 @@ export function withRecord(part: RepositoryPart, name: string, place = recordIn(
   const path = paths.find((each) => each === place) ?? paths.find((each) => each.endsWith("/cluster.yaml")) ?? paths[0];
   const text = path && part.files[path];
   if (!text) return part;
-  const content = text.slice(text.startsWith(start) ? text.indexOf("\n", start.length) + 1 : firstLine.length);
+  const content = withoutRecord(text).slice(firstLine.length);
   return { ...part, files: { ...part.files, [path]: `${start}${name}\n${content}` } };
+}
+
+export function withoutRecord(text: string): string {
+  return text.startsWith(start) ? firstLine + text.slice(text.indexOf("\n", start.length) + 1) : text;
 }

@@ -69,12 +69,14 @@ export async function stageRender(
   const charts = plannedCharts(plan).filter(({ addon }) => !releaseKeys.has(addon));
   const isOfRelease = ({ releaseName }: PlannedChart): boolean => releaseName === facts.releaseName;
   // Charts wait separately, so their versions do not show the defaults.
-  const inFiles =
-    recordedDefaults(plan.earlier) ??
-    guessedDefaults(plan, (defaults) => planWith({ defaults, heldCharts: versionsOf(charts, before) }));
+  const withDefaults = (defaults: Defaults): Rendering =>
+    planWith({ defaults, heldCharts: versionsOf(charts, before) });
+  const inFiles = recordedDefaults(plan.earlier) ?? guessedDefaults(plan, withDefaults);
   const imageTags = tagsIn(plan, [plan.earlier, plan.generated]);
   const newTags = Object.entries(tagsIn(plan, plan.part.files)).filter(([name]) => !(name in imageTags));
-  const hasNewDefaults = facts.release.defaults && inFiles && !includesDefaults(inFiles, facts.release.defaults);
+  const wanted = facts.release.defaults;
+  const hasNewDefaults =
+    wanted && inFiles && !includesDefaults(inFiles, wanted) && changesFiles(plan, inFiles, withDefaults);
   const isChanged = changes.length + newTags.length > 0 || hasNewDefaults;
   if (!hasStates && !isChanged && !hasRenderedAddons(plan)) return { warnings: [] };
   const withoutStates = ({ heldCharts, warnings }: StagedCharts, cause: string): Held => {
@@ -118,6 +120,21 @@ export async function stageRender(
   if (staged.isKnown) return staged.value;
   const held = await holdCharts(config, changes, () => Promise.reject(new Error(staged.reason)));
   return config.after === undefined ? held : withoutStates(held, `the states cannot be read: ${staged.reason}`);
+}
+
+/** A raise that changes no file leaves their record as it is, so the cluster can already have the newer defaults. */
+function changesFiles(
+  { earlier, facts }: Rendering,
+  from: Defaults,
+  render: (defaults: Defaults) => Rendering,
+): boolean {
+  try {
+    const [before, after] = [render(from).part.files, render(defaultsOf(facts)).part.files];
+    return Object.keys(earlier).some((path) => before[path] !== after[path]);
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
 }
 
 /** Returns the defaults that stay in Git while a release waits. The files can be ahead of the state. */

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { changesBeforeUp } from "../../../../fleet/render/push-order.ts";
 import { planStaged, renderStack } from "../../../../fleet/render/render-stack.ts";
+import { changesIn } from "../../../../fleet/render/write.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 
@@ -70,6 +73,37 @@ describe("new defaults in the files of a cluster that waits for staging", () => 
     site.release({ defaults: "v1.5", kubernetes: "1.35.5" });
     edit(30);
     assert.deepEqual((await render()).has, ["4.55", true]);
+  });
+
+  it("reach an add-on that moves to Git after a raise that has changed no file", async () => {
+    const move = (delivery: string) =>
+      site.cluster("b", {
+        after: "a",
+        addons: { flux: true, reloader: { delivery: "flux" }, "external-secrets": { delivery } },
+      });
+    rmSync(join(site.folder, "git"), { recursive: true });
+    move("direct");
+    site.release({ defaults: "v1.4" });
+    await render(unknown);
+    site.release({ defaults: "v1.5" });
+    await render(unknown);
+    move("flux");
+    assert.deepEqual((await render(unknown)).warnings, []);
+    const [file] = globSync(join(site.folder, "git/**/external-secrets.yaml"));
+    assert.match(readFileSync(file, "utf8"), /2\.15\.0/);
+  });
+
+  it("are recorded by the push after `up`, with the files that have them", async () => {
+    const flux = { settings: { repository: { url: "https://git.example.net/clusters.git", takesOver: true } } };
+    site.cluster("b", { addons: { flux, "external-secrets": { delivery: "flux" } } });
+    rmSync(join(site.folder, "git"), { recursive: true });
+    site.release({ defaults: "v1.4" });
+    await render();
+    site.release({ defaults: "v1.5" });
+    const request = { verb: "render", stack: "b", to: join(site.folder, "git"), json: false } as const;
+    const { plan } = await planStaged(request, site.folder, states);
+    const changes = changesIn(request.to, plan.part);
+    assert.deepEqual([changes.size, changesBeforeUp(plan, changes).size], [2, 0]);
   });
 
   it("keep a rendered tag with a digest", async () => {
