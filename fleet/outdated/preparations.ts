@@ -11,7 +11,12 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 export function preparations(now: ClusterPlan, then: ClusterPlan, deployed: Deployed | undefined): string[] {
   if (!deployed?.outputs) return [];
   const planned = new Map(plannedCharts(now).map((each) => [chartKey(each), each.chart.version]));
-  const [stored, objects] = [storedCharts(deployed), deliveredIn(deployed)()];
+  const stored = storedCharts(deployed);
+  // The state lacks the add-ons that only Git delivers.
+  const ofGit = now.addons
+    .filter(({ fromGit }) => fromGit)
+    .flatMap(({ name, version, values, objects }) => [{ name, version, values }, ...objects]);
+  const objects = [...deliveredIn(deployed)(), ...ofGit];
   const charts: VersionOf = (id) => stored(id) ?? planned.get(chartKey(id));
   const stepwise = oneOfEachGroup(changedCharts(plannedCharts(then), charts)).flatMap((each) => {
     const { between, reason } = refusedStep(each.addon, each.from, each.chart.version) ?? {};

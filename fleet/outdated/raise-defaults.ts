@@ -1,17 +1,19 @@
 /** Raises releases to the newest defaults. A chart that cannot get there in one step is named with its next step. */
 
+import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { newestDefaults } from "../../config/defaults.ts";
 import type { StackFiles } from "../../config/load.ts";
 import { defaultsOf, includesDefaults } from "../../facts/defaults/defaults.ts";
 import { imageParts, withoutDigest } from "../../facts/defaults/images.ts";
 import { observe } from "../../operations/picture/observation.ts";
+import { isSameVersion } from "../../stacks/charts/stored-charts.ts";
 import { limitRefusal, stepRefusal } from "./fit.ts";
 import type { Part } from "./parts.ts";
 import { newerOf } from "./proposal.ts";
 import { byChartKey, inRelease, type Updates, type UsedRelease, usedReleases } from "./releases.ts";
 import { runningVersion } from "./running.ts";
-import { clustersOf, newProblem, planAll, type Survey, type Update, withUpdate } from "./survey.ts";
+import { clusterOf, clustersOf, newProblem, planAll, type Survey, type Update, withUpdate } from "./survey.ts";
 
 /**
  * @param files with the updates so far
@@ -101,6 +103,8 @@ async function nextStep(
       )
       .find(Boolean);
   const isNamed = origin === "release";
+  const behind = laggingSteps(parts, from, deployed);
+  if (behind.length > 0) return { updates: [], skipped: behind };
   const fits = !refusal(goal);
   if (isNamed ? compareVersions(from, goal) >= 0 : fits) return undefined;
   const update = { place, from, to: goal, clusters: clustersOf(parts) };
@@ -116,4 +120,17 @@ async function nextStep(
   return isNamed && to === from
     ? { updates: [], skipped: [short, ...unknown] }
     : { updates: [{ ...update, to, caveat }], skipped: unknown };
+}
+
+/** One version of the release cannot serve clusters that are several steps apart. @param ahead the newest version among them */
+function laggingSteps(parts: readonly Part[], ahead: string, deployed: Survey["deployed"]): string[] {
+  const runs = (part: Part): string => runningVersion(part, deployed.get(part.stack)) ?? part.version;
+  if (!parts.some((part) => isSameVersion(runs(part), ahead))) return [];
+  const lines = parts.flatMap((part) => {
+    const [name = part.name] = versionGroup(part.name);
+    const { between } = refusedStep(name, runs(part), ahead) ?? {};
+    if (!between) return [];
+    return `cluster ${clusterOf(part)} runs ${name} ${runs(part)}, and cannot get ${ahead} with one \`up\`; in that cluster, set addons.${name}.chart.version to the newest patch of ${between}, run \`up\`, and remove the line again`;
+  });
+  return [...new Set(lines)];
 }

@@ -24,7 +24,8 @@ import { hasRenderedAddons } from "./rendered-addons.ts";
 import { type ChartsByCluster, isReconfigured, observeCharts, runningCharts, valueDigests } from "./running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "./stored-charts.ts";
 
-const holdBack = "; to hold another chart back, name its version in `charts`";
+const holdBack =
+  "; if a commit was reverted, restore all of it; to hold another chart back, name its version in `charts`";
 
 /** The versions that a chart can have. After a failed `up`, there are several. */
 type Candidates = (string | undefined)[];
@@ -112,7 +113,7 @@ function pathHint(chart: PlannedChart, from: string, between: string | undefined
   const isRaise =
     source === "defaults" && defaults === newestDefaults && compareVersions(from, chart.chart.version) < 0;
   const command = isRaise
-    ? `run \`${orrery("outdated --update defaults")}\`, which writes the next step; without that, `
+    ? `run \`${orrery("outdated --update defaults")}\`, which finds the next step; without that, `
     : "";
   return `${command}${way}: set it in ${setting}; ${neverRan}`;
 }

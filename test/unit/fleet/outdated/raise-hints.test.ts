@@ -83,6 +83,26 @@ describe("the hints during a raise of the defaults", () => {
     assert.match(written, /note: a, b: .*start only while Ceph is healthy.*\nnote: a, b: .*cannot be undone/);
   });
 
+  it("give production its own step if staging is two steps ahead", async () => {
+    deploy("istio-base", { defaults: newestDefaults });
+    site.up("b", { "istio-base": "1.29.10" });
+    const { ok, changes, skipped } = await outdated("defaults", ["1.30.8"]);
+    assert.deepEqual([ok, changes], [false, []]);
+    assert.match(String(skipped), /^cluster b .* set addons.istio-base.chart.version to the newest patch of 1.30,/);
+    site.cluster("b", { addons: { "istio-base": { chart: { version: "1.30.8" } } } });
+    assert.deepEqual(hints("b", "istio-base").refusals, []);
+  });
+
+  it("name the irreversible upgrade of an image that only Git delivers", async () => {
+    const flux = { settings: { repository: { url: "https://git.example.net/clusters.git", takesOver: true } } };
+    for (const stack of stacks) {
+      const addons = { flux, openebs: { settings: { defaultClass: true } }, seaweedfs: { delivery: "flux" } };
+      site.cluster(stack, { addons });
+      site.up(stack);
+    }
+    assert.match(outdatedText(await outdated("defaults", [])), /note: a, b: image seaweedfs: .* cannot be undone/);
+  });
+
   it("end the refusal of a revert with one edit", () => {
     deploy("rook-ceph", { defaults: "v1.5" });
     site.release({ defaults: "v1.4" });
