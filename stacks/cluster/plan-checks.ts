@@ -216,8 +216,11 @@ async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckCon
 /** The warnings of an update are shown at its end, which is too late for these. */
 function announceSteps({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
   const log = isPreview ? warn : hookLog("info");
-  for (const { kind, text } of announcedSteps(plan, versionsInState(confirmed ?? deployed), canaries))
+  for (const { kind, text } of announcedSteps(plan, versionsInState(confirmed ?? deployed), canaries)) {
     log(text, isPreview ? { effects: [kind] } : undefined);
+    // Some of these have a step for afterwards.
+    if (!isPreview && kind === "preparation") warn(text);
+  }
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

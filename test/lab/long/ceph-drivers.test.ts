@@ -30,7 +30,9 @@ describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
     const faults = [
       { provider: "kubernetes", operation: "update", subject: "rook-ceph-cluster", kind: "error" } as const,
     ];
-    assert.equal((await site.run("up x", undefined, { faults })).ok, false);
+    const failed = await site.run("up x", undefined, { faults });
+    assert.equal(failed.ok, false);
+    assert.match(String(failed.stacks.at(-1)?.warnings), /start only while Ceph is healthy/);
     // A revert is refused, and its hint leads back to the raise.
     setDefaults("v1.4");
     followEdit(site.folder, JSON.stringify((await site.run("up x")).stacks.map(({ failure }) => failure)));
