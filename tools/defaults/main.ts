@@ -41,7 +41,7 @@ function main([name, ...others]: string[]): void {
   replace("facts/defaults/changes.ts", `since: "${nextDefaults}"`, `since: "${name}"`);
   replace("catalogue/addons/**/*.ts", `preventedSince: "${nextDefaults}"`, `preventedSince: "${name}"`);
   replace("test/unit/catalogue/addons/golden/*.yaml", ` with ${nextDefaults}:`, ` with ${name}:`);
-  replace("examples/*/Pulumi.shared.yaml", `defaults: ${newestDefaults}\n`, `defaults: ${name}\n`);
+  replace("{examples/*/Pulumi.shared.yaml,docs/*.md}", `  defaults: ${newestDefaults}\n`, `  defaults: ${name}\n`);
 }
 
 try {

@@ -24,7 +24,10 @@ const warnings: Record<string, string[]> = {
 /** @throws AssertionError if a warning is not listed, or a listed one no longer appears */
 export function checkWarnings(page: string, transcript: string): void {
   const listed = warnings[page] ?? [];
-  const printed = transcript.match(/(?<=\bwarning: ).*/g) ?? [];
+  // A patch of Orrery can add an advisory for the released defaults, which the examples keep.
+  const printed = (transcript.match(/(?<=\bwarning: ).*/g) ?? []).filter(
+    (text) => !text.includes("; to fix it, set releases."),
+  );
   const found = new Set(printed.map((text) => listed.find((start) => text.startsWith(start)) ?? text));
   assert.deepEqual([...found].sort(), listed.toSorted());
 }

@@ -93,7 +93,7 @@ describe("renovate.json", () => {
     ];
     const charts = catalogue().flatMap((addon) =>
       (addon.name === "cilium" ? [firstRelease] : releases).flatMap(
-        (release) => effectiveChart(addon, { release } as ClusterFacts) ?? [],
+        (release) => effectiveChart(addon, { release: { ...release, defaults: "next" } } as ClusterFacts) ?? [],
       ),
     );
     // The charts of Istio share one constant.
