@@ -21,13 +21,16 @@ export interface ClusterHealth {
 export async function readHealth(
   request: Omit<FleetRequest, "verb">,
   options: RunOptions,
-): Promise<{ health: ClusterHealth[]; backend?: AskedBackend }> {
+): Promise<{ health: ClusterHealth[]; knownFaults?: string[]; backend?: AskedBackend }> {
   if (request.stacks.length === 0) return { health: [] };
   const outcome = await runFleet({ ...request, verb: "status", json: false }, options);
   const health = (outcome?.stacks ?? [])
     .filter(({ stack, result }) => request.stacks.includes(stack) && result !== "absent")
     .map(healthIn);
-  return { health, backend: outcome?.backend };
+  const knownFaults = outcome?.stacks.flatMap(({ stack, knownFaults = [] }) =>
+    knownFaults.map((text) => `${stack}: ${text}`),
+  );
+  return { health, knownFaults, backend: outcome?.backend };
 }
 
 function healthIn({ stack, health, summary, failure }: StackOutcome): ClusterHealth {

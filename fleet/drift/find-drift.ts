@@ -9,7 +9,6 @@ import type { FleetRequest } from "../command-line/arguments.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryNotices } from "../picture/expiry.ts";
-import { knownFaults } from "../picture/known-faults.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { reportGit } from "../run/git-status.ts";
@@ -95,8 +94,9 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const undeployed = [...unpushed, ...(await findUndeployed(request, options, differences))];
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
-  const { health, backend } = await readHealth({ ...request, stacks }, options);
+  const { health, knownFaults = [], backend } = await readHealth({ ...request, stacks }, options);
   if (health.length > 0) found.health = health;
+  if (knownFaults.length > 0) found.knownFaults = sorted(knownFaults);
   if (backend) found.backend = backend;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
@@ -144,8 +144,6 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const files = clusterFiles(folders, run.stack);
   const { state, outputs } = picture;
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
-  const faults = run.plan ? knownFaults(run.stack, run.plan, run.fleet.selection.files, stack.deployed) : [];
-  if (faults.length > 0) found.knownFaults = sorted([...(found.knownFaults ?? []), ...named(faults)]);
   const { canaries, nodes } = stack.deployed;
   if (canaries && !canaries.isUnfinished) {
     found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];

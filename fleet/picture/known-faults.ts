@@ -1,17 +1,38 @@
 /** The known security faults of what a cluster runs, for commands that do not change it. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { StackFiles } from "../../config/index.ts";
 import { defaultsOf } from "../../facts/defaults/defaults.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import type { AddonState } from "../../operations/picture/platform/types.ts";
 import { runningFaults } from "../../stacks/charts/advisory-warnings.ts";
+import type { Objects } from "../../stacks/charts/delivered-addons.ts";
 import { deployedDefaults, keptDefaults } from "../../stacks/charts/kept-defaults.ts";
-import { storedCharts } from "../../stacks/charts/stored-charts.ts";
+import { chartKey } from "../../stacks/charts/planned-charts.ts";
+import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 
+/** What the cluster and its repository have shown. The state is ahead of both after an `up` without a push. */
+export interface Seen {
+  /** @default the state decides */
+  addons?: readonly AddonState[];
+  /** @default the deployed release decides */
+  inGit?: Objects;
+}
+
 /** Returns nothing for a cluster that is not deployed. */
-export function knownFaults(stack: string, plan: ClusterPlan, files: StackFiles, deployed: Deployed): string[] {
+export function knownFaults(
+  stack: string,
+  plan: ClusterPlan,
+  files: StackFiles,
+  deployed: Deployed,
+  { addons = [], inGit = [] }: Seen = {},
+): string[] {
   if (!deployed.outputs) return [];
-  return runningFaults(plan, { plan: deployedPlan(stack, plan, files, deployed), charts: storedCharts(deployed) });
+  const [rendered, stored] = [versionsIn(inGit), storedCharts(deployed)];
+  const charts: VersionOf = (id) =>
+    addons.find(({ name }) => name === chartKey(id))?.version ?? rendered(id) ?? stored(id);
+  return runningFaults(plan, { plan: deployedPlan(stack, plan, files, deployed), charts, inGit });
 }
 
 /** The state lacks the objects of add-ons that only Git delivers, so their images follow from the deployed release. */

@@ -44,7 +44,9 @@ export async function planClone(
 }
 
 export async function outdatedFiles(run: StackRun, clone: Clone): Promise<string[]> {
-  const { part } = (await planClone(run, clone)).plan;
+  const { part, earlier } = (await planClone(run, clone)).plan;
+  const { objectsIn } = await import("../render/removed-files.ts");
+  run.objectsInGit = Object.values(earlier).flatMap(objectsIn);
   return [...changesIn(clone.folder, part).keys()];
 }
 

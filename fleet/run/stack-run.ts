@@ -3,6 +3,7 @@ import { releaseKey, sortedReleases } from "../../facts/chart-text.ts";
 import type { Effect, Warning } from "../../facts/effects.ts";
 import type { Askpass } from "../../machines/tools/askpass.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
+import type { Objects } from "../../stacks/charts/delivered-addons.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
@@ -53,6 +54,8 @@ export class StackRun {
   earlierChanges: Change[] = [];
   /** Steps that need a preparation or cannot be undone, in the files that this run pushes. */
   announcedInGit: Effect[] = [];
+  /** The objects in the rendered files of the repository, once this run has compared them. */
+  objectsInGit?: Objects;
   /** Resources that a refresh must skip, and the warnings that say why. @default none */
   unreadable?: { urns: string[]; warnings: string[] };
   /** Only after a preview with `--refresh`. */

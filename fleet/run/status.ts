@@ -1,6 +1,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { storedCheckout } from "../../facts/checkout.ts";
+import type { Deployed } from "../../facts/facts.ts";
 import { stopsRun } from "../../facts/verdict.ts";
 import { coverageAt } from "../../operations/backup/data/coverage.ts";
 import { describeCondition, plannedAbsence } from "../../operations/conditions/conditions.ts";
@@ -87,7 +88,6 @@ export async function status(run: StackRun): Promise<void> {
     for (const node of summary.nodes) node.versions = versions.get(node.name) ?? {};
     if (summary.etcd?.advice) warnings.push(adviceText(summary.etcd.advice));
   }
-  if (stack && run.plan) warnings.push(...knownFaults(run.stack, run.plan, run.fleet.selection.files, stack.deployed));
   const store = storeOf(folders, run.stack);
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);
@@ -114,6 +114,7 @@ export async function status(run: StackRun): Promise<void> {
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
   if (summary && conditions.length === 0 && behind.length === 0) await reportGit(run);
+  if (stack) addKnownFaults(run, stack.deployed);
   await reportPausedApplications(run);
   if (stack) await reportDownstreamAddons(run, stack);
   await reportTenantIds(run);
@@ -127,4 +128,12 @@ export async function status(run: StackRun): Promise<void> {
   if (request.json) await (await import("./read-details.ts")).addDetails(run, picture);
   if (summary?.kind === "cluster") run.outcome.health = healthOf(summary, conditions);
   run.outcome.result = run.outcome.summary ? "shown" : "absent";
+}
+
+function addKnownFaults({ stack, plan, fleet, outcome, objectsInGit }: StackRun, deployed: Deployed): void {
+  if (!plan || outcome.summary?.kind !== "cluster") return;
+  const seen = { addons: outcome.summary.platform?.addons, inGit: objectsInGit };
+  const faults = knownFaults(stack, plan, fleet.selection.files, deployed, seen);
+  outcome.warnings.push(...faults);
+  if (faults.length > 0) outcome.knownFaults = faults;
 }

@@ -22,6 +22,8 @@ export interface StackOutcome extends Plan {
   definedByProgram?: true;
   /** Version of Orrery and commit of the last `up`; only in a status. @default not recorded */
   deployedFrom?: Checkout;
+  /** Only for `status`: its warnings about security faults. Absent if there are none. */
+  knownFaults?: string[];
   unchangedResources: number;
   /** Existing resources that were adopted, because a run was interrupted or the response to their creation was lost. */
   adopted: string[];

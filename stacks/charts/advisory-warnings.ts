@@ -1,4 +1,5 @@
 /** Warns about versions with a known security fault or without support, and names the line that fixes each. Pure functions. */
+
 import { hasAddonFile } from "../../catalogue/plan/addon-folder.ts";
 import { type Advisory, advisories, faultsOf, fixOf } from "../../catalogue/versions/advisories.ts";
 import { kubernetesOf, neededDefaults } from "../../catalogue/versions/limits.ts";
@@ -9,6 +10,8 @@ import { pathOf, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { withoutDigest } from "../../facts/defaults/images.ts";
 import { sharedStack } from "../names.ts";
+import type { Objects } from "./delivered-addons.ts";
+import { deliveredTag } from "./image-steps.ts";
 import {
   type ChartsPlan,
   chartKey,
@@ -35,40 +38,50 @@ export interface Running {
   /** The plan with the `defaults` and `imageTags` that are deployed. */
   plan: ChartsPlan;
   charts: VersionOf;
+  /** The objects in Git, whose images take precedence. */
+  inGit: Objects;
 }
 
 /** Returns one warning for each planned version, however many faults it has, and however many downstream clusters have it. */
 export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = advisories): string[] {
   // A version that is held already has a warning, and its successor is on its way.
-  return warningsOf(
-    faultsIn(
-      plan,
-      plannedCharts(plan).filter(({ source }) => source !== "held"),
-      known,
-    ),
-  );
+  const charts = plannedCharts(plan).filter(({ source }) => source !== "held");
+  return warningsOf(faultsIn(charts, plannedImages(plan), known));
 }
 
 /** Like `advisoryWarnings`, but a fault counts until its fix is deployed. */
 export function runningFaults(plan: ChartsPlan, running: Running, known: readonly Advisory[] = advisories): string[] {
-  const planned = faultsIn(plan, plannedCharts(plan), known);
+  const planned = faultsIn(plannedCharts(plan), plannedImages(plan), known);
   const charts = plannedCharts(running.plan).map((each) => ({
     ...each,
     chart: { ...each.chart, version: running.charts(each) ?? each.chart.version },
   }));
+  const images = plannedImages(running.plan).map((each) => ({
+    ...each,
+    tag: deliveredTag(running.inGit, each.name, each.cluster) ?? each.tag,
+  }));
   return warningsOf(
-    faultsIn(running.plan, charts, known).map((fault) => {
+    faultsIn(charts, images, known).map((fault) => {
       const remaining = planned.find(({ name, cluster }) => name === fault.name && cluster === fault.cluster);
       return { ...fault, hint: remaining?.hint ?? "the stack files have its fix, which is not deployed yet" };
     }),
   );
 }
 
-function faultsIn(plan: ChartsPlan, charts: readonly PlannedChart[], known: readonly Advisory[]): Fault[] {
-  const ofCatalogue = oneOfEachGroup(charts).filter(({ addon }) => !hasAddonFile(addon));
+function faultsIn(
+  charts: readonly PlannedChart[],
+  images: readonly PlannedImage[],
+  known: readonly Advisory[],
+): Fault[] {
+  // After a failure, the charts of a group can have different versions.
+  const oldestFirst = charts.toSorted((a, b) => compareVersions(a.chart.version, b.chart.version));
+  const oldest = oneOfEachGroup(oldestFirst);
+  const ofCatalogue = charts.filter((each) => oldest.includes(each) && !hasAddonFile(each.addon));
+  const chartOf = ({ name, cluster }: PlannedImage): PlannedChart | undefined =>
+    charts.find((each) => each.addon === name && each.cluster === cluster);
   return [
     ...ofCatalogue.flatMap((chart) => chartFaults(chart, known)),
-    ...plannedImages(plan).flatMap((image) => imageFaults(image, known)),
+    ...images.flatMap((image) => imageFaults(image, chartOf(image), known)),
   ];
 }
 
@@ -88,7 +101,10 @@ function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[]
     ...faultOf(faultsOf(ofChart, chart.version), () => chartHint(planned, fixOf(ofChart, chart.version))),
     ...ofImage.flatMap((each) => {
       const later = known.filter((other) => "image" in other && other.image === each.inImage);
-      return faultOf([each], () => `to fix it, ${tagEdit(releaseName, `${each.inImage}`, fixOf(later, each.fix))}`);
+      return faultOf(
+        [each],
+        () => `to fix it, ${tagEdit(releaseName, `${each.inImage}`, fixOf(later, each.fix), planned)}`,
+      );
     }),
   ];
 }
@@ -110,17 +126,36 @@ function chartHint(planned: PlannedChart, fix: string): string {
     : `to fix it, set ${versionEdit(planned, fix)}`;
 }
 
-function imageFaults({ name, cluster, tag, facts }: PlannedImage, known: readonly Advisory[]): Fault[] {
+function imageFaults(
+  { name, cluster, tag, facts }: PlannedImage,
+  chart: PlannedChart | undefined,
+  known: readonly Advisory[],
+): Fault[] {
   const version = withoutDigest(tag);
   const own = known.filter((each) => "image" in each && each.image === name);
   const found = faultsOf(own, version);
   if (found.length === 0) return [];
   const fix = fixOf(own, version) + (tag === version ? "" : "@<its digest>");
-  const hint = `to fix it, ${tagEdit(facts.releaseName, name, fix)}`;
+  const hint = `to fix it, ${tagEdit(facts.releaseName, name, fix, chart)}`;
   return [{ kind: "image", name, cluster, version, text: textOf(found), hint }];
 }
 
-function tagEdit(release: string, image: string, tag: string): string {
+/** Values of the charts whose images ignore `imageTags` as soon as a stack file sets any part of them. */
+const imageValues: Readonly<Record<string, readonly string[][]>> = {
+  openbao: [["server", "image"]],
+  zitadel: [["image"], ["login", "image"]],
+};
+
+/** @param chart of the add-on that has the name of the image */
+function tagEdit(release: string, image: string, tag: string, chart: PlannedChart | undefined): string {
+  const paths = imageValues[image] ?? [];
+  const isOwn = (path: readonly string[]): boolean =>
+    ["registry", "repository"].some((part) => valueAt(chart?.values, [...path, part])) ||
+    (paths.some((each) => valueAt(chart?.values, [...each, "tag"])) && !valueAt(chart?.values, [...path, "tag"]));
+  if (chart?.clusterPath && paths.some(isOwn)) {
+    const values = chart.clusterPath.replace(/chart$/, "values");
+    return `set ${paths.map((path) => `${values}.${path.join(".")}.tag`).join(" and ")} to "${tag}"`;
+  }
   return `set ${pathOf(["releases", release, "imageTags", image])} to "${tag}" in ${stackFileName(sharedStack)}`;
 }
 

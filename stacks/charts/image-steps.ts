@@ -1,6 +1,8 @@
 /** Compares the images of servers whose older minor versions may not read the data of newer ones. Pure functions. */
+
 import { openbaoOfChart, zitadelOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import type { ImageName } from "../../config/defaults.ts";
 import { locate, type Problem, pathOf, sharedKey, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { imageParts, withoutDigest } from "../../facts/defaults/images.ts";
@@ -36,27 +38,52 @@ export interface ImageStep extends ChartId {
 
 /** Returns the changes of minor versions, except to a tag in the user's `values`. @param before of a state or of rendered files */
 export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, before: Objects): ImageStep[] {
-  const versionOf = versionsIn(before);
   return [[undefined, own] as const, ...Object.entries(downstream?.addonFacts ?? {})].flatMap(([cluster, facts]) =>
     servers.flatMap(({ name, value, ofChart = {} }): ImageStep | [] => {
       const planned = (cluster ? downstream?.addons[cluster] : addons)?.find((addon) => addon.name === name);
       if (!planned) return [];
-      const [id, { repository, tag }] = [{ addon: name, cluster }, imageParts(name, facts)];
-      const tagOf = (values: unknown, chart = ""): unknown =>
-        value && values && (valueAt(values, value) ?? ofChart[chart]);
-      // Empty values are unknown ones.
-      const values = objectsOfAddon(before, id, "-values")
-        .map(valuesIn)
-        .find((each) => Object.keys(each ?? {}).length > 0);
-      const from = value ? tagOf(values, versionOf(id)) : tagIn(objectsOfAddon(before, id, "-objects"), repository);
-      const to = value ? tagOf(planned.values, planned.version) : tagIn(planned.objects, repository);
+      const { repository, tag } = imageParts(name, facts);
+      const from = serverTagIn(before, name, cluster);
+      const to = value
+        ? (valueAt(planned.values, value) ?? ofChart[planned.version])
+        : tagIn(planned.objects, repository);
       if (!isVersion(from) || !isVersion(to) || (to !== tag && to !== ofChart[planned.version])) return [];
       const step = compareVersions(minorOf(withoutDigest(to)), minorOf(withoutDigest(from)));
       if (step === 0) return [];
       const releasePath = pathOf(["releases", facts.releaseName, "imageTags", name]);
-      return { ...id, from, to, isUpgrade: step > 0, isNamed: facts.release.imageTags?.[name] === to, releasePath };
+      return {
+        addon: name,
+        cluster,
+        from,
+        to,
+        isUpgrade: step > 0,
+        isNamed: facts.release.imageTags?.[name] === to,
+        releasePath,
+      };
     }),
   );
+}
+
+/** Returns the tag that an image has in a state or in rendered files; undefined if they do not show it. */
+export function deliveredTag(objects: Objects, name: ImageName, cluster?: string): string | undefined {
+  if (!servers.some((server) => server.name === name)) return cluster ? undefined : tagIn(objects, repositoryOf(name));
+  const tag = serverTagIn(objects, name, cluster);
+  return isVersion(tag) ? tag : undefined;
+}
+
+function serverTagIn(objects: Objects, name: ImageName, cluster: string | undefined): unknown {
+  const id = { addon: name, cluster };
+  const { value, ofChart = {} } = servers.find((server) => server.name === name) ?? {};
+  if (!value) return tagIn(objectsOfAddon(objects, id, "-objects"), repositoryOf(name));
+  // Empty values are unknown ones.
+  const values = objectsOfAddon(objects, id, "-values")
+    .map(valuesIn)
+    .find((each) => Object.keys(each ?? {}).length > 0);
+  return values && (valueAt(values, value) ?? ofChart[versionsIn(objects)(id) ?? ""]);
+}
+
+function repositoryOf(name: ImageName): string {
+  return imageParts(name, { release: {} }).repository;
 }
 
 function isVersion(tag: unknown): tag is string {

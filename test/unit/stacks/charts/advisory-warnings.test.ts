@@ -14,8 +14,8 @@ describe("warnings about security faults", () => {
   const storage = { openebs: { settings: { defaultClass: true } } };
   const about = (name: string, warnings: string[]) => warnings.filter((text) => text.includes(` ${name}: `));
   const warnings = (name: string, known = advisories) => about(name, advisoryWarnings(site.plan("a"), known));
-  const running = (name: string) =>
-    about(name, knownFaults("a", site.plan("a"), readStackFiles(site.folder), site.deployed.get("a")));
+  const running = (name: string, seen?: object) =>
+    about(name, knownFaults("a", site.plan("a"), readStackFiles(site.folder), site.deployed.get("a"), seen));
 
   it("recommend a later version that has no known fault", () => {
     const subjectOf = ({ chart, image, inImage }) => ((inImage ?? image) ? `image ${inImage ?? image}` : chart);
@@ -53,6 +53,38 @@ describe("warnings about security faults", () => {
     site.up("a");
     site.release({ defaults: "v1.5" });
     assert.match(String(running("seaweedfs")), /version 4.18 .* not deployed yet$/);
+  });
+
+  it("stay while the cluster or Git is behind the state, also for one chart of a group", () => {
+    site.cluster("a", { addons: { ...storage, seaweedfs: true, "istio-base": true, istiod: true } });
+    const inGit = site.plan("a").addons.flatMap(({ objects }) => objects);
+    site.release({ defaults: "v1.5" });
+    site.up("a");
+    assert.deepEqual([running("seaweedfs"), running("istio-base")], [[], []]);
+    assert.match(String(running("seaweedfs", { inGit })), /version 4.18 .* not deployed yet$/);
+    assert.match(
+      String(running("istio-base", { addons: [{ name: "istiod", version: "1.29.10" }] })),
+      /version 1.29.10/,
+    );
+  });
+
+  it("name the tag in the values if the image comes from a mirror", () => {
+    const addons = (values: object) => ({
+      ...storage,
+      "cloudnative-pg": true,
+      "cert-manager": true,
+      zitadel: { values },
+    });
+    site.cluster("a", {
+      domain: "example.net",
+      addons: addons({ image: { repository: "mirror.example.net/zitadel" } }),
+    });
+    const [, tag] = /set addons.zitadel.values.image.tag and addons.zitadel.values.login.image.tag to "(.*)"$/.exec(
+      String(warnings("zitadel")),
+    );
+    const values = { image: { repository: "mirror.example.net/zitadel", tag }, login: { image: { tag } } };
+    site.cluster("a", { domain: "example.net", addons: addons(values) });
+    assert.deepEqual(warnings("zitadel"), []);
   });
 
   it("join the faults of a version, and skip a fix that has a later fault", () => {
