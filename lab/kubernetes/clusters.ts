@@ -20,6 +20,7 @@ import { pushSecrets } from "./external-secrets.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
 import { electionsOf, isElection, takeLease } from "./leader-election.ts";
 import { runLonghorn } from "./longhorn.ts";
+import { withStoredTaints } from "./node-metadata.ts";
 import { isNode, nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
 import { runRook } from "./rook.ts";
@@ -106,7 +107,7 @@ export class Clusters {
     provisionVolumes(api, running);
     runDatabases(api);
     runLonghorn(api, running);
-    runRook(api, running);
+    runRook(api, withStoredTaints(api, running));
     if (this.diskHost) attachVolumes(api, this.diskHost);
     runCrossplane(api);
     const { hypervisors, guests, machines: clusterMachines } = this;

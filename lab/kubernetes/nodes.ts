@@ -1,21 +1,14 @@
 import { nthSubnet, parseRange } from "../../facts/ranges.ts";
-import { controlPlaneTaint } from "../../facts/scheduling.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
 import type { ClusterApi } from "./api.ts";
+import { applyTalosMetadata, roleTaints, type Taint, taintsFrom } from "./node-metadata.ts";
 
 /** Time after a boot in which Talos removes its own cordon. */
 const uncordonMs = 15_000;
 
 const cordonTaint = "node.kubernetes.io/unschedulable";
-
-type Taint = { key: string; value?: string; effect: string };
-
-/** Returns the taints that the scheduler only tries to avoid. They are the only ones that clients can add in the lab. */
-function softTaintsOf(node: KubernetesObject | undefined): Taint[] {
-  return (node?.spec?.taints ?? []).filter(({ effect }: Taint) => effect === "PreferNoSchedule");
-}
 
 /** Longhorn also has a kind with this name. */
 export function isNode({ apiVersion, kind }: KubernetesObject): boolean {
@@ -33,6 +26,7 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     // A kubelet registers its node when it starts, and not again if the node is deleted.
     if (node.runningSinceMs <= (state.deletedNodes[node.name] ?? -1)) continue;
     delete state.deletedNodes[node.name];
+    delete state.talosMetadata?.[node.name];
     const object = registered(node);
     api.apply({ ...object, spec: { ...object.spec, podCIDRs: freePodRanges(api, running) } });
     api.world.record("node.register", node.name);
@@ -40,9 +34,8 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
   const byName = new Map(running.map((node) => [node.name, node]));
   return api.all("nodes").map((stored) => {
     const node = byName.get(stored.metadata.name);
-    const shown = node
-      ? { ...stored, ...registered(node), metadata: { ...stored.metadata, ...registered(node).metadata } }
-      : stored;
+    if (node) applyTalosMetadata(api, stored, node);
+    const shown = node ? { ...stored, status: statusOf(node) } : stored;
     // A kubelet restores its addresses, which stay when it stops.
     if (node) stored.status = { ...stored.status, addresses: shown.status.addresses };
     const cordonedMs = state.cordonedByTalos?.[stored.metadata.name];
@@ -52,8 +45,7 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     const byTalos = cordonedMs !== undefined && !isBack;
     const annotations = { ...shown.metadata.annotations, "talos.dev/cordoned": "true" };
     const unschedulable = byTalos || state.unschedulable.includes(stored.metadata.name);
-    const added = softTaintsOf(stored).filter(({ key }) => node && !(key in node.taints));
-    const taints = [...shown.spec.taints.filter(({ key }: Taint) => key !== cordonTaint), ...added];
+    const taints = (stored.spec?.taints ?? []).filter(({ key }: Taint) => key !== cordonTaint);
     return {
       ...shown,
       ...(byTalos ? { metadata: { ...shown.metadata, annotations } } : {}),
@@ -82,35 +74,31 @@ function freePodRanges(api: ClusterApi, running: RunningNode[]): string[] {
   });
 }
 
+/** A kubelet only sets its taints and the labels of its flags when it registers its node. */
 function registered(node: RunningNode): KubernetesObject {
-  const taints = { ...(node.rejectsPods && { [controlPlaneTaint]: "NoSchedule" }), ...node.taints };
+  const labels = { "kubernetes.io/arch": "amd64", "kubernetes.io/hostname": node.name, "kubernetes.io/os": "linux" };
   return {
     apiVersion: "v1",
     kind: "Node",
-    metadata: {
-      name: node.name,
-      labels: {
-        "kubernetes.io/arch": "amd64",
-        "kubernetes.io/hostname": node.name,
-        "kubernetes.io/os": "linux",
-        ...(node.role === "controlplane" && { "node-role.kubernetes.io/control-plane": "" }),
-        ...node.labels,
-      },
-    },
-    spec: { taints: Object.entries(taints).map(([key, text]) => taintOf(key, text)) },
-    status: {
-      addresses: [
-        ...node.addresses.map((address) => ({ type: "InternalIP", address })),
-        { type: "Hostname", address: node.name },
-      ],
-      ...(node.hardware ? { capacity: capacityOf(node.hardware) } : {}),
-      nodeInfo: {
-        bootID: `boot-${node.runningSinceMs}`,
-        kubeletVersion: node.kubeletVersion,
-        osImage: node.talosVersion && `Talos (${node.talosVersion})`,
-        operatingSystem: "linux",
-        architecture: "amd64",
-      },
+    metadata: { name: node.name, labels: { ...labels, ...node.kubeletLabels } },
+    spec: { taints: taintsFrom({ ...roleTaints(node), ...node.taints }) },
+    status: statusOf(node),
+  };
+}
+
+function statusOf(node: RunningNode): KubernetesObject["status"] {
+  return {
+    addresses: [
+      ...node.addresses.map((address) => ({ type: "InternalIP", address })),
+      { type: "Hostname", address: node.name },
+    ],
+    ...(node.hardware ? { capacity: capacityOf(node.hardware) } : {}),
+    nodeInfo: {
+      bootID: `boot-${node.runningSinceMs}`,
+      kubeletVersion: node.kubeletVersion,
+      osImage: node.talosVersion && `Talos (${node.talosVersion})`,
+      operatingSystem: "linux",
+      architecture: "amd64",
     },
   };
 }
@@ -118,12 +106,6 @@ function registered(node: RunningNode): KubernetesObject {
 /** Returns the capacity of a machine. Linux keeps some of its memory for itself. */
 function capacityOf({ cores, memoryMiB }: NonNullable<RunningNode["hardware"]>) {
   return { cpu: String(cores), memory: `${Math.floor(memoryMiB * 0.96) * 1024}Ki` };
-}
-
-/** Converts a taint of the machine configuration, in the format `value:effect`. */
-function taintOf(key: string, text: string): Taint {
-  const [value = "", effect] = text.includes(":") ? text.split(":") : ["", text];
-  return { key, ...(value ? { value } : {}), effect: effect ?? "NoSchedule" };
 }
 
 function readyCondition(world: World, node: RunningNode | undefined, networkRuns: boolean) {

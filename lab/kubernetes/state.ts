@@ -1,6 +1,13 @@
 import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../talos/interface.ts";
 
+/** What Talos has last set on a node, and the keys that it owns. */
+interface TalosMetadata {
+  /** Talos tries again after a boot or a change of its configuration. */
+  attempt: string;
+  owned: Record<"labels" | "annotations" | "taints", string[]>;
+}
+
 /** State of a workload: requirements of its pods, and when they are ready. */
 export interface WorkloadState {
   hostNetwork: boolean;
@@ -168,6 +175,8 @@ export interface ClusterState {
   unschedulable: string[];
   /** Time at which Talos has cordoned a node for a shutdown. @default none */
   cordonedByTalos?: Record<string, number>;
+  /** By the name of the node. @default Talos has set nothing yet */
+  talosMetadata?: Record<string, TalosMetadata>;
   /** Deletion time of nodes by name. A node is registered again when its kubelet restarts. */
   deletedNodes: Record<string, number>;
   /** Deprecated APIs that clients have requested, and the control plane whose API server has answered. @default none */

@@ -55,7 +55,10 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     installImage: install.image,
     kubeletVersion: imageTag(machine.kubelet?.image) ?? "",
     labels: machine.nodeLabels ?? {},
+    kubeletLabels: pairsIn(machine.kubelet?.extraArgs?.["node-labels"]),
+    annotations: machine.nodeAnnotations,
     taints: taintsOf(machine),
+    talosTaints: machine.nodeTaints ?? {},
     ...(machine.type === "worker" || cluster.allowSchedulingOnControlPlanes ? {} : { rejectsPods: true }),
     podSubnets: cluster.network?.podSubnets,
     externalCni: cluster.network?.cni?.name === "none",
@@ -74,7 +77,15 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
 function taintsOf(machine: Yaml): Record<string, string> {
   const registered: Yaml[] = machine.kubelet?.extraConfig?.registerWithTaints ?? [];
   const taints = registered.map(({ key, value, effect }) => [key, value ? `${value}:${effect}` : effect]);
-  return { ...Object.fromEntries(taints), ...(machine.type === "worker" ? {} : machine.nodeTaints) };
+  const ofFlag = pairsIn(machine.kubelet?.extraArgs?.["register-with-taints"]);
+  return { ...(ofFlag ?? Object.fromEntries(taints)), ...(machine.type === "worker" ? {} : machine.nodeTaints) };
+}
+
+/** Splits a flag such as `a=1,b:NoSchedule`. */
+function pairsIn(flag: unknown): Record<string, string> | undefined {
+  if (!flag) return undefined;
+  const entries = String(flag).split(",");
+  return Object.fromEntries(entries.map((entry) => /^([^=:]*)[=:]?(.*)$/.exec(entry)?.slice(1) ?? []));
 }
 
 function withVlans(link: Yaml): Yaml[] {

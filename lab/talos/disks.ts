@@ -39,16 +39,20 @@ export function keyOf({ busPath, name }: LabDisk): string {
   return busPath ?? name;
 }
 
-/** Of the system disk, the lab only lists one partition. */
+/** Of the partitions with which Talos boots, the lab only lists META. */
 export function contentsOf(
   machine: Machine,
   disk: LabDisk,
 ): { format: string; label?: string; partitions: Partition[] } {
   const { name, sizeGiB, isData, busPath, contents } = disk;
-  const filled = (format: string, label: string) => ({ format: "gpt", partitions: [{ format, label, sizeGiB }] });
-  if (name === systemDiskOf(machine)) return filled("talosmeta", "META");
-  if (isData && !busPath && !contents) return filled("xfs", "u-data");
-  const partitions = [...(contents?.partitions ?? []), ...(machine.partitions?.[keyOf(disk)] ?? [])];
+  const created = machine.partitions?.[keyOf(disk)] ?? [];
+  const table = (format: string, label: string, size: number, ...more: Partition[]) => ({
+    format: "gpt",
+    partitions: [{ format, label, sizeGiB: size }, ...more],
+  });
+  if (name === systemDiskOf(machine)) return table("talosmeta", "META", 1 / 1024, ...created);
+  if (isData && !busPath && !contents) return table("xfs", "u-data", sizeGiB);
+  const partitions = [...(contents?.partitions ?? []), ...created];
   return { format: partitions.length > 0 ? "gpt" : "", ...contents, partitions };
 }
 
@@ -85,7 +89,7 @@ export function discoveredVolumes(machine: Machine): Record<string, object> {
         {
           dev_path: `/dev/${partitionName(disk, index)}`,
           parent_dev_path: dev_path,
-          size: each.format === "talosmeta" ? 2 ** 20 : each.sizeGiB * gibibyte,
+          size: each.format === "talosmeta" ? 2 ** 20 : Math.round(each.sizeGiB * gibibyte),
           name: each.format,
           partition_label: each.label,
           partition_index: index + 1,

@@ -90,8 +90,14 @@ export interface RunningNode {
   role: "controlplane" | "worker";
   /** Labels in the machine configuration. */
   labels: Record<string, string>;
-  /** Taints in the machine configuration: key to `value:effect`. */
+  /** Labels with which its kubelet registers. @default none */
+  kubeletLabels?: Record<string, string>;
+  /** @default none */
+  annotations?: Record<string, string>;
+  /** Taints with which it registers: key to `value:effect`. */
   taints: Record<string, string>;
+  /** Taints that Talos tries to set at any time. @default `taints` for a control plane, none for a worker */
+  talosTaints?: Record<string, string>;
   /** Whether it is a control plane that only runs system pods. @default false */
   rejectsPods?: boolean;
   /** Pod ranges of the cluster in the machine configuration. @default unknown */

@@ -11,7 +11,7 @@ import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { registryError, timeError } from "./uplink.ts";
-import { growVolumes, provision } from "./user-volumes.ts";
+import { dropEphemeral, growVolumes, provision } from "./user-volumes.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
@@ -97,7 +97,10 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
 
   function changeDisks({ key, disks }: MachineHardware): void {
     const machine = part.machines[key];
-    if (machine) machine.hardware.disks = disks;
+    if (!machine) return;
+    // A lab from an earlier release has no EPHEMERAL yet.
+    if (machine.phase === "running") provision(machine);
+    machine.hardware.disks = disks;
   }
 
   function isIdle(key: string): boolean {
@@ -147,7 +150,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function reconfigure(machine: Machine, facts: ConfigurationFacts, when: "now" | "next-boot"): void {
     stopTrialTimer(machine);
     machine.persisted = facts;
-    if (when === "now") machine.active = facts;
+    if (when === "now") activate(machine, facts);
     provision(machine);
     const { clusterName: cluster, hash, kubeletVersion: kubelet } = facts;
     world.record("node.configure", facts.nodeName, { cluster, when, hash, kubelet });
@@ -158,10 +161,16 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function tryOut(machine: Machine, facts: ConfigurationFacts, forMs: number): void {
     stopTrialTimer(machine);
     machine.beforeTrial = machine.active;
-    machine.active = facts;
+    activate(machine, facts);
     world.record("node.try", facts.nodeName);
     world.clock.schedule(forMs, "talos.trial", machine.hardware.key);
     changed(machine);
+  }
+
+  function activate(machine: Machine, facts: ConfigurationFacts): void {
+    if (!isDeepStrictEqual(machine.active?.uplink?.nameServers, facts.uplink?.nameServers))
+      machine.resolversChangedMs = world.clock.nowMs;
+    machine.active = facts;
   }
 
   function stopTrialTimer(machine: Machine): void {
@@ -235,6 +244,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     if (labels?.includes("EPHEMERAL") ?? true) {
       machine.images = undefined;
       machine.systemFiles = undefined;
+      dropEphemeral(machine);
     }
     enter(machine, "rebooting", durationsMs.reboot);
   }
@@ -280,6 +290,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     delete machine.written;
     delete machine.etcdStopped;
     delete machine.agentStopped;
+    delete machine.resolversChangedMs;
     delete machine.apiFault;
     delete machine.waitsForTime;
     stopTrialTimer(machine);

@@ -4,7 +4,8 @@ export type MachinePhase = "off" | "booting" | "maintenance" | "installing" | "r
 
 /** Facts of a machine configuration. They must not include secrets, because the state file stores them. */
 export interface ConfigurationFacts
-  extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints" | "podSubnets" | "rejectsPods"> {
+  extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints" | "podSubnets" | "rejectsPods">,
+    Pick<RunningNode, "kubeletLabels" | "annotations" | "talosTaints"> {
   /** SHA-256 of the configuration's text, which is the name of its file. */
   hash: string;
   nodeName: string;
@@ -42,7 +43,7 @@ export interface ConfigurationFacts
   installBusPath?: string;
   /** Its other conditions. @default none */
   installConditions?: object;
-  /** User volumes that are partitions. @default none */
+  /** EPHEMERAL and the user volumes that are partitions. @default only EPHEMERAL, without a limit */
   userVolumes?: WantedVolume[];
   /** Why Talos cannot write `machine.files`. @default none */
   filesError?: string;
@@ -94,6 +95,8 @@ export interface WantedVolume {
   minGiB: number;
   /** @default no limit */
   maxGiB?: number;
+  /** Limit for its creation, as a part of the free space. @default 1 */
+  maxShare?: number;
   grows: boolean;
 }
 
@@ -121,7 +124,7 @@ export interface Machine {
   installed?: Installation;
   /** Name of the disk with the installed system. @default the first one without data */
   systemDisk?: string;
-  /** Partitions of user volumes in their order, by the bus path or name of their data disk. @default none */
+  /** Partitions of volumes in their order, by the bus path or name of their disk. @default none */
   partitions?: Record<string, Partition[]>;
   /** System that an installer has written for the next boot. @default none */
   written?: Installation;
@@ -153,6 +156,8 @@ export interface Machine {
   waitsForTime?: boolean;
   /** Configuration that becomes active again when a trial ends. @default none */
   beforeTrial?: ConfigurationFacts;
+  /** Time at which its name servers have changed after its boot. @default they have not */
+  resolversChangedMs?: number;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
   /** Logs of its services, which only tests write. @default empty */

@@ -1,5 +1,5 @@
 /**
- * Creates and enlarges the partitions of user volumes on data disks.
+ * Creates and enlarges the partitions of EPHEMERAL and of user volumes.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block/internal/volumes (locate.go,
  * disk.go, grow.go, and `CompareVolumeConfigs`).
  */
@@ -8,30 +8,47 @@ import { contentsOf, erase, keyOf, specOf, systemDiskOf } from "./disks.ts";
 import type { LabDisk, Yaml } from "./interface.ts";
 import type { Machine, WantedVolume } from "./state.ts";
 
-/** Returns the volumes outside the system disk, in the order of their creation; undefined if there is none. */
-export function wantedVolumes(documents: Yaml[]): WantedVolume[] | undefined {
+const ephemeral: WantedVolume = { label: "EPHEMERAL", match: "system_disk", minGiB: 2, grows: true };
+
+/** Returns the volumes in the order of their creation. */
+export function wantedVolumes(documents: Yaml[]): WantedVolume[] {
   const gibOf = (size: unknown): number | undefined =>
     /^\d[^%]*$/.test(String(size)) ? bytesIn(String(size)) / 2 ** 30 : undefined;
-  const volumes = documents.flatMap(({ kind, name, volumeType = "partition", provisioning = {} }): WantedVolume[] => {
-    const { diskSelector: { match = "" } = {}, minSize, maxSize, grow = false } = provisioning;
-    if (kind !== "UserVolumeConfig" || volumeType !== "partition" || /(?<!!)system_disk/.test(match)) return [];
-    return [{ label: `u-${name}`, match, minGiB: gibOf(minSize) ?? 0.1, maxGiB: gibOf(maxSize), grows: grow }];
-  });
+  const volumeOf = ({ provisioning = {} }: Yaml, usual: WantedVolume): WantedVolume => {
+    const { diskSelector: { match = usual.match } = {}, minSize, maxSize, grow = usual.grows } = provisioning;
+    const share = /^\d+%$/.test(maxSize) ? { maxShare: Number.parseInt(maxSize, 10) / 100 } : {};
+    return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, maxGiB: gibOf(maxSize), ...share, grows: grow };
+  };
+  const volumes = documents
+    .filter(({ kind, volumeType = "partition" }) => kind === "UserVolumeConfig" && volumeType === "partition")
+    .map((each) => volumeOf(each, { label: `u-${each.name}`, match: "", minGiB: 0.1, grows: false }));
   const limitOf = ({ maxGiB = Number.MAX_VALUE }: WantedVolume): number => maxGiB;
   volumes.sort(
     (a, b) => Number(a.grows) - Number(b.grows) || limitOf(a) - limitOf(b) || a.label.localeCompare(b.label),
   );
-  return volumes.length > 0 ? volumes : undefined;
+  const own = documents.find(({ kind, name }) => kind === "VolumeConfig" && name === ephemeral.label);
+  return [volumeOf(own ?? {}, ephemeral), ...volumes];
+}
+
+function volumesOf({ active }: Machine): WantedVolume[] {
+  const { userVolumes = [] } = active ?? {};
+  return !active || userVolumes[0]?.label === ephemeral.label ? userVolumes : [ephemeral, ...userVolumes];
+}
+
+/** Deletes the partition, so that the next boot creates it again. */
+export function dropEphemeral(machine: Machine): void {
+  for (const [key, partitions] of Object.entries(machine.partitions ?? {}))
+    Object.assign(machine.partitions ?? {}, { [key]: partitions.filter(({ label }) => label !== ephemeral.label) });
 }
 
 /**
- * Creates the missing volumes, which Talos tries again and again, and returns their statuses by ID. Returns none for
- * bare metal with a single disk: the lab only knows `installDisk`, and assumes that the other disks fit.
+ * Creates the missing volumes, which Talos tries again and again, and returns their statuses by ID. Only creates
+ * EPHEMERAL on bare metal with a single disk: the lab only knows `installDisk`, and assumes that the other disks fit.
  */
 export function provision(machine: Machine): Record<string, object> {
   const { disks } = machine.hardware;
-  if (disks.length === 1 && !disks[0]?.busPath) return {};
-  return Object.fromEntries((machine.active?.userVolumes ?? []).map((each) => [each.label, locate(machine, each)]));
+  const volumes = volumesOf(machine).slice(0, disks.length === 1 && !disks[0]?.busPath ? 1 : undefined);
+  return Object.fromEntries(volumes.map((each) => [each.label, locate(machine, each)]));
 }
 
 export function hasFailed(machine: Machine, volume: string): boolean {
@@ -42,7 +59,7 @@ export function hasFailed(machine: Machine, volume: string): boolean {
 export function growVolumes(machine: Machine): void {
   for (const disk of machine.hardware.disks) {
     const last = machine.partitions?.[keyOf(disk)]?.at(-1);
-    const wanted = machine.active?.userVolumes?.find(({ label }) => label === last?.label);
+    const wanted = volumesOf(machine).find(({ label }) => label === last?.label);
     if (!last || !wanted?.grows) continue;
     const possible = last.sizeGiB + freeGiB(machine, disk);
     last.sizeGiB = Math.max(last.sizeGiB, Math.min(possible, wanted.maxGiB ?? possible));
@@ -50,7 +67,7 @@ export function growVolumes(machine: Machine): void {
 }
 
 function locate(machine: Machine, volume: WantedVolume): object {
-  const { label, match, minGiB, maxGiB = Number.MAX_VALUE } = volume;
+  const { label, match, minGiB, maxGiB = Number.MAX_VALUE, maxShare = 1 } = volume;
   const disks = machine.hardware.disks.toSorted((a, b) => a.name.localeCompare(b.name));
   for (const disk of disks) {
     const found = contentsOf(machine, disk).partitions.find((each) => each.label === label);
@@ -71,7 +88,7 @@ function locate(machine: Machine, volume: WantedVolume): object {
     return { phase: "failed", type: "partition", errorMessage };
   }
   if (hasMbr(disk)) erase(machine, disk);
-  const partition = { format: "xfs", label, sizeGiB: Math.min(maxGiB, freeGiB(machine, disk)) };
+  const partition = { format: "xfs", label, sizeGiB: Math.min(maxGiB, maxShare * freeGiB(machine, disk)) };
   machine.partitions ??= {};
   machine.partitions[keyOf(disk)] = [...(machine.partitions[keyOf(disk)] ?? []), partition];
   return locate(machine, volume);
@@ -83,6 +100,7 @@ function freeGiB(machine: Machine, disk: LabDisk): number {
 
 /** Evaluates one condition of a CEL expression. One that the lab cannot decide is true. */
 function holds(term: string, disk: LabDisk, machine: Machine): boolean {
+  if (term === "system_disk") return disk.name === systemDiskOf(machine);
   if (term === "!system_disk") return disk.name !== systemDiskOf(machine);
   const [, comparison, unit] = /^disk\.size *([<>]=? *\d+)u *\* *(\w+)$/.exec(term) ?? [];
   if (comparison) return selects({ size: `${comparison}${unit}` }, specOf(disk));

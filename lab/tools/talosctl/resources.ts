@@ -21,6 +21,8 @@ interface Kind {
   namespace: string;
   /** Controller that creates the resources. @default not printed */
   owner?: string;
+  /** Returns the time of their last change. @default not printed */
+  updatedMs?(machine: Machine): number;
   /** Returns the specifications of the resources by their ID. That of a machine configuration is text. */
   items(api: TalosApi, machine: Machine): Record<string, unknown>;
 }
@@ -57,6 +59,12 @@ const kinds: Record<string, Kind> = {
     type: "TimeServerStatuses.net.talos.dev",
     namespace: "network",
     items: (_api, machine) => ({ timeservers: { timeServers: timeServersOf(machine) } }),
+  },
+  resolvers: {
+    type: "ResolverStatuses.net.talos.dev",
+    namespace: "network",
+    updatedMs: ({ resolversChangedMs, phaseSinceMs }) => resolversChangedMs ?? phaseSinceMs,
+    items: (_api, { active }) => ({ resolvers: { dnsServers: active?.uplink?.nameServers ?? ["1.1.1.1", "8.8.8.8"] } }),
   },
   links: {
     type: "LinkStatuses.net.talos.dev",
@@ -181,7 +189,8 @@ export function getResources(
       `1 error occurred:\n\t* ${node}: rpc error: code = NotFound desc = resource ${type}(${namespace}/${id}@undefined) doesn't exist\n`,
     );
   }
-  const common = { created: timestamp(machine.phaseSinceMs), namespace, owner, type };
+  const updated = kind.updatedMs && timestamp(kind.updatedMs(machine));
+  const common = { created: timestamp(machine.phaseSinceMs), updated, namespace, owner, type };
   const documents = items.map(([each, spec]) => ({ metadata: { ...common, id: each }, node, spec }));
   return documents.map((document) => `${JSON.stringify(document, null, 4)}\n`).join("");
 }
