@@ -105,7 +105,7 @@ const machineSettings = z.strictObject({
   labels: labels.optional(),
   /** Annotations of the Kubernetes node. */
   annotations: annotations.optional(),
-  /** Taints of the Kubernetes node. Workers get them only when they join. Use `kubectl taint` to change them later. */
+  /** Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](clusters.md#labels-and-taints). */
   taints: z
     .array(taint)
     .refine((taints) => new Set(taints.map(({ key, effect }) => `${key}:${effect}`)).size === taints.length, {

@@ -6,6 +6,7 @@ import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
  * the preview cannot tell whether a node reboots. `new-machine` replaces a machine of a downstream cluster.
  * `irreversible` is an upgrade whose reversal Orrery refuses. `preparation` is what to know or to do before a chart changes.
+ * `eviction` is a taint that deletes pods without a drain.
  */
 export type EffectKind =
   | "reboot"
@@ -14,6 +15,7 @@ export type EffectKind =
   | "new-machine"
   | "data-loss"
   | "device-loss"
+  | "eviction"
   | "irreversible"
   | "preparation"
   | "unknown"

@@ -46,6 +46,8 @@ export interface Purpose {
   isRefreshed?: boolean;
   /** Whether the caller corrects the state before it deploys. Plain Pulumi does not. @default false */
   correctsState?: boolean;
+  /** Whether the caller reports the settings that are not in effect after an update. @default the program does */
+  reportsRemaining?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

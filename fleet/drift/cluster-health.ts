@@ -1,6 +1,7 @@
 /** Reads the health of clusters like `status`, because a cluster can match its stack file and still not work. */
 import { describeCause } from "../../operations/picture/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/picture/platform/types.ts";
+import { describeRemaining } from "../../operations/remaining/finding.ts";
 import type { AskedBackend } from "../backend/asked-backend.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -21,8 +22,8 @@ export interface ClusterHealth {
 export async function readHealth(
   request: Omit<FleetRequest, "verb">,
   options: RunOptions,
-): Promise<{ health: ClusterHealth[]; knownFaults?: string[]; backend?: AskedBackend }> {
-  if (request.stacks.length === 0) return { health: [] };
+): Promise<{ health: ClusterHealth[]; remaining: string[]; knownFaults?: string[]; backend?: AskedBackend }> {
+  if (request.stacks.length === 0) return { health: [], remaining: [] };
   const outcome = await runFleet({ ...request, verb: "status", json: false }, options);
   const health = (outcome?.stacks ?? [])
     .filter(({ stack, result }) => request.stacks.includes(stack) && result !== "absent")
@@ -30,7 +31,12 @@ export async function readHealth(
   const knownFaults = outcome?.stacks.flatMap(({ stack, knownFaults = [] }) =>
     knownFaults.map((text) => `${stack}: ${text}`),
   );
-  return { health, knownFaults, backend: outcome?.backend };
+  const remaining = (outcome?.stacks ?? []).flatMap(({ stack, summary }) =>
+    summary?.kind === "cluster" && request.stacks.includes(stack)
+      ? (summary.remaining ?? []).map((each) => `${stack}: ${describeRemaining(each)}`)
+      : [],
+  );
+  return { health, remaining, knownFaults, backend: outcome?.backend };
 }
 
 function healthIn({ stack, health, summary, failure }: StackOutcome): ClusterHealth {

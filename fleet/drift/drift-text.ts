@@ -11,6 +11,7 @@ const titles: Record<keyof Drift, string> = {
   unreadRepositories: "Not checked in Git",
   drift: "Drift",
   health: "Health",
+  remaining: "Remaining steps",
   undeployed: "Not deployed yet",
   backend: "State",
   certificates: "Certificates that expire soon",

@@ -41,6 +41,8 @@ export interface Drift {
   knownFaults?: string[];
   /** Absent if no checked cluster is deployed. */
   health?: ClusterHealth[];
+  /** Settings that are deployed, but not in effect. They do not change the exit code. Absent if there are none. */
+  remaining?: string[];
   /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
   conditions?: string[];
   /** Backend in which the stacks were searched. Only if a cluster is not deployed, and not in the lab. */
@@ -94,9 +96,10 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const undeployed = [...unpushed, ...(await findUndeployed(request, options, differences))];
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
-  const { health, knownFaults = [], backend } = await readHealth({ ...request, stacks }, options);
+  const { health, remaining, knownFaults = [], backend } = await readHealth({ ...request, stacks }, options);
   if (health.length > 0) found.health = health;
   if (knownFaults.length > 0) found.knownFaults = sorted(knownFaults);
+  if (remaining.length > 0) found.remaining = remaining;
   if (backend) found.backend = backend;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }

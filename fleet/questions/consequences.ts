@@ -11,6 +11,7 @@ const headings = {
   replace: "replaces",
   delete: "deletes",
   drain: "drains",
+  eviction: "evicts pods",
   unknown: "may reboot",
   reboot: "drains and reboots",
   wipe: "drains and wipes",

@@ -30,6 +30,7 @@ import { reportGit } from "./git-status.ts";
 import { addOverrides } from "./overrides.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
+import { addRemaining } from "./remaining.ts";
 import type { StackRun } from "./stack-run.ts";
 import { reportTenantIds } from "./tenant-ids.ts";
 import { undeployedWarnings } from "./undeployed.ts";
@@ -82,6 +83,7 @@ export async function status(run: StackRun): Promise<void> {
       readNodeVersions(cluster, isAvailable ? summary.kubeconfig : undefined),
       readTalosCauses({ ...cluster, nodes: expected }, readyAmong(summary.nodes)),
       addPlatform(run, picture.stack, picture.deployed, (run.plan?.config ?? picture.settings)?.rollout.healthChecks),
+      addRemaining(run, { ...cluster, nodes: expected }),
     ]);
     summary.etcd = etcd;
     summary.platform &&= withTalosCauses(summary.platform, ofTalos);
@@ -103,9 +105,9 @@ export async function status(run: StackRun): Promise<void> {
     if (isAvailable) warnings.push(...(await expiringCertificates(summary.kubeconfig, run.plan?.addons ?? [])));
   }
   if (run.plan && run.outcome.summary && behind.length === 0) {
-    run.outcome.warnings.push(
-      ...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack), picture?.stored?.nodes ?? [])),
-    );
+    const pending = summary?.kind === "cluster" ? summary.remaining?.filter(({ kind }) => kind === "vm") : undefined;
+    const nodes = picture?.stored?.nodes.filter(({ name }) => !pending?.some(({ nodes }) => nodes.includes(name)));
+    warnings.push(...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack), nodes ?? [])));
   }
   if (picture && summary?.kind === "cluster" && conditions.length === 0) {
     const cluster = await picture.running();

@@ -11,6 +11,7 @@ import { stopsRun } from "../../facts/verdict.ts";
 import { describeWait } from "../../operations/downstream/control-plane-waits.ts";
 import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
 import { hasVolumeCordon } from "../../operations/nodes/volume-cordon.ts";
+import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { CheckMemory } from "../../stacks/charts/check-memory.ts";
@@ -45,6 +46,7 @@ import { addPlatform } from "./platform.ts";
 import { previewStack } from "./preview.ts";
 import { requirePushAccess } from "./push-access.ts";
 import { deployRefreshed, refreshMachines, refreshResources } from "./refresh.ts";
+import { addRemaining } from "./remaining.ts";
 import { withRestoredCharts } from "./restore-charts.ts";
 import { runningRelease } from "./running-versions.ts";
 import type { StackRun } from "./stack-run.ts";
@@ -74,6 +76,7 @@ export async function up(run: StackRun): Promise<void> {
   if (request.refresh) await excludeUnreadableImages(run, stack);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   stack.purpose.recovery = options.recovery;
+  stack.purpose.reportsRemaining = !options.recovery;
   stack.purpose.chartChecks = new CheckMemory();
   if (options.recovery?.awaitsEtcd) return installLostNodes(run, stack);
   if (request.push && plan && managedByGitIn(stack.opened, plan).length > 0)
@@ -103,7 +106,8 @@ export async function up(run: StackRun): Promise<void> {
   // A recovery reads the add-ons at its own end.
   if (plan && !options.recovery) {
     const state = run.touched ? await engine.readState(run.stack) : undefined;
-    await addPlatform(run, stack, state ? deployedOf(state) : stack.deployed);
+    const deployed = state ? deployedOf(state) : stack.deployed;
+    await Promise.all([addPlatform(run, stack, deployed), addRemaining(run, clusterInState(deployed))]);
     if (!request.push) await reportGit(run);
   }
   await reportPausedApplications(run);

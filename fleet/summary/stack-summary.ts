@@ -7,6 +7,7 @@ import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import type { Progress } from "../../operations/picture/platform/sveltos-status.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
+import type { Remaining } from "../../operations/remaining/finding.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";
@@ -55,6 +56,8 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   etcd?: EtcdSummary;
   /** Observed health of the add-ons; only from `up` and `status`. `addons` lists those that the last `up` requested. */
   platform?: PlatformHealth;
+  /** Settings that are deployed, but not in effect; only from `up` and `status`. Absent if there are none. */
+  remaining?: Remaining[];
   downstream: {
     name: string;
     /** State of the machines: `3 of 3 machines ready`. */

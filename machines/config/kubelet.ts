@@ -2,12 +2,16 @@
 import { sorted } from "../../facts/downstream-names.ts";
 import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
 import type { MachineDescription } from "../infrastructure.ts";
+import { isRestricted } from "../nodes/node-labels.ts";
 import type { MachinePatch } from "./types.ts";
+
+/** Annotation with the labels that a worker must not set on itself, as JSON. `up` sets them as an administrator. */
+export const restrictedLabelsKey = "orrery/labels";
 
 /**
  * Sets labels, annotations and taints of a node.
  * Kubernetes allows a worker to set its taints only when it joins (admission plug-in NodeRestriction), and rejects
- * later updates, including their labels. Therefore the kubelet of a worker registers its taints.
+ * later updates, including their labels. Therefore the kubelet of a worker registers its taints, and `up` changes them.
  */
 export function nodeObjectPatch(facts: ClusterFacts, node: NodePlan, machine: MachineDescription): MachinePatch {
   const { settings } = node;
@@ -32,10 +36,17 @@ export function nodeMetadataPatch(
   annotations: Record<string, string>,
 ): MachinePatch {
   const taints = node.settings.taints ?? [];
+  const { own = [], restricted = [] } = Object.groupBy(Object.entries(sorted(labels)), ([key]) =>
+    node.role === "worker" && isRestricted(key) ? "restricted" : "own",
+  );
+  const notes = {
+    ...annotations,
+    ...(restricted.length > 0 && { [restrictedLabelsKey]: JSON.stringify(Object.fromEntries(restricted)) }),
+  };
   return {
     machine: {
-      nodeLabels: sorted(labels),
-      ...(Object.keys(annotations).length > 0 ? { nodeAnnotations: sorted(annotations) } : {}),
+      nodeLabels: Object.fromEntries(own),
+      ...(Object.keys(notes).length > 0 ? { nodeAnnotations: sorted(notes) } : {}),
       ...(taints.length > 0 ? taintsOf(node.role, taints) : {}),
     },
   };

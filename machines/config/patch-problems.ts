@@ -35,7 +35,7 @@ export function patchProblems(path: string, patches: readonly PatchEntry[] = [],
         ...own,
         ...fileProblems(place, patch),
         ...manifestProblems(place, patch),
-        ...idleProblems(place, patch),
+        ...idleProblems(place, patch, cluster !== undefined),
       ];
     }
     if (!/^v1$|\//.test(String(patch.apiVersion))) return own;
@@ -83,10 +83,13 @@ function mergePatchFor({ op, path }: Record<string, unknown>): string | undefine
 }
 
 /** Reports settings without effect on workers: those of the control plane, and restricted labels. */
-function idleProblems(place: string, { cluster, machine }: Record<string, unknown>): Problem[] {
+function idleProblems(place: string, { cluster, machine }: Record<string, unknown>, isOwn: boolean): Problem[] {
   const { nodeLabels } = (machine ?? {}) as { nodeLabels?: object };
   const forWorkers = /^(machine\.(workerP|p)atches|nodes|workers)\b/.test(place);
-  const restricted = forWorkers ? restrictedLabels(`${place}.machine.nodeLabels`, nodeLabels) : [];
+  const instead = isOwn
+    ? "move it to `labels` of the pool or the node, which Orrery sets as an administrator"
+    : undefined;
+  const restricted = forWorkers ? restrictedLabels(`${place}.machine.nodeLabels`, nodeLabels, instead) : [];
   if (restricted.length > 0) return restricted;
   if (!/^(machine\.workerPatches|workers\.)/.test(place) || typeof cluster !== "object" || cluster === null) return [];
   const idle = ["apiServer", "controllerManager", "scheduler", "extraManifests", "inlineManifests"];

@@ -16,27 +16,30 @@ const permitted =
 /** The kubelet sets these labels itself, and would overwrite other values with every heartbeat. */
 const ofKubelet = /^kubernetes\.io\/(os|arch|hostname)$/;
 
-function isRestricted(key: string): boolean {
+export function isRestricted(key: string): boolean {
   const domain = key.includes("/") ? key.slice(0, key.indexOf("/")) : "";
   return /(^|\.)(kubernetes|k8s)\.io$/.test(domain) && (!permitted.test(key) || ofKubelet.test(key));
 }
 
-/**
- * Returns the problems of labels on workers. Talos sets the labels of control planes with administrator permissions.
- */
-export function restrictedLabelProblems(config: ClusterConfig, members: readonly Member[]): Problem[] {
+/** Returns the labels of workers that nobody can set. Orrery sets other restricted ones as an administrator. */
+export function kubeletLabelProblems(config: ClusterConfig, members: readonly Member[]): Problem[] {
   const places = settingsPlaces(config, members).filter(({ roles }) => roles.includes("worker"));
-  return places.flatMap(({ path, settings }) => restrictedLabels(`${path}.labels`, settings.labels));
+  return places.flatMap(({ path, settings: { labels = {} } }) =>
+    restrictedLabels(
+      `${path}.labels`,
+      Object.fromEntries(Object.entries(labels).filter(([key]) => ofKubelet.test(key))),
+    ),
+  );
 }
 
-export function restrictedLabels(path: string, labels: object = {}): Problem[] {
+/** @param instead what the user can do. @default `kubectl label` */
+export function restrictedLabels(path: string, labels: object = {}, instead?: string): Problem[] {
   const message = "is a label that Kubernetes does not allow a worker to set on itself";
   return Object.keys(labels)
     .filter(isRestricted)
     .map((key) => {
-      const hint = ofKubelet.test(key)
-        ? "remove it: the kubelet sets it"
-        : `use another domain, or set it as an administrator: ${cli("kubectl")} label node <name> ${key}=<value>`;
+      const byHand = `use another domain, or set it as an administrator: ${cli("kubectl")} label node <name> ${key}=<value>`;
+      const hint = ofKubelet.test(key) ? "remove it: the kubelet sets it" : (instead ?? byHand);
       return { path: joinPath(path, pathOf([key])), message, hint };
     });
 }

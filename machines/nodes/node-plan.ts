@@ -17,7 +17,7 @@ import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-
 import { sharedDeviceProblems } from "./node-devices.ts";
 import { extensionProblems } from "./node-extensions.ts";
 import { identifierProblems, macAddressOf, overrideOf, vmIdOf } from "./node-identities.ts";
-import { restrictedLabelProblems, taintProblems } from "./node-labels.ts";
+import { kubeletLabelProblems, taintProblems } from "./node-labels.ts";
 import { inRange, type Member, planMembers } from "./node-members.ts";
 import {
   controlPlaneHosts,
@@ -177,7 +177,7 @@ function settingsProblems(
       ),
     ),
     ...places.flatMap(({ path, settings }) => sysctlProblems(`${path}.sysctls`, settings.sysctls, free)),
-    ...restrictedLabelProblems(config, members),
+    ...kubeletLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
     ...uniqueByPath(taintProblems(config, members)),
     ...patches.flatMap(({ path, patches }) =>

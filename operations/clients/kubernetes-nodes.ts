@@ -20,6 +20,8 @@ export interface KubernetesNode {
   isCatchingUp?: boolean;
   /** True if it has the taint that Orrery 1.3 set during upgrades. @default false */
   hasOutdatedTaint?: boolean;
+  /** Value of {@link ownedMark}. @default it has none */
+  owned?: string;
   /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
   beforeOffline?: "cordoned" | "schedulable";
   /** True if it is cordoned until its user volumes are ready. That cordon counts as a user's. @default false */
@@ -36,6 +38,12 @@ export interface KubernetesNode {
 
 /** `system`: an installer has written the disk. `configuration`: it has settings that Talos only reads at boot. */
 export type Pending = "system" | "configuration";
+
+/** Null deletes a key. */
+export interface NodePatch {
+  metadata?: Partial<Record<"labels" | "annotations", Record<string, string | null>>>;
+  spec?: NodeObject["spec"];
+}
 
 /** A static pod of a control plane, as Kubernetes mirrors it. */
 export interface MirrorPod {
@@ -62,6 +70,8 @@ const volumesMark = "orrery/awaits-volumes";
 const talosMark = "talos.dev/cordoned";
 export const catchUpMark = "orrery/catching-up";
 export const outdatedTaint = "orrery/outdated";
+/** Annotation with the taints and labels that this program has set as an administrator. */
+export const ownedMark = "orrery/owned";
 const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
 export class KubernetesNodes {
@@ -95,8 +105,14 @@ export class KubernetesNodes {
    * Replaces the taints of a node. `kubectl taint` would overwrite those that a controller has set in the meantime.
    * @throws ToolError with a conflict if the node has changed since it was read
    */
-  async saveTaints({ metadata: { name, resourceVersion }, spec }: NodeObject): Promise<void> {
-    const patch = JSON.stringify({ metadata: { resourceVersion }, spec: { taints: spec?.taints } });
+  saveTaints(node: NodeObject): Promise<void> {
+    return this.patch(node, { spec: { taints: node.spec?.taints } });
+  }
+
+  /** Merges fields into a node. @throws ToolError with a conflict if the node has changed since it was read */
+  async patch(node: NodeObject, { metadata, spec }: NodePatch): Promise<void> {
+    const { name, resourceVersion } = node.metadata;
+    const patch = JSON.stringify({ metadata: { resourceVersion, ...metadata }, spec });
     await this.run("patch", "node", name, "--type", "merge", "--patch", patch);
   }
 
@@ -117,6 +133,7 @@ export class KubernetesNodes {
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
         ...(spec?.taints?.some(({ key }) => key === outdatedTaint) ? { hasOutdatedTaint: true } : {}),
         ...(metadata.annotations?.[volumesMark] ? { awaitsVolumes: true } : {}),
+        ...(metadata.annotations?.[ownedMark] ? { owned: metadata.annotations[ownedMark] } : {}),
         ...(beforeOffline ? { beforeOffline } : {}),
         ...(condition?.status === "Unknown" ? { silence: { hasAddresses: Boolean(status?.addresses?.length) } } : {}),
         name: metadata.name,
@@ -129,9 +146,13 @@ export class KubernetesNodes {
     });
   }
 
+  labeledPods(namespace: string, selector: string): Promise<PodObject[]> {
+    return this.list<PodObject>("pods", "--namespace", namespace, "--selector", selector);
+  }
+
   /** Returns the API servers, controller managers and schedulers of all control planes. */
   async mirrorPods(): Promise<MirrorPod[]> {
-    const pods = await this.list<PodObject>("pods", "--namespace", "kube-system", "--selector", "tier=control-plane");
+    const pods = await this.labeledPods("kube-system", "tier=control-plane");
     const minorOf = ({ spec }: PodObject) => Number(/:v1\.(\d+)\./.exec(spec?.containers?.[0]?.image ?? "")?.[1]);
     const servers = pods.filter(({ metadata }) => metadata.name.startsWith("kube-apiserver-"));
     return pods.map((pod) => {
@@ -247,11 +268,15 @@ export class KubernetesNodes {
       .map(({ metadata, spec }) => spec.source.persistentVolumeName ?? metadata.name);
   }
 
+  /** Returns the pods on a node that have not ended. */
+  async podsOn(node: string): Promise<PodObject[]> {
+    const pods = await this.list<PodObject>("pods", "--all-namespaces", "--field-selector", `spec.nodeName=${node}`);
+    return pods.filter(({ status }) => status?.phase !== "Succeeded" && status?.phase !== "Failed");
+  }
+
   /** Returns the pods on a node with a claim, attached or not: `<namespace>/<name>`. */
   async podsWithClaims(node: string): Promise<string[]> {
-    const where = ["--all-namespaces", "--field-selector", `spec.nodeName=${node}`];
-    return (await this.list<PodObject>("pods", ...where))
-      .filter(({ status }) => status?.phase !== "Succeeded" && status?.phase !== "Failed")
+    return (await this.podsOn(node))
       .filter(({ spec }) => spec?.volumes?.some((volume) => volume.persistentVolumeClaim || volume.ephemeral))
       .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
   }

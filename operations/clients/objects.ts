@@ -45,8 +45,14 @@ export interface NodeInfo {
   bootID?: string;
 }
 
+export interface Taint {
+  key: string;
+  value?: string;
+  effect?: string;
+}
+
 export type NodeObject = ApiObject & {
-  spec?: { unschedulable?: boolean; podCIDRs?: string[]; taints?: { key: string; effect?: string }[] };
+  spec?: { unschedulable?: boolean; podCIDRs?: string[]; taints?: Taint[] };
   status?: { addresses?: { type: string; address: string }[]; conditions?: ObjectCondition[]; nodeInfo?: NodeInfo };
 };
 
@@ -69,7 +75,7 @@ export interface Container {
 
 type ContainerState = Partial<
   Record<"waiting" | "terminated", { reason?: string; message?: string; exitCode?: number }>
->;
+> & { running?: { startedAt?: string } };
 
 interface ContainerStatus {
   name: string;
@@ -81,9 +87,10 @@ interface ContainerStatus {
 }
 
 interface PodSpec {
+  dnsPolicy?: string;
   nodeName?: string;
   nodeSelector?: Record<string, string>;
-  tolerations?: { key?: string }[];
+  tolerations?: (Partial<Taint> & { operator?: string; tolerationSeconds?: number })[];
   securityContext?: SecurityContext;
   initContainers?: Container[];
   containers: Container[];

@@ -65,6 +65,8 @@ export interface Volume {
   size: number;
   /** Number in the GPT. @default it is in none */
   index?: number;
+  /** Start of a partition on its disk, in bytes. @default Talos does not report it */
+  offset?: number;
 }
 
 export interface ServiceStatus {
@@ -278,6 +280,7 @@ export class Talosctl {
       label: spec.partition_label || spec.label || "",
       size: spec.size,
       index: spec.partition_index,
+      ...(spec.offset ? { offset: spec.offset } : {}),
     }));
   }
 

@@ -83,7 +83,7 @@ function encryptedVolumes(configuration: string): Map<string, boolean> {
 }
 
 /**
- * Rejects the removal of a user volume, or another name or file system. Talos keeps its data but no longer mounts it, and
+ * Rejects the removal of a user volume, or another name, type or file system. Talos keeps its data but no longer mounts it, and
  * pods would start with an empty folder in its place.
  * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes/format.go
  * ("filesystem type mismatch").
@@ -99,9 +99,10 @@ export function userVolumeProblem(running: string, next: string): string | undef
 }
 
 function userVolumes(configuration: string): string[] {
-  return documentsOf(configuration).flatMap(({ kind, name, filesystem }) =>
-    kind === "UserVolumeConfig" ? `${name} (${(filesystem as { type?: string } | undefined)?.type ?? "xfs"})` : [],
-  );
+  return documentsOf(configuration).flatMap(({ kind, name, filesystem, volumeType = "partition" }) => {
+    const traits = [settingAt(filesystem, "type") ?? "xfs", ...(volumeType === "partition" ? [] : [volumeType])];
+    return kind === "UserVolumeConfig" ? `${name} (${traits.join(", ")})` : [];
+  });
 }
 
 /** Rejects a new volume on a system disk that EPHEMERAL has filled. Talos never shrinks a partition. */

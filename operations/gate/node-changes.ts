@@ -46,6 +46,8 @@ export interface NodeChangesOptions extends OperationOptions, GateOptions {
   upgrade?: () => Promise<void>;
   /** True if the last successful `up` had another Kubernetes version. @default false */
   isUpgrade?: boolean;
+  /** Runs when a node's next configuration has passed its checks, and can reject it. @default nothing */
+  prepare?: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
   /** Returns the Talos version of a node after the upgrade. @default that of the cluster */
   talosOf?: (node: GateNode) => string;
 }
@@ -92,6 +94,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       const trial = new UplinkTrial(node, this.options, tools);
       const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
       refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
+      await this.options.prepare?.(node, running, next, tools);
 
       // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
       // nodes can have the new one, but not the manifests.

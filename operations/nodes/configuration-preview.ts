@@ -11,7 +11,7 @@ import type { PlannedChange } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { changedPathsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { changesBootSettings, rebootsOn } from "../configuration/boot-settings.ts";
 import { changedValues, patchedSettings } from "../configuration/changed-values.ts";
@@ -34,6 +34,8 @@ export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "clu
   describeDrains?: (nodes: string[]) => Promise<void>;
   /** Returns why a node is a control plane that can never reboot. @default none is */
   pairProblem?: (node: string) => Promise<string | undefined>;
+  /** Reports what Talos does not do for a change, such as the taints of a worker. @default not reported */
+  describeEdit?: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
   /** Whether this run gives a deployed node an empty machine. @default false */
   isReplacing?: boolean;
   /** Nodes that an earlier run has configured. @default all */
@@ -46,17 +48,11 @@ const named = 4;
 
 /**
  * Settings without an immediate effect, although Talos applies them.
- * Source: github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`) and
- * pkg/kubelet/network/dns/dns.go (a pod gets its name servers when it starts).
+ * Source: github.com/kubernetes/kubernetes: pkg/kubelet/network/dns/dns.go (a pod gets its name servers when it starts).
  */
-const usedLater = (): [setting: string, reason: string, evenAfterReboot?: true][] => [
+const usedLater = (): [setting: string, reason: string][] => [
   ["cluster.etcd.advertisedSubnets", "only used after the next one"],
   ["debug", "only used after the next one"],
-  [
-    "machine.kubelet.extraConfig.registerWithTaints",
-    `the node keeps its taints until you change them with \`${cli("kubectl")} taint\``,
-    true,
-  ],
   [
     "machine.network.nameservers",
     `CoreDNS keeps the previous name servers until you run \`${cli("kubectl")} -n kube-system rollout restart deployment coredns\``,
@@ -149,7 +145,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   }
 
   private compare(node: GateNode): Promise<PlannedChange> {
-    return this.tools.use(async ({ talosctl, write }) => {
+    return this.tools.use(async (tools) => {
+      const { talosctl, write } = tools;
       const next = await this.options.machineConfiguration(node.name);
       // Previews often run without access to the nodes.
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
@@ -157,6 +154,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const paths = changedPathsOf(running, next);
       // With DHCP, the address is not in the configuration.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");
+      await this.options.describeEdit?.(node, running, next, tools);
       if (paths.length === 0) return { what: "only its format", impact: "none" };
       const what = listed(paths);
       const { values } = this.options;
@@ -184,8 +182,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       if (reboot) await this.options.describeDrains?.([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
-      const later = usedLater().flatMap(([setting, reason, evenAfterReboot = false]) =>
-        (evenAfterReboot || !reboot) && isChanged(setting) ? [`, but ${reason}`] : [],
+      const later = usedLater().flatMap(([setting, reason]) =>
+        !reboot && isChanged(setting) ? [`, but ${reason}`] : [],
       );
       return { what, impact: reboot ? "reboot" : "no-reboot", detail: [...new Set(later)].join("") };
     });

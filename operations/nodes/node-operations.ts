@@ -11,6 +11,7 @@ import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { SnapshotOptions } from "../backup/snapshot.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { changedManifestsWarning } from "../configuration/changed-manifests.ts";
 import { DiskGate } from "../gate/disk-gate.ts";
 import type { Gate } from "../gate/gate.ts";
 import { NodeChanges } from "../gate/node-changes.ts";
@@ -30,6 +31,7 @@ import { BudgetPreview } from "./budget-preview.ts";
 import { ConfigurationPreview, type ConfigurationPreviewOptions } from "./configuration-preview.ts";
 import { LargerQuota } from "./larger-quota.ts";
 import { NewEndpoint } from "./new-endpoint.ts";
+import { NodeMetadata } from "./node-metadata.ts";
 import { Rejoin } from "./rejoin.ts";
 import { Removal } from "./removal.ts";
 import { Renaming } from "./renaming.ts";
@@ -75,6 +77,7 @@ export class NodeOperations {
   readonly moves: AddressMoves;
   readonly arrival: Arrival;
   readonly rejoin: Rejoin;
+  readonly metadata: NodeMetadata;
   readonly quota: LargerQuota;
   readonly removal: Removal;
   readonly setAside: SetAside;
@@ -84,6 +87,7 @@ export class NodeOperations {
   /** Undefined if the endpoint stays. */
   readonly newEndpoint?: NewEndpoint;
   readonly volumeCordon: VolumeCordon;
+  private manifestsWarning?: string;
   private readonly budgetPreview: BudgetPreview;
   private readonly args: NodeOperationsArgs;
 
@@ -116,7 +120,15 @@ export class NodeOperations {
       rejoin,
       talosOf: (node: GateNode) => talosOf(node, args),
     };
-    this.changes = new NodeChanges({ ...changeOptions, upgrade, isUpgrade, unconfigured: created.configurations });
+    const { isRefreshed = false } = args.systems ?? {};
+    this.metadata = new NodeMetadata({ ...options, planned: facts.nodes, isRefreshed, beforeRepair });
+    this.changes = new NodeChanges({
+      ...{ ...changeOptions, upgrade, isUpgrade, unconfigured: created.configurations },
+      prepare: (node, running, next, tools) => {
+        this.warnOfManifests(node, running, next);
+        return this.metadata.prepare(node, running, next, tools);
+      },
+    });
     this.repairFirst = new RepairFirst(changeOptions);
     this.gate = this.changes.gate;
     this.upgrade = new Upgrade(this.upgradeOptions());
@@ -137,6 +149,10 @@ export class NodeOperations {
       describeUpgrade,
       describeDrains,
       pairProblem: this.pairProblem,
+      describeEdit: (node, running, next, tools) => {
+        this.warnOfManifests(node, running, next);
+        return this.metadata.describeEdit(node, running, next, tools);
+      },
       canaries,
       values,
       configured: cluster.nodes.filter(({ name }) => !created.configurations.has(name)),
@@ -198,6 +214,13 @@ export class NodeOperations {
     const [former] = leaving.find(([, { address, vmId }]) => vmId === undefined && address === node?.address) ?? [];
     if (!node || former === undefined || isNew) return undefined;
     return new Renaming({ ...this.options, node, former, gate: this.gate, removal: this.removal });
+  }
+
+  /** All control planes have the same warning. */
+  private warnOfManifests(node: GateNode, running: string, next: string): void {
+    const warning = changedManifestsWarning(node, running, next);
+    if (warning && warning !== this.manifestsWarning) this.options.log(warning);
+    this.manifestsWarning = warning ?? this.manifestsWarning;
   }
 
   private createCatchUp(): CatchUp {

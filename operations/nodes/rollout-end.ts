@@ -58,6 +58,7 @@ export class RolloutEnd {
       if (!this.args.isBootstrapping) return {};
       const isNew = this.newlyConfigured(operations);
       await operations.arrival.afterBootstrap(operations.options.cluster.nodes, isNew);
+      await operations.metadata.finish();
       await this.emptyDrives(operations);
       return {};
     }
@@ -68,6 +69,7 @@ export class RolloutEnd {
         nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
       ]);
       const marked = [...this.describeOffline(operations), ...(await this.removeTaints(operations))];
+      marked.push(...(await operations.metadata.describeDue(operations.rejoin.seen)));
       marked.push(...(await this.endVolumeCordons(operations)));
       return { absent, pending: [...new Set([...pending, ...marked])] };
     }
@@ -81,6 +83,7 @@ export class RolloutEnd {
       await this.catchUp(operations);
       await this.finishVms(operations);
       await this.readmit(operations);
+      await operations.metadata.finish(operations.rejoin.seen);
       await this.endVolumeCordons(operations);
       await this.emptyDrives(operations);
       await this.args.lock.end();

@@ -5,9 +5,10 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
-import type { Disk, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { describeDisk, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
-import { isWritable, selects } from "./install-disk.ts";
+import { selectorMatches } from "./disk-selector.ts";
+import { isWritable } from "./install-disk.ts";
 import { type WantedVolume, wantedVolumesIn } from "./wanted-volumes.ts";
 
 const defaultMinBytes = 100 * 2 ** 20;
@@ -38,7 +39,7 @@ export function overwriteProblem(
   for (const { name, label, match, min } of volumes) {
     if (exists(label, disks)) continue;
     const disk = disks.find(
-      (each) => each.looksEmpty && !each.readonly && each.size > (min || 0) && isMatch(match, each),
+      (each) => each.looksEmpty && !each.readonly && each.size > (min || 0) && selectorMatches(match, each, false),
     );
     if (disk)
       return (
@@ -64,10 +65,15 @@ export function usedDiskProblem(
   const isSystemFull = place === "system_disk" && grows && max === Number.POSITIVE_INFINITY;
   for (const { name, label, match, min, hasNoPartition } of volumes.values()) {
     if (hasNoPartition || exists(label, disks)) continue;
-    if (!isSystemFull && !match.includes("!system_disk") && isMatch(match, system)) continue;
+    if (!isSystemFull && selectorMatches(match, system, true)) continue;
     const needed = min || defaultMinBytes;
     const matching = disks.filter(
-      (disk) => disk !== system && isWritable(disk) && !disk.isBootMedium && disk.size > needed && isMatch(match, disk),
+      (disk) =>
+        disk !== system &&
+        isWritable(disk) &&
+        !disk.isBootMedium &&
+        disk.size > needed &&
+        selectorMatches(match, disk, false),
     );
     const [first] = matching;
     if (first && matching.every((disk) => freeBytes(disk) < needed))
@@ -87,20 +93,4 @@ function exists(label: string, disks: readonly SeenDisk[]): boolean {
 function freeBytes({ size, volumes }: SeenDisk): number {
   if (volumes.some(({ format, index }) => !index && format && format !== "gpt")) return 0;
   return volumes.reduce((free, volume) => free - (volume.index ? volume.size : 0), size);
-}
-
-/** Evaluates CEL for a data disk. Returns false for anything but simple conditions that are joined by `&&`. */
-function isMatch(match: string, disk: Disk): boolean {
-  return match.split("&&").every((text) => {
-    const term = text.trim();
-    if (term === "!system_disk" || term === "true") return true;
-    const [, not, flag] = /^(!?)disk\.(rotational|readonly|cdrom)$/.exec(term) ?? [];
-    if (flag) return Boolean(disk[flag as keyof Disk]) === !not;
-    const [, size, unit = ""] = /^disk\.size *([<>]=? *\d+)u(?: *\* *(\w+))?$/.exec(term) ?? [];
-    if (size) return selects({ size: `${size}${unit}` }, disk);
-    const [, link] = /^["']([^"']*)["'] in disk\.symlinks$/.exec(term) ?? [];
-    if (link) return selects(link, disk);
-    const [, key, operator, value] = /^disk\.(\w+) *([=!]=) *["']([^"']*)["']$/.exec(term) ?? [];
-    return key !== undefined && ((disk[key as keyof Disk] ?? "") === value) === (operator === "==");
-  });
 }

@@ -11,6 +11,8 @@ export interface WantedVolume {
   min: number;
   /** NaN if it is relative to the disk. */
   max: number;
+  /** The limit as it is written, such as `50%` or `-10GiB`. @default `max` has it */
+  relativeMax?: string;
   grows: boolean;
   /** True if it uses a disk as it is, or no disk. @default it is a partition */
   hasNoPartition?: true;
@@ -33,6 +35,7 @@ export function wantedVolumesIn(documents: readonly Plain[]): Map<string, Wanted
     const [min, max, grow] = ["minSize", "maxSize", "grow"].map((key) => settingAt(document, `provisioning.${key}`));
     const match = String(settingAt(document, "provisioning.diskSelector.match") ?? (prefix ? "" : "system_disk"));
     const grows = Boolean(grow ?? label === "EPHEMERAL");
+    const limit = max ? bytesOf(max) : Number.POSITIVE_INFINITY;
     return [
       [
         label,
@@ -41,7 +44,8 @@ export function wantedVolumesIn(documents: readonly Plain[]): Map<string, Wanted
           label,
           match,
           min: bytesOf(min ?? 0),
-          max: max ? bytesOf(max) : Number.POSITIVE_INFINITY,
+          max: limit,
+          ...(Number.isNaN(limit) && { relativeMax: String(max) }),
           grows,
           ...((document.volumeType ?? "partition") !== "partition" && { hasNoPartition: true }),
         },
@@ -49,6 +53,13 @@ export function wantedVolumesIn(documents: readonly Plain[]): Map<string, Wanted
     ];
   });
   return new Map(entries);
+}
+
+/** Returns the size that a volume with a relative limit gets in some free space. A negative limit stays free. */
+export function limitWithin({ relativeMax = "" }: WantedVolume, free: number): number {
+  const amount = relativeMax.replace(/^-/, "");
+  const bytes = amount.endsWith("%") ? (free * Number.parseFloat(amount)) / 100 : bytesIn(amount);
+  return amount === relativeMax ? bytes : free - bytes;
 }
 
 function bytesOf(size: unknown): number {

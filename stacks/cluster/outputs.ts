@@ -18,6 +18,7 @@ import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
+import { warnOfRemaining } from "./remaining.ts";
 import { warnOfFailedVolumes } from "./volume-order.ts";
 
 export interface Composed extends Components {
@@ -124,6 +125,7 @@ export async function changeNodes(
   // A recovery has further steps, and reports the add-ons at its own end.
   if (!isLeaving && !plan.recovery) await checkChangedAddons(platform);
   if (!isLeaving) await warnOfFailedVolumes(plan, talos);
+  if (!isLeaving) await warnOfRemaining(plan, talos);
   return {
     ...(canaries ? { canaries } : {}),
     ...Object.fromEntries(Object.entries(repaired).filter(([, nodes]) => nodes.length > 0)),

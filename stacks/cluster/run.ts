@@ -15,6 +15,7 @@ export interface ClusterRun
       | "afterRefresh"
       | "isRefreshed"
       | "correctsState"
+      | "reportsRemaining"
       | "emptiedNode"
       | "importing"
       | "recovery"

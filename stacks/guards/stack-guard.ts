@@ -119,6 +119,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       afterRefresh: options.afterRefresh,
       isRefreshed: options.isRefreshed || options.afterRefresh,
       correctsState: options.correctsState || importing !== undefined,
+      reportsRemaining: options.reportsRemaining,
       folder,
       providers,
       groups,

@@ -3,12 +3,14 @@ import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } fr
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import type { NodePlan } from "../../facts/facts.ts";
 import { withCluster } from "../../fleet/context/with-cluster.ts";
 import { rebootNodes } from "../../fleet/hosts/reboot.ts";
 import type { StackOutcome } from "../../fleet/summary/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { Defragment } from "../../operations/nodes/defragment.ts";
+import type { Remaining } from "../../operations/remaining/finding.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";
@@ -170,6 +172,16 @@ export class DaysCluster {
       if (!(error instanceof ConfigError)) throw error;
       return { nodes: {}, allowDataLoss: [], problems: error.message };
     }
+  }
+
+  plannedNodes(): NodePlan[] {
+    return planCluster(stack, readStackFiles(this.site.folder)).facts.nodes;
+  }
+
+  /** Returns the settings that `status` shows as not in effect. */
+  async remaining(): Promise<Remaining[]> {
+    const { stacks } = await this.site.run(`status ${stack}`);
+    return stacks.flatMap(({ summary }) => (summary?.kind === "cluster" && summary.remaining) || []);
   }
 
   /** Runs a command for the cluster's stack. */

@@ -1,6 +1,7 @@
 import { parse, stringify } from "yaml";
 import { stopsRun } from "../../facts/verdict.ts";
 import { byHand } from "../lab/support/by-hand.ts";
+import { differencesFromNew, unnamed } from "../lab/support/new-nodes.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";
@@ -153,6 +154,9 @@ class Player {
     if (this.isOver) return;
     if (this.unfinished.length > 0) await this.cluster.wait(600);
     this.broken.push(...this.unfinished);
+    if (this.isOver) return;
+    const differences = differencesFromNew(this.cluster.world, this.cluster.plannedNodes());
+    if (differences.length > 0) this.broken.push(...unnamed(differences, await this.cluster.remaining()));
   }
 
   /** Loses all control planes once for each snapshot of the day, and restores it. */

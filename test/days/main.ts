@@ -6,7 +6,8 @@
  * On others, the cluster has replicated volumes, foreign Helm releases, manual changes or failing Talos APIs (others.ts).
  * On every fifth day, commands meet conditions such as a maintenance, and the advice of each refusal must lead out.
  * At the end of a day, a lost etcd is restored as in docs/recovery.md. Then another `up` must succeed, and a second one
- * must report no changes. Finally, each snapshot that Orrery has written must restore after all control planes are
+ * must report no changes. Each node must then equal a new one, unless `status` names the difference.
+ * Finally, each snapshot that Orrery has written must restore after all control planes are
  * lost.
  * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
  */

@@ -4,11 +4,12 @@ import { limits } from "../../config/limits.ts";
 import { largestPatch } from "../../config/patch-sources.ts";
 import { type Commented, readComments } from "./comments.ts";
 import { type Row, type Section, sectionsOf } from "./schema-sections.ts";
+import { timingsSection } from "./timings-section.ts";
 
 /** Returns the page `docs/configuration.md`, generated from the schemas and their comments. */
 export function configurationPage(root: string): string {
   const chapters = Object.entries(configurationSections(root)).map(([key, sections]) => chapter(key, sections));
-  return `${[intro, ...chapters].join("\n\n")}\n`;
+  return `${[intro, timingsSection(), ...chapters].join("\n\n")}\n`;
 }
 
 /** Returns the sections of both types of stack files, by their top-level key. */

@@ -46,6 +46,25 @@ export const unencryptedPartitions: Check = (subject) => {
     .flatMap((label) => findingAt(subject, "provisioning", finding, `VolumeConfig/${label}`));
 };
 
+/** `talosctl` drops these fields of a volume when it merges a later patch without them. Seen with 1.11.5 to 1.14.1. */
+export const droppedProvisioning: Check = (subject) =>
+  subject.documents.flatMap((document) =>
+    [selector, "provisioning.minSize"].flatMap((key) => {
+      if (!/VolumeConfig$/.test(String(document.kind)) || settingAt(document, key) !== undefined) return [];
+      const id = documentId(document);
+      const own = subject.patches.map(({ content }) => content).filter((content) => documentId(content) === id);
+      const later = own.slice(own.findLastIndex((content) => settingAt(content, key) !== undefined) + 1);
+      if (JSON.stringify(later).includes('"$patch"')) return [];
+      const message = `has no effect, because Talos drops it when it merges a later patch of ${document.name}`;
+      return findingAt(
+        subject,
+        key,
+        { message, hint: "repeat it in the last patch of that volume", isWarning: true },
+        id,
+      );
+    }),
+  );
+
 /** Returns the volumes that can only be partitions of the system disk. @param node @default its disks are unknown */
 export function volumesOnSystemDisk(documents: readonly Plain[], node?: NodePlan): Plain[] {
   return documents.filter((document) => {

@@ -108,6 +108,7 @@ describe("a VM whose user volume finds no disk", () => {
   const sizes = (): number[] =>
     Object.values(site.world().parts.talos?.machines["vm/50011"]?.partitions ?? {})
       .flat()
+      .filter(({ label }) => label !== "EPHEMERAL")
       .map(({ sizeGiB }) => sizeGiB);
   after(() => site.remove());
 

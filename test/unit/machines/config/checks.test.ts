@@ -339,6 +339,22 @@ describe("volumes on the system disk", () => {
   ]);
 });
 
+describe("two patches of one volume", () => {
+  const ephemeral = (provisioning: object) => document("VolumeConfig", { name: "EPHEMERAL", provisioning });
+  const [moved, limited] = [{ diskSelector: { match: "!system_disk" } }, { maxSize: "20GiB" }];
+  const value = { controlPlanes: { count: 1, dataDisksGiB: [50] } };
+  check([
+    [
+      [ephemeral(moved), ephemeral(limited)],
+      [
+        "warning: [0].provisioning.diskSelector.match: has no effect, because Talos drops it when it merges a later patch of EPHEMERAL (repeat it in the last patch of that volume)",
+      ],
+      value,
+    ],
+    [[ephemeral(moved), ephemeral({ ...moved, ...limited })], [], value],
+  ]);
+});
+
 describe("patches for the link of a node", () => {
   const link = (entry: object) => ({ machine: { network: { interfaces: [entry] } } });
   const place = "[0].machine.network.interfaces[0]";

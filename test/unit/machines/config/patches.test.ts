@@ -266,12 +266,7 @@ describe("two taints with the same key", () => {
 
 describe("settings that Kubernetes rejects", () => {
   const cases: [value: Record<string, unknown>, says: string[]][] = [
-    [
-      { workers: { wk: { labels: { "node-role.kubernetes.io/worker": "" } } } },
-      [
-        'workers.wk.labels["node-role.kubernetes.io/worker"]: is a label that Kubernetes does not allow a worker to set on itself (use another domain, or set it as an administrator: kubectl label node <name> node-role.kubernetes.io/worker=<value>)',
-      ],
-    ],
+    [{ workers: { wk: { labels: { "node-role.kubernetes.io/worker": "" } } } }, []],
     [
       { nodes: { labels: { "kubernetes.io/hostname": "a" } } },
       [
@@ -285,7 +280,7 @@ describe("settings that Kubernetes rejects", () => {
     [
       { machine: { patches: [{ machine: { nodeLabels: { "node-role.kubernetes.io/worker": "" } } }] } },
       [
-        'machine.patches[0].machine.nodeLabels["node-role.kubernetes.io/worker"]: is a label that Kubernetes does not allow a worker to set on itself (use another domain, or set it as an administrator: kubectl label node <name> node-role.kubernetes.io/worker=<value>)',
+        'machine.patches[0].machine.nodeLabels["node-role.kubernetes.io/worker"]: is a label that Kubernetes does not allow a worker to set on itself (move it to `labels` of the pool or the node, which Orrery sets as an administrator)',
       ],
     ],
     [

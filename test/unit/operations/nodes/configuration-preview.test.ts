@@ -131,18 +131,6 @@ describe("the effect of a changed machine configuration", () => {
     );
   });
 
-  it("includes that a node keeps its taints, even after a reboot", async () => {
-    const kubelet = (more: string) => `machine: {kubelet: {extraConfig: {maxPods: 110${more}}}}`;
-    has("10.0.0.21", kubelet(""));
-    assert.equal(
-      await preview({}, kubelet(", registerWithTaints: [{key: gpu, effect: NoSchedule}]"))
-        .describe("solwk01")
-        .then(describeChange),
-      "machine.kubelet.extraConfig.registerWithTaints, with a reboot, but the node keeps its taints until you change " +
-        "them with `kubectl taint`",
-    );
-  });
-
   it("is shortened for many changes", async () => {
     has("10.0.0.21", "machine: {token: old-secret, type: worker}\ncluster: {id: a}");
     assert.equal(
