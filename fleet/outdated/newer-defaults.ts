@@ -22,7 +22,7 @@ export interface DefaultsRow {
   named: boolean;
   /** Changes that come with `latest`. */
   changes: string[];
-  /** What to know or to do before these changes. */
+  /** Notes to read before these changes. */
   preparations: string[];
   /** Versions with a known security fault or without support. */
   warnings: string[];

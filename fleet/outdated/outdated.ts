@@ -38,7 +38,7 @@ export interface VersionRow {
   running: string | null;
   /** Version that the stack files select. */
   wanted: string;
-  /** What decides `wanted`. */
+  /** The place that decides `wanted`. */
   origin: Part["origin"];
   /** This and the next two are `unknown` without an answer. */
   patch: string;
@@ -69,7 +69,7 @@ export interface Outdated {
   defaults?: DefaultsRow[];
   /** Only with `--update`. */
   changes?: Change[];
-  /** What to know or to do before `up`, by stack: for the column `fits`, or for the written changes. Absent if there is nothing. */
+  /** Notes to read before `up`, by stack: for the column `fits`, or for the written changes. Absent if there are none. */
   preparations?: Record<string, string[]>;
   /** Stacks that have no rows, and versions that were not written, with the reason. */
   skipped: string[];

@@ -33,7 +33,7 @@ export interface Part {
   chart?: Chart;
   /** Version of the chart in the newest defaults. Absent for Talos and Kubernetes. */
   newest?: string;
-  /** What decides the version. */
+  /** The place that decides the version. */
   origin: SelectedVersion["source"];
   facts: ClusterFacts;
   /** All add-ons of its cluster. */

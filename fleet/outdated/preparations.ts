@@ -1,4 +1,4 @@
-/** What to know or to do before the versions of a cluster change. Pure functions. */
+/** Collects the notes to read before the versions of a cluster change. Pure functions. */
 import { refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { chartKey, oneOfEachGroup, plannedCharts } from "../../stacks/charts/planned-charts.ts";

@@ -12,7 +12,7 @@ import { chartKey } from "../../stacks/charts/planned-charts.ts";
 import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 
-/** What the cluster and its repository have shown. The state is ahead of both after an `up` without a push. */
+/** Observations of the cluster and its repository. The state is ahead of both after an `up` without a push. */
 export interface Seen {
   /** @default the state decides */
   addons?: readonly AddonState[];

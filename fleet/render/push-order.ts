@@ -22,7 +22,7 @@ export function changesBeforeUp(plan: RenderPlan, changes: FileChanges, hasWaits
     // If Pulumi creates the downstream clusters, `up` waits for their nodes, which need the CNI from these charts.
     if (path.startsWith(`${part.charts}/`)) return !isByGit;
     if (!(path in earlier)) return false;
-    // The record of the defaults goes with the files that get them.
+    // The record of the defaults is pushed with the files that get them.
     if (text !== undefined && withoutRecord(text) === withoutRecord(earlier[path] ?? "")) return false;
     if (path.startsWith(`${folders.downstream}/`)) return !isByGit || hasWaits || text === undefined;
     const addon = addons.find(({ name }) => name === addonOfFile(plan, path));

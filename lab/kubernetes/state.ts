@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../talos/interface.ts";
 
-/** What Talos has last set on a node, and the keys that it owns. */
+/** The values that Talos has last set on a node, and the keys that it owns. */
 interface TalosMetadata {
   /** Talos tries again after a boot or a change of its configuration. */
   attempt: string;

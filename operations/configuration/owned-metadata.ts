@@ -20,7 +20,7 @@ export interface OwnedRecord extends Metadata {
   isDue?: true;
 }
 
-/** What separates a node from its configuration. */
+/** The differences between a node and its configuration. */
 export type MetadataChange = Record<"added" | "removed", Metadata>;
 
 /** A controller removes such a taint when a new node is ready for pods, as Cilium does with `node.cilium.io/agent-not-ready`. */

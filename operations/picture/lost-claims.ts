@@ -16,7 +16,7 @@ import type { Copy } from "./volume-types.ts";
 
 export interface LostClaim {
   claim: ClaimObject;
-  /** Where its copies were. */
+  /** The places of its lost copies. */
   nodes: string[];
   /** Whether all of them have left the cluster. Their disks can still exist. */
   hasLeft: boolean;

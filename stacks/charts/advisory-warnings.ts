@@ -33,7 +33,7 @@ interface Fault {
   hint: string;
 }
 
-/** What a cluster runs, as far as it differs from its stack files. */
+/** The versions that a cluster runs, which can differ from its stack files. */
 export interface Running {
   /** The plan with the `defaults` and `imageTags` that are deployed. */
   plan: ChartsPlan;

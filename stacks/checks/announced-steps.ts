@@ -1,4 +1,4 @@
-/** What a user must read before versions change, and not only afterwards. Pure functions. */
+/** Lists what a user must read before versions change, and not only afterwards. Pure functions. */
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Effect } from "../../facts/effects.ts";
 import { stepWarnings } from "../charts/chart-warnings.ts";

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { editedYaml } from "../../fleet/outdated/edit-yaml.ts";
 
-/** Makes the first edit of the shared stack file that a hint names: `set releases.stable.defaults to v1.5`. */
+/** Applies the first edit of the shared stack file that a hint names: `set releases.stable.defaults to v1.5`. */
 export function followEdit(folder: string, hint: string): void {
   const [, path, value] =
     /set (releases\.\S+) to "?([^\s",]+)"? in Pulumi\.shared\.yaml/.exec(hint) ?? assert.fail(hint);

@@ -1,4 +1,4 @@
-/** Reports bound PVCs of which no copy is left, each with the step that brings its data back. */
+/** Reports bound PVCs of which no copy is left, each with the step that restores its data. */
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
@@ -65,7 +65,7 @@ function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items =
   const hasSurvivor = others
     .filter(({ metadata, status }) => metadata.namespace === namespace && status?.phase === "Bound")
     .filter(({ metadata }) => !metadata.deletionTimestamp)
-    // The WAL or a tablespace alone is no instance.
+    // The WAL or a tablespace alone is not an instance.
     .filter(({ metadata }) => (metadata.labels?.["cnpg.io/pvcRole"] ?? "PG_DATA") === "PG_DATA")
     .map(ownerOf)
     .some((each) => each.kind === owner.kind && each.name === owner.name);

@@ -42,7 +42,7 @@ describe("settings that a running node does not apply by itself, in the lab", ()
   });
 
   it("are only reported after another change, until `up --refresh`", async () => {
-    // This is also what an earlier release has left.
+    // An earlier release leaves the same state.
     const patch = JSON.stringify({ metadata: { annotations: { "orrery/owned": null } }, spec: { taints: [] } });
     setPool(site, { taints });
     await luna("up luna --only");
