@@ -1,6 +1,7 @@
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Clusters } from "../kubernetes/clusters.ts";
 import type { World } from "../world/world.ts";
+import { annotationsOf } from "./annotations.compat.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
 import { type ApiServers, openApiServers } from "./api-servers.ts";
 import { decode, issuedBy } from "./client-credentials.ts";
@@ -48,7 +49,7 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
     provider: talosProvider(api),
     power: Object.assign(machines, { beginShutdown: openShutdown(world, machines, () => kubernetes) }) as MachinePower,
     netboot: openNetboot(world, machines, () => kubernetes),
-    clusters: clusterMachines(api, apiServers),
+    clusters: clusterMachines(api, apiServers, contents.get),
     /** API of the machines, for the command-line tools. */
     api,
     apiServers,
@@ -66,7 +67,7 @@ function clustersOnDisks(machines: Machines): Set<string> {
   return new Set(facts.flatMap((known) => (known ? [known.clusterId] : [])));
 }
 
-function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines {
+function clusterMachines(api: TalosApi, apiServers: ApiServers, textOf: (hash: string) => string): ClusterMachines {
   const { machines } = api;
   const running = () =>
     machines.all().filter((machine) => machine.phase === "running" && !machine.disconnected && machine.active);
@@ -84,7 +85,7 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
             role: facts?.role ?? "worker",
             labels: facts?.labels ?? {},
             kubeletLabels: facts?.kubeletLabels,
-            annotations: facts?.annotations,
+            annotations: facts && annotationsOf(facts, textOf),
             taints: facts?.taints ?? {},
             talosTaints: facts?.talosTaints,
             rejectsPods: facts?.rejectsPods,
