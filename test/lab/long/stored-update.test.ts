@@ -65,7 +65,7 @@ const keptForm = /Talos v1.14.1 only start with cluster-api-bootstrap-talos up t
 function unexpected(warnings: string[] = []): string[] {
   const known = [
     /alerts have no receiver/,
-    /^(add-on|image) .*: version .*; to raise it, run/,
+    /^(add-on|image) .*: version .*; to fix it, set /,
     /^add-on sveltos: with version 1.13.0/,
     keptForm,
     hubbleRenewal,
