@@ -153,7 +153,7 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
   // Another folder can be one that only the kubelet sees, or that it creates for the first pod.
   const mustExist = path?.includes(`/${volume.handle}`)
     ? volume.handle.startsWith("pvc-")
-    : spec.local?.path.startsWith("/var/mnt/");
+    : spec.local?.path?.startsWith("/var/mnt/");
   const copy = { node, path, ...(mustExist && { folder: path }), isUsable: true };
   const holding: Holding = { driver, volumes: [label], copies: [copy], harmOf: () => onlyCopy };
   return { holdings: [holding], unlocated: [] };
