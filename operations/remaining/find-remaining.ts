@@ -31,7 +31,7 @@ export interface RemainingOptions {
 export async function findRemaining(options: RemainingOptions): Promise<Remaining[]> {
   const { cluster } = options;
   const all = (reason: unknown): Finding[] =>
-    cluster.nodes.map(({ name }) => unread(name, reason, "kubectl get nodes"));
+    cluster.nodes.map(({ name }) => unread(name, reason, () => `${cli("kubectl")} get nodes`));
   const [ofNodes, ofVms] = await Promise.all([
     whileAnswering(() => new ClusterTools(cluster).use((tools) => askNodes(options, tools)).catch(all)),
     vmFindings(options),
@@ -64,7 +64,7 @@ async function askNodes({ stack, cluster, planned }: RemainingOptions, tools: To
   const work = async (): Promise<void> => {
     for (const [index, node] of queue)
       found[index] = await ask(node).catch((error) => [
-        unread(node.name, error, `talosctl -n ${node.address} get machinestatus`),
+        unread(node.name, error, () => `${cli("talosctl")} -n ${node.address} get machinestatus`),
       ]);
   };
   await Promise.all(Array.from({ length: nodesAtOnce }, work));
@@ -81,8 +81,7 @@ async function vmFindings({ stack, cluster, planned = [], vms }: RemainingOption
   }));
 }
 
-function unread(node: string, error: unknown, check: `${"kubectl" | "talosctl"} ${string}`): Finding {
-  const [tool, ...args] = check.split(" ") as ["kubectl" | "talosctl", ...string[]];
-  const next = (): string => `check the access with \`${cli(tool)} ${args.join(" ")}\``;
+function unread(node: string, error: unknown, check: () => string): Finding {
+  const next = (): string => `check the access with \`${check()}\``;
   return { node, kind: "unknown", reason: foreignText().line(messageOf(error)), next };
 }

@@ -4,7 +4,7 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block/internal/volumes (locate.go,
  * partition.go, grow.go).
  */
-import { orrery } from "../../config/command-name.ts";
+import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { Disk, NodeAddress, Talosctl, Volume } from "../clients/talosctl.ts";
 import { needsProperties, selectorMatches } from "../picture/disk-selector.ts";
@@ -40,7 +40,7 @@ export async function diskFindings(
     const disk = disks.find(({ dev_path }) => dev_path === partition.disk);
     const again = (): string =>
       isSystem && volume.label === volume.name
-        ? `change the setting to match, or erase the system disk of one node at a time with \`${orrery(`replace ${stack} <node>`)}\``
+        ? `change the setting to match, or erase the system disk of one node at a time with ${stackFileCommand(`replace ${stack} <node>`, stack)}`
         : `change the setting to match, or create the volume again: ${manual}`;
     const difference: Difference | undefined =
       selectorMatches(volume.match, disk, isSystem) === false
@@ -109,7 +109,8 @@ function installFindings(stack: string, node: string, configuration: string, ins
       node,
       kind: "install-disk",
       reason: `Talos is on ${installed.dev_path}, which \`installDisk\` does not select`,
-      next: () => `select that disk, or follow the steps that \`${orrery(`replace ${stack} <node>`)}\` prints`,
+      next: () =>
+        `select that disk, or follow the steps that ${stackFileCommand(`replace ${stack} <node>`, stack)} prints`,
     },
   ];
 }
