@@ -19,7 +19,13 @@ describe("the boot image of VMs, on a local storage", () => {
   async function loseDisk(vmId: number): Promise<void> {
     site.changeWorld(({ parts }) => {
       const machine = parts.talos?.machines[`vm/${vmId}`] ?? assert.fail();
-      const lost = { installed: undefined, persisted: undefined, active: undefined, etcd: undefined };
+      const lost = {
+        installed: undefined,
+        partitions: undefined,
+        persisted: undefined,
+        active: undefined,
+        etcd: undefined,
+      };
       Object.assign(machine, lost, { phase: "booting", ready: false, bootFinished: false });
       delete machine.hardware.bootImage;
     });

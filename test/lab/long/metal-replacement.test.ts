@@ -32,7 +32,7 @@ describe("the replacement of bare-metal machines", () => {
     site.changeWorld(({ parts }) => edit(parts.talos?.machines[`metal/${mac(end)}`] ?? assert.fail()));
   const newDisk = (end: number, address: string) =>
     change(end, (machine) => {
-      for (const key of ["installed", "persisted", "active", "etcd"] as const) delete machine[key];
+      for (const key of ["installed", "persisted", "active", "etcd", "partitions"] as const) delete machine[key];
       Object.assign(machine, { phase: "maintenance", hardware: { ...machine.hardware, addresses: [address] } });
     });
   const members = () =>
