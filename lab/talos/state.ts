@@ -95,6 +95,8 @@ export interface WantedVolume {
   minGiB: number;
   /** @default no limit */
   maxGiB?: number;
+  /** Whether its creation leaves `maxGiB` free instead. @default false */
+  isMaxSpared?: boolean;
   /** Limit for its creation, as a part of the free space. @default 1 */
   maxShare?: number;
   grows: boolean;

@@ -16,8 +16,12 @@ export function wantedVolumes(documents: Yaml[]): WantedVolume[] {
     /^\d[^%]*$/.test(String(size)) ? bytesIn(String(size)) / 2 ** 30 : undefined;
   const volumeOf = ({ provisioning = {} }: Yaml, usual: WantedVolume): WantedVolume => {
     const { diskSelector: { match = usual.match } = {}, minSize, maxSize, grow = usual.grows } = provisioning;
-    const share = /^\d+%$/.test(maxSize) ? { maxShare: Number.parseInt(maxSize, 10) / 100 } : {};
-    return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, maxGiB: gibOf(maxSize), ...share, grows: grow };
+    const [, minus, amount] = /^(-?)(.*)$/.exec(String(maxSize)) ?? [];
+    const part = amount?.endsWith("%") ? Number.parseInt(amount, 10) / 100 : undefined;
+    const share = part === undefined ? {} : { maxShare: minus ? 1 - part : part };
+    // Only the creation reads the minus sign of a size.
+    const limit = { maxGiB: gibOf(amount), ...(minus && part === undefined && { isMaxSpared: true }) };
+    return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, ...limit, ...share, grows: grow };
   };
   const volumes = documents
     .filter(({ kind, volumeType = "partition" }) => kind === "UserVolumeConfig" && volumeType === "partition")
@@ -88,7 +92,9 @@ function locate(machine: Machine, volume: WantedVolume): object {
     return { phase: "failed", type: "partition", errorMessage };
   }
   if (hasMbr(disk)) erase(machine, disk);
-  const partition = { format: "xfs", label, sizeGiB: Math.min(maxGiB, maxShare * freeGiB(machine, disk)) };
+  const free = freeGiB(machine, disk);
+  const sizeGiB = volume.isMaxSpared ? free - maxGiB : Math.min(maxGiB, maxShare * free);
+  const partition = { format: "xfs", label, sizeGiB };
   machine.partitions ??= {};
   machine.partitions[keyOf(disk)] = [...(machine.partitions[keyOf(disk)] ?? []), partition];
   return locate(machine, volume);

@@ -17,6 +17,9 @@ const slack = 128 * 2 ** 20;
 
 const manual = "docs/disks.md#move-or-shrink-a-volume";
 
+/** Limits of system volumes without a `maxSize`. Source: volumeconfig/system_volumes.go, controllers/cri/image_cache_config.go. */
+const ownLimits: Record<string, number> = { STATE: 100 * 2 ** 20, IMAGECACHE: 2 ** 30 };
+
 type Difference = Pick<Finding, "reason" | "next">;
 
 /** @throws Error if the node does not answer */
@@ -64,26 +67,28 @@ function sizeDifference(
   const onDisk = all.filter(({ disk }) => disk === partition.disk);
   const diskSize = onDisk.find((each) => !each.index)?.size ?? 0;
   const has = `has ${gib(size)} GiB`;
+  const room = size + spaceBehind(partition, onDisk, diskSize);
+  const reboot = (nodes: readonly string[]): string =>
+    `it grows with \`${orrery(`reboot ${stack} ${nodes.join(" ")}`)}\``;
   if (Number.isNaN(volume.max)) {
-    // A growing volume ignores a relative limit.
-    const limit = volume.grows
-      ? Number.NaN
-      : limitWithin(volume, diskSize - sum(onDisk.filter((each) => each.index && each.index < index)));
-    return Math.abs(size - limit) > diskSize / 50
-      ? { reason: `${has} instead of ${gib(limit)} GiB`, next: again }
-      : undefined;
+    const limit = limitWithin(volume, diskSize - sum(onDisk.filter((each) => each.index && each.index < index)));
+    const tolerance = diskSize / 50;
+    if (Math.abs(size - limit) <= tolerance) return undefined;
+    const reason = `${has} instead of ${gib(limit)} GiB`;
+    if (!volume.grows) return { reason, next: again };
+    if (volume.relativeMax === "100%") return room > size + tolerance ? { reason, next: reboot } : undefined;
+    return {
+      reason,
+      next: () => "Talos only applies a relative `maxSize` to a new volume, so set it in GiB, or remove it",
+    };
   }
   if (size > volume.max + slack)
     return { reason: `${has}, more than its limit of ${gib(volume.max)} GiB`, next: again };
-  const possible = Math.min(volume.max, size + spaceBehind(partition, onDisk, diskSize));
+  const limit = Number.isFinite(volume.max) ? volume.max : (ownLimits[volume.label] ?? volume.max);
+  const possible = Math.min(limit, room);
   if (possible > size + slack) {
-    const reason = `${has} instead of ${gib(possible)} GiB`;
-    if (volume.grows)
-      return { reason, next: (nodes) => `it grows with \`${orrery(`reboot ${stack} ${nodes.join(" ")}`)}\`` };
-    return {
-      reason,
-      next: () => "raise its `minSizeGiB`, or in a patch its `minSize` with `grow: true`, and run `up`",
-    };
+    const raise = (): string => "raise its `minSizeGiB`, or in a patch its `minSize` with `grow: true`, and run `up`";
+    return { reason: `${has} instead of ${gib(possible)} GiB`, next: volume.grows ? reboot : raise };
   }
   if (size + slack < volume.min)
     return { reason: `${has}, less than its minimum of ${gib(volume.min)} GiB`, next: again };

@@ -54,6 +54,18 @@ describe("partitions that differ from their configuration", () => {
     });
   }
 
+  it("do not include a system volume that has Talos' own limit", async () => {
+    for (const [name, size] of Object.entries({ STATE: 0.1, IMAGECACHE: 1 })) {
+      const volumes = [disk(64), part("META", 1, 0.001, 0), part(name, 2, size, 0.001)];
+      const text = `{"machine":{}}\n---\n${JSON.stringify({ kind: "VolumeConfig", name })}`;
+      const talosctl = { volumes: async () => volumes, disks: async () => [] };
+      assert.deepEqual(
+        await diskFindings("luna", { name: "a", address: "", hasInstallDisk: false }, text, talosctl),
+        [],
+      );
+    }
+  });
+
   it("include the system disk of bare metal", async () => {
     assert.deepEqual(await reasons(system, {}, { diskSelector: { serial: "sda" } }), []);
     assert.deepEqual(await reasons(system, {}, { diskSelector: { serial: "sdb" } }), [

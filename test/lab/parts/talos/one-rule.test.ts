@@ -113,6 +113,10 @@ describe("a worker that was edited", () => {
   const flags = (value: string) => ({
     kubelet: { extraArgs: { "node-labels": `a=${value}`, "register-with-taints": `b=${value}:NoSchedule` } },
   });
+  const data = (sizes: number[], ...given: Parameters<typeof volume>): File => ({
+    disks: [40, ...sizes],
+    documents: [volume(...given)],
+  });
   const equal: [string, File, File][] = [
     ["a new taint", {}, { taints: [taint("ai")] }],
     ["another value and effect of a taint", { taints: [taint("ai")] }, { taints: [taint("db", "NoExecute")] }],
@@ -134,6 +138,7 @@ describe("a worker that was edited", () => {
       { documents: [ephemeral({ maxSize: "20GiB" })] },
       { documents: [ephemeral({ maxSize: "20GiB" })], disks: [80] },
     ],
+    ["no change of a negative limit", data([50], { maxSize: "-10GiB" }), data([50], { maxSize: "-10GiB" })],
     ["a new volume", {}, { disks: [40, 9], documents: [volume({})] }],
     [
       "another selector of the same disk",
@@ -151,10 +156,6 @@ describe("a worker that was edited", () => {
     });
   }
 
-  const data = (sizes: number[], ...given: Parameters<typeof volume>): File => ({
-    disks: [40, ...sizes],
-    documents: [volume(...given)],
-  });
   const named: [string, File, File, RegExp, "grows"?][] = [
     [
       "a larger system disk",
@@ -187,6 +188,25 @@ describe("a worker that was edited", () => {
       {},
       { documents: [ephemeral({ maxSize: "20GiB" })] },
       /more than its limit.*replace luna <node>/,
+    ],
+    [
+      "a lower share of EPHEMERAL",
+      { documents: [ephemeral({ maxSize: "80%" })] },
+      { documents: [ephemeral({ maxSize: "50%" })] },
+      /EPHEMERAL has 32 GiB instead of 20 GiB; .* set it in GiB, or remove it$/,
+    ],
+    [
+      "a larger disk behind a negative limit",
+      { documents: [ephemeral({ maxSize: "-10GiB" })] },
+      { documents: [ephemeral({ maxSize: "-10GiB" })], disks: [100] },
+      /EPHEMERAL has 30 GiB instead of 90 GiB; .* set it in GiB/,
+    ],
+    [
+      "a larger disk with a limit of 100%",
+      { documents: [ephemeral({ maxSize: "100%" })] },
+      { documents: [ephemeral({ maxSize: "100%" })], disks: [100] },
+      /EPHEMERAL has 40 GiB instead of 100 GiB; it grows with/,
+      "grows",
     ],
     [
       "another disk",
