@@ -75,6 +75,10 @@ export class Tolerance {
     const quorum = etcd.then((states) =>
       quorumReasons([...states, ...offlineMembers(cluster)], node, talosctl, interrupts),
     );
+    // etcd has lost its quorum with this control plane, as one of two members does, and only its return helps.
+    const mayRestoreQuorum = cutsPower && node.role === "controlplane" && !(await etcd).some(({ healthy }) => healthy);
+    if (mayRestoreQuorum && (await hangs(node, controlPlanes, talosctl)) && (await staysSilent(kubectl)))
+      return { reasons: [], nodes: [] };
     if (!requireReady) {
       const reasons = await quorum;
       // The change can repair the only control plane. Until then, no pod can move.
@@ -97,6 +101,10 @@ export class Tolerance {
       return { reasons: await quorum, nodes: [] };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
     const [nodes, pods] = await reading;
+    // It serves no pod, so other nodes that hang must not keep it from its restart.
+    const isReady = nodes.some(({ name, ready }) => name === node.name && ready);
+    if (cutsPower && !isReady && (await hangs(node, controlPlanes, talosctl)))
+      return { reasons: await quorum, nodes, pods };
     // An earlier run can have stopped a static pod. Its node stays ready, and the same change would stop the next one.
     const joined = controlPlanesOf(others).filter(({ name }) => nodes.some((each) => each.name === name));
     const stopped = pods ? joined.flatMap(({ name }) => staticPodReasons(name, pods)) : [];
@@ -105,7 +113,7 @@ export class Tolerance {
     const expected = cluster.hasNewEndpoint && !interrupts ? controlPlanes : cluster.nodes;
     const unready = readinessReasons(expected, nodes, changing);
     // Replicas on a node that is down cannot recover before it is repaired.
-    const recovering = nodes.some(({ name, ready }) => name === node.name && ready) ? await recovery : [];
+    const recovering = isReady ? await recovery : [];
     const readiness = waitReasons("readiness", [...unready, ...stopped, ...crashing.map(({ reason }) => reason)]);
     const reasons = [await quorum, readiness, recovering];
     return { reasons: reasons.flat(), nodes, pods };
@@ -127,6 +135,17 @@ export class Tolerance {
     });
     return (await Promise.all(problems)).flat();
   }
+}
+
+/** Another control plane must answer, because the silence of all nodes can come from a missing route. */
+async function hangs(node: GateNode, controlPlanes: GateNode[], talosctl: Talosctl): Promise<boolean> {
+  const answers = (each: GateNode): Promise<boolean> =>
+    talosctl.machineStatus(each).then(
+      () => true,
+      () => false,
+    );
+  if (await answers(node)) return false;
+  return (await Promise.all(controlPlanes.filter(({ name }) => name !== node.name).map(answers))).includes(true);
 }
 
 async function staysSilent(kubectl: Tools["kubectl"]): Promise<boolean> {
