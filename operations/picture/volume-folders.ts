@@ -23,5 +23,7 @@ export async function listFolder(node: NodeAddress, folder: string, talosctl: Ta
     if (!failedWith(error, "missing-file")) throw error;
     return { stdout: "" };
   });
-  return stdout.split("\n").map((line) => line.trim().split(/\s+/).at(-1) ?? "");
+  // The output only has a column for the node if the answer names one. A name can contain spaces.
+  const [first = "", ...rest] = stdout.split("\n");
+  return /^NODE\s+NAME\s*$/.test(first) ? rest.map((line) => line.replace(/^\S+\s+/, "").trimEnd()) : [first, ...rest];
 }

@@ -76,6 +76,14 @@ describe("PVCs whose copies are gone", () => {
     assert.match(await causes([{ kind: "database", namespace, name: "db" }]), /restore luna --database default\/db /);
   });
 
+  it("do not include a folder with a space in its name", async () => {
+    const volume = await claim();
+    const path = `/var/openebs/local/${volume} photos`;
+    Object.assign(rig.kubernetes().get("v1", "PersistentVolume", volume)?.spec.local ?? assert.fail(), { path });
+    Object.assign(rig.machineOf("node21").systemFiles ?? assert.fail(), { [path]: volume });
+    assert.equal(await causes(), "");
+  });
+
   it("are unknown if their node does not show its folders", async () => {
     await claim();
     emptyDisk("node21");
