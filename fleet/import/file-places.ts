@@ -10,7 +10,7 @@ import { repeatedIn } from "../../machines/config/repeated-settings.ts";
 import { documentId, type Plain, placedPatches, settingAt } from "../../machines/config/stack-patches.ts";
 import { type Difference, differencesOf, isSame } from "../../operations/import/differences.ts";
 import { isLinkSetting } from "../../operations/import/link-settings.ts";
-import { isForEveryNode, nameOf, settingsFor } from "../../operations/import/other-settings.ts";
+import { isForEveryNode, isOfOneNode, nameOf, settingsFor } from "../../operations/import/other-settings.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { FoundNode } from "./found-nodes.ts";
 import { clusterOf, isManaged, type Place, placeOf } from "./patch-places.ts";
@@ -88,7 +88,7 @@ function placeOn(
     .find(({ path, value }) => path.length > 0 && !isSame(settingAt(node.main, path) ?? value, value));
   if (overridden) return { reason: `${node.name} has another ${nameOf(overridden)}` };
   const hasName = written.some((each) => /^(machine\.network\.hostname|HostnameConfig)$/.test(nameOf(each)));
-  return { place: links || hasName ? "node" : "shared" };
+  return { place: links || hasName || written.some(isOfOneNode) ? "node" : "shared" };
 }
 
 function has(running: unknown, wanted: unknown): boolean {

@@ -3,7 +3,7 @@ import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { differencesOf } from "../../operations/import/differences.ts";
 import {
   isForEveryNode,
-  isOfDisks,
+  isOfHardware,
   nameOf,
   patchesOf,
   type Setting,
@@ -47,7 +47,7 @@ export function addPatches(
     const patches = [...used.flatMap((file) => (file.place === place ? `@${file.name}` : [])), ...patchesOf(list)];
     return patches.length > 0 ? { [key]: patches } : {};
   };
-  // Without workers, the first one gets the common settings, except those of control planes and disks.
+  // Without workers, the first one gets the common settings, except those of control planes and hardware.
   const hasWorkers = ofRole("worker").length > 0;
   const isForAll = (setting: Setting) =>
     (hasWorkers || isForEveryNode(setting)) && !isInFile(setting, files, "controlplane", "worker");
@@ -68,13 +68,13 @@ export function addPatches(
     ...takeCommon(ofRole("controlplane").map((list) => [...list])),
     ...files.flatMap((file) => (file.place === "controlplane" ? file.settings : [])),
   ];
-  const ofDisks = common
-    .filter(isOfDisks)
+  const ofHardware = common
+    .filter(isOfHardware)
     .map(nameOf)
     .filter((name) => !/^(machine\.install|Unattended)/.test(name));
-  if (!hasWorkers && ofDisks.length > 0) {
+  if (!hasWorkers && ofHardware.length > 0) {
     description.warnings.push(
-      `workers that you add do not get ${[...new Set(ofDisks)].join(", ")}, because their disks can differ; if they need that, copy it to \`machine.workerPatches\``,
+      `workers that you add do not get ${[...new Set(ofHardware)].join(", ")}, because their hardware can differ; if they need that, copy it to \`machine.workerPatches\``,
     );
   }
   Object.assign(

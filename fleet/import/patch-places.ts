@@ -2,7 +2,7 @@
 import { type PatchedCluster, patchProblems } from "../../machines/config/patch-problems.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import { isLinkSetting } from "../../operations/import/link-settings.ts";
-import { nameOf, patchesOf, type Setting } from "../../operations/import/other-settings.ts";
+import { isOfOneNode, nameOf, patchesOf, type Setting } from "../../operations/import/other-settings.ts";
 import type { FoundNode } from "./found-nodes.ts";
 
 /** Settings that Orrery derives from keys of the stack file, for nodes that are not in `kept`. */
@@ -25,7 +25,8 @@ export function placeOf(setting: Setting, node: FoundNode, hasOwnLinks: boolean)
   const list = node.role === "worker" ? "machine.workerPatches" : "machine.controlPlanePatches";
   // The node already runs with a setting that Orrery would refuse in a patch.
   const isRefused = patchProblems(list, patchesOf([setting]), clusterOf(node)).length > 0;
-  return isManaged(setting) || isRefused ? "kept" : "shared";
+  if (isManaged(setting) || isRefused) return "kept";
+  return isOfOneNode(setting) ? "node" : "shared";
 }
 
 /** Returns whether a node outside `kept` gets Orrery's value for a setting. */

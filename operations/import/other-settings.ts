@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { kubernetesImages } from "../../machines/config/kept-problems.ts";
 import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
+import { isRestricted } from "../../machines/nodes/node-labels.ts";
 import { type Difference, differencesBelow, isSame } from "./differences.ts";
 
 /** A value of the main document, or with an empty path another document. */
@@ -106,23 +107,36 @@ export function nameOf({ path, value }: Pick<Setting, "path" | "value">): string
 const ofControlPlanes = new RegExp(
   `^(${[
     "cluster\\.(?!(discovery|network|externalCloudProvider\\.enabled)\\b)",
-    "machine\\.(controlPlane|pods|nodeTaints|features\\.kubernetesTalosAPIAccess|kubelet\\.extraConfig\\.registerWithTaints)\\b",
+    "machine\\.(controlPlane|pods|nodeTaints|features\\.kubernetesTalosAPIAccess|kubelet\\.(extraConfig\\.registerWithTaints|extraArgs\\.register-with-taints))\\b",
     "Etcd|Kube(?!let|Span|Prism|Network|CredentialProvider)",
   ].join("|")})`,
 );
 
-const controlPlaneLabel = /node-role\.kubernetes\.io\/|exclude-from-external-load-balancers/;
+/** A second machine with the same value would be mistaken for the first one. */
+const identities = /^machine\.kubelet\.(extraArgs\.(hostname-override|node-ip|provider-id)|extraConfig\.providerID)$/;
 
-/** Returns whether a setting describes the disks of a machine, which another one need not have. */
-export function isOfDisks(setting: Setting): boolean {
-  return /^(machine\.(install|disks|systemDiskEncryption)\b|\w*VolumeConfig$|LVM|RAID|UnattendedInstall)/.test(
+/** Returns whether a setting only fits the node that has it, even if that is the only one of its role. */
+export function isOfOneNode(setting: Setting): boolean {
+  return identities.test(nameOf(setting));
+}
+
+/** Returns whether a setting describes the disks or devices of a machine, which another one need not have. */
+export function isOfHardware(setting: Setting): boolean {
+  return /^(machine\.(install|disks|systemDiskEncryption)\b|(\w*Volume|Ethernet|PCIDriverRebind)Config$|LVM|RAID|UnattendedInstall)/.test(
     nameOf(setting),
   );
 }
 
 /** Returns whether the first worker gets a setting that all control planes have. */
 export function isForEveryNode(setting: Setting): boolean {
-  const name = nameOf(setting);
-  const isRoleLabel = name.startsWith("machine.nodeLabels") && controlPlaneLabel.test(JSON.stringify(setting));
-  return !ofControlPlanes.test(name) && !isRoleLabel && !isOfDisks(setting);
+  return !ofControlPlanes.test(nameOf(setting)) && !labelsOf(setting).some(isOfControlPlanes) && !isOfHardware(setting);
+}
+
+function labelsOf(setting: Setting): string[] {
+  return Object.keys(settingAt(patchesOf([setting]).at(-1), "machine.nodeLabels") ?? {});
+}
+
+/** Kubernetes rejects a restricted label from a worker. */
+function isOfControlPlanes(label: string): boolean {
+  return isRestricted(label) || label === "node.kubernetes.io/exclude-from-external-load-balancers";
 }

@@ -135,8 +135,27 @@ describe("the patch files of an import", () => {
       assert.deepEqual([word, all?.includes(word), ofControlPlanes?.includes(word)], [word, false, true]);
     assert.match(
       warnings.join("\n"),
-      /workers that you add do not get UserVolumeConfig, because their disks can differ/,
+      /workers that you add do not get UserVolumeConfig, because their hardware can differ/,
     );
+  });
+
+  it("give the first worker neither the identity, the devices nor the restricted labels of the only node", async () => {
+    const kubelet = { extraArgs: { "provider-id": "proxmox://a/100" } };
+    const own = {
+      kubelet: { extraArgs: { "node-ip": "192.168.7.11", v: "2" } },
+      nodeLabels: { "kubernetes.io/role": "a" },
+    };
+    const device = {
+      apiVersion: "v1alpha1",
+      kind: "PCIDriverRebindConfig",
+      name: "0000:04:00.0",
+      targetDriver: "vfio-pci",
+    };
+    const { config, plan } = await importWith({ machine: { kubelet } }, {}, [{ machine: own }, device]);
+    assert.deepEqual(config.machine.patches, [{ machine: { kubelet: { extraArgs: { v: "2" } } } }]);
+    assert.match(JSON.stringify(config.machine.controlPlanePatches), /kubernetes.io\/role.*PCIDriverRebind/);
+    assert.match(JSON.stringify(config.metal[0].patches), /^\["@a.yaml",.*node-ip/);
+    plan({ metal: [...config.metal, { name: "two", role: "worker", suffix: 21, installDisk: "/dev/sda" }] });
   });
 
   it("can repeat the cluster's ranges, and are named as encrypted or as JSON patches", async () => {
