@@ -16,7 +16,10 @@ export function shownTime({ time }: RestorePoint): string {
  */
 export function choosePoint(item: BackupItem, points: readonly RestorePoint[], at: string): RestorePoint {
   const [oldest] = points;
-  if (!oldest) throw new Error(`${itemId(item)} has no backups`);
+  if (!oldest) {
+    const way = "; if its disk is lost, it can only start empty: see docs/lost-nodes.md#restore-the-data";
+    throw new Error(`${itemId(item)} has no backups${item.kind === "volume" ? way : ""}`);
+  }
   const listed =
     at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, each.time, shownTime(each)].includes(at));
   if (listed) return listed;

@@ -1,12 +1,15 @@
 /** Restores the items whose objects are in etcd, but whose volumes were on lost nodes. */
+import { hintedStack } from "../../config/hint-context.ts";
 import { discardLost, type ErasedItem, isStillLost, sightsOf } from "../../operations/backup/data/after-loss.ts";
+import { readLostCausesWith } from "../../operations/backup/data/lost-causes.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
-import { itemId } from "../../operations/backup/data/record.ts";
+import { backupsIn, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
+import { describeVolumeCause } from "../../operations/picture/platform/volume-causes.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { restoreData } from "../backup/restore-data.ts";
-import { notDeployed, withStoredCluster } from "../context/with-cluster.ts";
+import { type ClusterCommand, notDeployed, withStoredCluster } from "../context/with-cluster.ts";
 import type { DataList, Fate, Journal } from "../recovery-file/records.ts";
 import { fateOf } from "./losses.ts";
 import type { Session } from "./session.ts";
@@ -50,6 +53,17 @@ export async function restoreErased(session: Session, running: Running): Promise
       await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
     note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
   }
+}
+
+/** Names the lost volumes of a cluster that has all its nodes, because `up` or `replace` has recreated them first. */
+export async function lostVolumeWarnings({ request, terminal }: Session, cluster: string): Promise<string[]> {
+  const read = async ({ cluster: running, kubeconfig, picture }: ClusterCommand): Promise<string[]> => {
+    const [text, items] = [await kubeconfig(), backupsIn(picture.outputs)?.items];
+    const causes = text ? await readLostCausesWith(running, text, { cluster: hintedStack(cluster), items }) : [];
+    return causes.filter(({ state }) => state === "failed").map(describeVolumeCause);
+  };
+  // A cluster can be shut down, or wait for its first `up`.
+  return (await withStoredCluster(cluster, request, { ...terminal, log() {} }, read).catch(() => [])) ?? [];
 }
 
 export function erasedItems({ plan, note }: Running): ErasedItem[] {

@@ -35,6 +35,7 @@ import { deploy } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
 import { lookAt, type Wishes } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
+import { lostVolumeWarnings } from "./lost-data.ts";
 import { type KeysLook, withNewKeys } from "./new-keys/look.ts";
 import { finishRenewal, takeDown } from "./new-keys/steps.ts";
 import { type ClusterRecovery, clusterLines, hasChanges, planLines, type Recovery, writtenStates } from "./outcome.ts";
@@ -101,6 +102,10 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   for (const each of clusters) {
     const isDeployed = each.error === undefined && ("lostNodes" in each || (ok && each.newKeys));
     if (isDeployed) each.platform = await aboutStack({ name: each.cluster }, () => seenPlatform(session, each.cluster));
+    else if (each.action === "none" && each.error === undefined)
+      each.warnings.push(
+        ...(await aboutStack({ name: each.cluster }, () => lostVolumeWarnings(session, each.cluster))),
+      );
   }
   return { ...recovery, ok, clusters };
 }

@@ -37,6 +37,15 @@ export function readLostCausesWith(cluster: RunningCluster, kubeconfig: string, 
   );
 }
 
+/** Returns the cause that only a restore of an item ends; undefined if the item has its data. */
+export function lossOf(item: BackupItem, causes: readonly Cause[], cluster: string): Cause | undefined {
+  return causes.find(({ next }) => next === restoreStep(cluster, item));
+}
+
+function restoreStep(cluster: string, item: BackupItem): string {
+  return `run \`${commandToRestore(cluster, item, "latest")}\``;
+}
+
 function lostCauses({ lost, others, unread: silent }: LostClaims, backups: Backups): Cause[] {
   const causes = lost
     .filter(({ claim }) => !isTemporary(claim))
@@ -71,7 +80,7 @@ function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items =
     .some((each) => each.kind === owner.kind && each.name === owner.name);
   if (hasSurvivor)
     return `restore nothing, because another instance of ${owner.name} has a volume: run ${remove}, and delete its pod; see ${guide}`;
-  if (items.includes(owner)) return `run \`${commandToRestore(cluster, owner, "latest")}\``;
+  if (items.includes(owner)) return restoreStep(cluster, owner);
   return `the setting backup does not cover it: run ${remove}, delete its pods, and restore your own backup; see ${guide}`;
 }
 

@@ -43,6 +43,14 @@ describe("volumes on a deleted disk", function () {
     );
   });
 
+  it("are named by `recover`, which finds no lost node, and by `backup`, which starts no job for them", async () => {
+    const { clusters } = await runCommand(site, 0, "recover", "luna", "--key", key, "--yes");
+    assert.match(clusters[0].warnings[0], ofVolume);
+    const failure = JSON.stringify(await runCommand(site, 1, "backup", "luna"));
+    for (const item of ["volume shop/files", "database shop/orders"])
+      assert.ok(failure.includes(`cannot back up ${item}: ${gone}; run `), failure);
+  });
+
   it("return with the printed command, which takes nothing else back in time", async () => {
     const later = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "later", namespace: "shop" } };
     await byHand(site, "luna", async ({ api }) => {
