@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { minorNumber } from "../../config/compatibility.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { encryptionsIn } from "./encryption-keys.ts";
+import { dropsLastingSettings } from "./lasting-settings.ts";
 import { enlargedVolumes } from "./volume-growth.ts";
 
 /** Documents of a configuration, with older keys for all settings that have one. */
@@ -19,6 +20,9 @@ export function changesStartSettings(running: Documents, next: Documents, talos:
   return (
     differs(etcdSettingsOf) ||
     differs(systemSettingsOf) ||
+    differs(hugePagesOf) ||
+    differs(forwardsDnsToHost) ||
+    dropsLastingSettings(running, next) ||
     // From 1.14 on, controllers/cri/service.go restarts containerd.
     (minorNumber(talos) < 14 && differs(registryCredentialsOf)) ||
     changesModules(running, next) ||
@@ -57,6 +61,25 @@ function systemSettingsOf(documents: Documents): unknown[] {
     // Talos reads the authorities again, but containerd loads them once, like every Go program.
     new Set(ofKind(documents, "TrustedRootsConfig").map(({ certificates }) => certificates)),
   ];
+}
+
+/**
+ * The kubelet only counts huge pages when it starts, and the kernel may not find enough contiguous memory later.
+ * Source: github.com/kubernetes/kubernetes, v1.36.3: pkg/kubelet/kubelet.go (`setCachedMachineInfo`).
+ */
+function hugePagesOf(documents: Documents): Map<string, string> {
+  const parameters = ["sysctls", "sysfs"].flatMap((key) =>
+    Object.entries(settingAt(mainOf(documents), `machine.${key}`) ?? {}),
+  );
+  const counts = parameters.filter(
+    ([name, value]) => /[./]nr_hugepages(_mempolicy)?$/.test(name) && Number(value) !== 0,
+  );
+  return new Map(counts.map(([name, value]) => [name, String(value)]));
+}
+
+/** CoreDNS keeps the name server with which its pod has started, even after controllers/network has removed that address. */
+function forwardsDnsToHost(documents: Documents): boolean {
+  return settingAt(mainOf(documents), "machine.features.hostDNS.forwardKubeDNSToHost") === true;
 }
 
 function environmentOf(documents: Documents): unknown[] {

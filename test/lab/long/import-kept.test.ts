@@ -51,7 +51,10 @@ describe("import of bare metal with a bond, a VLAN, a lease and extensions", () 
     const text = site.read("Pulumi.home.yaml");
     site.edit("home", (config) => delete (config.machine as Record<string, unknown>).workerPatches);
     const lacking = await importOf(site, "home", { ...request, dryRun: true });
-    assert.match(lacking.warnings.join(), /changes machine\.sysctls\["vm\.nr_hugepages"\] from "64" to nothing$/);
+    assert.match(
+      lacking.warnings.join(),
+      /changes machine\.sysctls\["vm\.nr_hugepages"\] from "64" to nothing, with a reboot$/,
+    );
     writeFileSync(join(site.folder, "Pulumi.home.yaml"), text);
     assert.deepEqual(await importOf(site, "home", request), { stacks: ["home"], warnings: [] });
     const { metal, machine } = parse(site.read("Pulumi.home.yaml")).config["orrery:cluster"];

@@ -78,6 +78,7 @@ describe("the table of the times at which settings take effect, and the decision
       ...{ sysctls: { "vm.swappiness": "1" }, backup: false, onBoot: false, startup: { order: 1 }, tags: ["a"] },
       ...{ dataDisksGiB: [10], networkDevices: [{ bridge: "vmbr1" }] },
     }),
+    ...ofNodes("reboot", { sysctls: { "vm.nr_hugepages": "1024" } }),
     ...ofNodes("restart", { cores: 8, memoryMiB: 9000, cpuType: "x86-64-v3", sockets: 2, numa: true }),
     ...ofNodes("restart", { ballooning: true, iothread: true, watchdog: true }),
     ...ofNodes("upgrade", {
@@ -118,6 +119,7 @@ describe("the table of the times at which settings take effect, and the decision
     contents: stringify({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels: { level } } }),
   });
   const udev = { rules: ['SUBSYSTEM=="drm", MODE="0660"'] };
+  const rings = (sizes: object) => patched(document("EthernetConfig", { name: "eth0", rings: sizes }));
   const withManifest = at("cluster.inlineManifests", [manifest("a", "1")]);
   const ownVolume = (more: object) => patched(document("UserVolumeConfig", { name: "a", ...more }));
   const provisioning = { diskSelector: { match: "!system_disk" }, minSize: "1GiB" };
@@ -131,6 +133,10 @@ describe("the table of the times at which settings take effect, and the decision
     ofPatch("reboot", "cluster.etcd.extraArgs", { "election-timeout": "2500" }),
     ofPatch("reboot", "machine.env", { GRPC_GO_LOG_SEVERITY_LEVEL: "info" }),
     ofPatch("reboot", "machine.files", [{ path: "/var/a", op: "create", content: "a" }]),
+    ofPatch("reboot", "machine.features.hostDNS.forwardKubeDNSToHost", true),
+    ofPatch("reboot", "machine.features.hostDNS.forwardKubeDNSToHost", true, { release: "next" }),
+    ["EthernetConfig", "immediately", rings({ rx: 8, tx: 8 }), rings({ rx: 4 })],
+    ["EthernetConfig", "reboot", rings({ rx: 8 }), rings({ rx: 8, tx: 8 })],
     ofPatch("reboot", "machine.udev", udev),
     ofPatch("immediately", "machine.udev", udev, { release: "next" }),
     ofPatch("immediately", "cluster.inlineManifests", [manifest("a", "1"), manifest("b", "1")], withManifest),

@@ -57,7 +57,7 @@ describe("the import of clusters from public repositories", () => {
       changes.map((text) => text.replace("on one, the first `up` changes ", "")),
       [
         'machine.kubelet.extraMounts from [{"destination":"/var/lib/longhorn","type":"bind","source":"/var/lib/longhorn","options":["bind","rshared","rw"]}] to nothing',
-        'machine.sysctls["vm.nr_hugepages"] from "1024" to nothing',
+        'machine.sysctls["vm.nr_hugepages"] from "1024" to nothing, with a reboot',
         "cluster.proxy.disabled from true to nothing",
       ],
     );
