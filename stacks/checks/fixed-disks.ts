@@ -2,7 +2,9 @@
 
 import { cli, correctionHint } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
+import { addAgainHint } from "../../facts/adding-again.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { devicesOf } from "../../machines/nodes/node-devices.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
 
 /**
@@ -24,7 +26,7 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
           value: disk.sizeGiB,
           message: `cannot shrink the disk ${disk.interface} of ${node.name}, which has ${present.sizeGiB} GiB`,
           allowed: `${present.sizeGiB} or more`,
-          hint: "for smaller disks, add a pool with them, deploy it, then remove this one",
+          hint: otherDisksHint("for smaller disks", config, node),
         };
       }
       if (disk.storage === present.storage) return [];
@@ -42,6 +44,12 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
     }),
   );
   return uniqueByPath([...problems, ...nodes.flatMap((node) => removedDiskProblems(before, config, node))]);
+}
+
+/** A second pool could not get the devices of the node. */
+function otherDisksHint(goal: string, config: ClusterConfig, node: NodePlan): string {
+  if (devicesOf(config, node).length > 0) return addAgainHint(node.role);
+  return `${goal}, add a pool with them, deploy it, then remove this one`;
 }
 
 /** Names the disks of all nodes, because each setting is only reported once. The small volumes follow the system disk. */
@@ -69,7 +77,7 @@ function removedDiskProblems(before: Deployed["nodes"], config: ClusterConfig, n
   return problemIf(vm && removed, {
     path: settingsPath(config, node, "dataDisksGiB"),
     message: `cannot remove the disk ${removed?.interface} of ${name}, because its data would be lost`,
-    hint: "to use fewer disks, add a pool with them, deploy it, then remove this one",
+    hint: otherDisksHint("to use fewer disks", config, node),
   });
 }
 

@@ -46,6 +46,7 @@ import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems, removedRouterProblems } from "../checks/fixed-settings.ts";
 import { hazardsOf, splitHazards } from "../checks/hazards.ts";
+import { heldDeviceProblems } from "../checks/held-devices.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
 import { networkPluginProblems, uninstalledPluginProblems } from "../checks/network-plugin.ts";
 import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
@@ -241,6 +242,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...moves,
     ...(deployed && moves.length === 0 ? by("fixed-disks", fixedDiskProblems(deployed, config, nodes)) : []),
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
+    ...(deployed && !existing.destroying ? heldDeviceProblems(deployed, config, nodes, shared.proxmox) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? by("removed-clusters", removedClusterProblems(deployed, config)) : []),
     ...(deployed ? by("removed-router", removedRouterProblems(deployed, config, addresses.plan.clusterName)) : []),
