@@ -152,7 +152,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
     const { metal, macAddress, suffix } = node;
     if (!metal) return [];
     const mac = macAddress ?? metal.bond?.links.find((link) => link.includes(":")) ?? generatedMac(config.id, suffix);
-    const port = metal.bond?.links.find((link) => !link.includes(":")) ?? metal.interface;
+    const port = metal.bond ? metal.bond.links.find((link) => !link.includes(":")) : metal.interface;
     const schematic = schematicId(schematicOf(release, metal));
     return [
       {

@@ -307,7 +307,9 @@ export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
       };
       if (!metal) return node;
       const { maintenanceAddress, installDisk } = metal;
-      const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
+      const macAddresses = [...new Set([macAddress ?? [], metal.bond?.links ?? []].flat())].filter((link) =>
+        link.includes(":"),
+      );
       const { userVolumes } = settings;
       const machine = {
         ...node,
