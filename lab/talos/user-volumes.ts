@@ -1,5 +1,5 @@
 /**
- * Creates and enlarges the partitions of EPHEMERAL and of user volumes.
+ * Creates and enlarges the partitions of EPHEMERAL, and of user, raw and swap volumes.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block/internal/volumes (locate.go,
  * disk.go, grow.go, and `CompareVolumeConfigs`).
  */
@@ -9,6 +9,8 @@ import type { LabDisk, Yaml } from "./interface.ts";
 import type { Machine, WantedVolume } from "./state.ts";
 
 const ephemeral: WantedVolume = { label: "EPHEMERAL", match: "system_disk", minGiB: 2, grows: true };
+
+const prefixes: Record<string, string> = { UserVolumeConfig: "u-", RawVolumeConfig: "r-", SwapVolumeConfig: "s-" };
 
 /** Returns the volumes in the order of their creation. */
 export function wantedVolumes(documents: Yaml[]): WantedVolume[] {
@@ -24,8 +26,10 @@ export function wantedVolumes(documents: Yaml[]): WantedVolume[] {
     return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, ...limit, ...share, grows: grow };
   };
   const volumes = documents
-    .filter(({ kind, volumeType = "partition" }) => kind === "UserVolumeConfig" && volumeType === "partition")
-    .map((each) => volumeOf(each, { label: `u-${each.name}`, match: "", minGiB: 0.1, grows: false }));
+    .filter(({ kind, volumeType = "partition" }) => kind in prefixes && volumeType === "partition")
+    .map((each) =>
+      volumeOf(each, { label: `${prefixes[each.kind]}${each.name}`, match: "", minGiB: 0.1, grows: false }),
+    );
   const limitOf = ({ maxGiB = Number.MAX_VALUE }: WantedVolume): number => maxGiB;
   volumes.sort(
     (a, b) => Number(a.grows) - Number(b.grows) || limitOf(a) - limitOf(b) || a.label.localeCompare(b.label),
@@ -94,7 +98,8 @@ function locate(machine: Machine, volume: WantedVolume): object {
   if (hasMbr(disk)) erase(machine, disk);
   const free = freeGiB(machine, disk);
   const sizeGiB = volume.isMaxSpared ? free - maxGiB : Math.min(maxGiB, maxShare * free);
-  const partition = { format: "xfs", label, sizeGiB };
+  const format = { "r-": "", "s-": "swap" }[label.slice(0, 2)] ?? "xfs";
+  const partition = { format, label, sizeGiB };
   machine.partitions ??= {};
   machine.partitions[keyOf(disk)] = [...(machine.partitions[keyOf(disk)] ?? []), partition];
   return locate(machine, volume);

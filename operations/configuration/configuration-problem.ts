@@ -27,7 +27,7 @@ export async function configurationProblem(
     encryptionProblem(running, next) ??
     lostKeyProblem(running, next) ??
     hostNameProblem(node.name, running, next) ??
-    userVolumeProblem(running, next) ??
+    userVolumeProblem(running, next, node.address) ??
     systemDiskProblem(running, next) ??
     partitionProblem(running, next) ??
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
@@ -88,13 +88,14 @@ function encryptedVolumes(configuration: string): Map<string, boolean> {
  * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes/format.go
  * ("filesystem type mismatch").
  */
-export function userVolumeProblem(running: string, next: string): string | undefined {
+export function userVolumeProblem(running: string, next: string, address = "<address>"): string | undefined {
   const [before, after] = [userVolumes(running), userVolumes(next)];
   const missing = before.find((name) => !after.includes(name));
   if (missing === undefined) return undefined;
   return (
     `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in ${settingsPlace()}, ` +
-    `or, if its data is not needed, first delete its UserVolumeConfig with \`${cli("talosctl")} edit machineconfig\``
+    `or, if its data is not needed, first delete its UserVolumeConfig with \`${cli("talosctl")} -n ${address} edit machineconfig\`, ` +
+    "and then its partition: docs/disks.md#move-or-shrink-a-volume"
   );
 }
 

@@ -65,6 +65,20 @@ export async function readUserVolumes(node: NodeAddress, talosctl: Pick<Talosctl
   });
 }
 
+/**
+ * Returns Talos' errors by the ID of the volume, except for user volumes, which count for the node's health.
+ * @throws Error if the node does not answer
+ */
+export async function readOtherFailures(
+  node: NodeAddress,
+  talosctl: Pick<Talosctl, "call">,
+): Promise<Map<string, string>> {
+  const failed = (await readStatuses(node, talosctl)).filter(
+    ({ metadata, spec }) => spec.phase === "failed" && !nameOf(metadata.id),
+  );
+  return new Map(failed.map(({ metadata, spec }) => [metadata.id, spec.errorMessage || "no reason given"]));
+}
+
 async function readStatuses(node: NodeAddress, talosctl: Pick<Talosctl, "call">): Promise<VolumeStatus[]> {
   return objectsIn((await talosctl.call(node, ["get", "volumestatus", "-o", "json"], { timeoutSeconds: 10 })).stdout);
 }

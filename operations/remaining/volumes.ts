@@ -9,6 +9,8 @@ import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { Disk, NodeAddress, Talosctl, Volume } from "../clients/talosctl.ts";
 import { needsProperties, selectorMatches } from "../picture/disk-selector.ts";
 import { configuredDisk, selects } from "../picture/install-disk.ts";
+import { foreignText } from "../picture/platform/foreign-text.ts";
+import { readOtherFailures } from "../picture/volume-mounts.ts";
 import { limitWithin, type WantedVolume, wantedVolumesIn } from "../picture/wanted-volumes.ts";
 import type { Finding } from "./finding.ts";
 
@@ -27,7 +29,7 @@ export async function diskFindings(
   stack: string,
   node: NodeAddress & { hasInstallDisk: boolean },
   configuration: string,
-  talosctl: Pick<Talosctl, "volumes" | "disks">,
+  talosctl: Pick<Talosctl, "volumes" | "disks" | "call">,
 ): Promise<Finding[]> {
   const all = await talosctl.volumes(node);
   // A container has no disks of its own.
@@ -53,7 +55,29 @@ export async function diskFindings(
     return { node: node.name, kind: "volume", ...difference, reason: `the volume ${volume.name} ${difference.reason}` };
   });
   const installed = node.hasInstallDisk ? disks.find(({ dev_path }) => dev_path === system) : undefined;
-  return [...installFindings(stack, node.name, configuration, installed), ...ofVolumes];
+  const failed = await failureFindings(node, wanted, talosctl);
+  return [...installFindings(stack, node.name, configuration, installed), ...ofVolumes, ...failed];
+}
+
+/** A node is ready although its raw or swap volume has failed. */
+async function failureFindings(
+  node: NodeAddress,
+  wanted: readonly WantedVolume[],
+  talosctl: Pick<Talosctl, "call">,
+): Promise<Finding[]> {
+  const unmounted = wanted.filter(({ label }) => /^[rs]-/.test(label));
+  if (unmounted.length === 0) return [];
+  const errors = await readOtherFailures(node, talosctl);
+  return unmounted.flatMap(({ name, label }): Finding | [] => {
+    const error = errors.get(label);
+    if (error === undefined) return [];
+    return {
+      node: node.name,
+      kind: "volume",
+      reason: `the volume ${name} has failed: ${foreignText().line(error)}`,
+      next: () => "correct its selector or size, or free a disk: docs/disks.md#a-user-volume-has-failed",
+    };
+  });
 }
 
 function sizeDifference(

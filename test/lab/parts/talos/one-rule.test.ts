@@ -316,6 +316,22 @@ describe("a worker that was edited", () => {
     assert.match((await remaining()).join(), /lacks the labels .*rack=a2/);
   });
 
+  for (const kind of ["RawVolumeConfig", "SwapVolumeConfig"]) {
+    it(`names a ${kind} until the partition of a removed volume has made room for it`, async () => {
+      const to = { disks: [40, 9], documents: [{ ...volume({}), kind, name: "new" }] };
+      await create(data([9], {}));
+      await assert.rejects(edit(to), /talosctl -n \S+ edit machineconfig`, and then its partition/);
+      const withoutVolume = await configurationOf({});
+      await rig.lab.world.clock.hold(rig.lab.talos.api.apply(rig.machineOf(worker.name), withoutVolume));
+      await edit(to);
+      assert.match((await remaining()).join(), /the volume new has failed: .*1 have not enough space.*disks.md/);
+      await withTools(({ talosctl }) => talosctl.call(worker, ["wipe", "disk", "sdb"]));
+      await create(to, 22);
+      assert.deepEqual(await remaining(), []);
+      assert.deepEqual(await stateOf("node21"), await stateOf("node22"));
+    });
+  }
+
   it("names CoreDNS until it has started with the new name servers", async () => {
     const startDns = () => {
       const startedAt = timestamp(rig.lab.world.clock.nowMs);
