@@ -25,7 +25,9 @@ export async function addRemaining(
   const cluster = { ...running, name, talosconfig: () => readFile(summary.talosconfig, "utf8") };
   const remaining = await findRemaining({ stack, cluster, planned, vms: api && new VmControl(api) });
   if (remaining.length > 0) summary.remaining = remaining;
-  // The program has its own warning for VMs.
+  // The program has its own warnings for VMs and host names.
   const hasRun = fleet.request.verb === "up" && !outcome.upToDate;
-  warnings.push(...remaining.filter(({ kind }) => !hasRun || kind !== "vm").map(describeRemaining));
+  warnings.push(
+    ...remaining.filter(({ kind }) => !hasRun || !["vm", "host-name"].includes(kind)).map(describeRemaining),
+  );
 }

@@ -3,12 +3,14 @@
  * that it runs, so it needs no record, and does not report edits that are not deployed yet.
  */
 import { cli, orrery } from "../../config/command-name.ts";
+import { removalSteps } from "../../facts/adding-again.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { namingOf } from "../configuration/host-name.ts";
 import { findPendingVms } from "../gate/pending-vms.ts";
 import { foreignText } from "../picture/platform/foreign-text.ts";
 import { type Finding, grouped, type Remaining } from "./finding.ts";
@@ -22,7 +24,7 @@ export interface RemainingOptions {
   stack: string;
   cluster: RunningCluster;
   /** @default VMs and install disks are not checked */
-  planned?: readonly Pick<NodePlan, "name" | "vm" | "metal" | "isKept">[];
+  planned?: readonly Pick<NodePlan, "name" | "vm" | "metal" | "isKept" | "hostName">[];
   /** @default pending changes of VMs are not reported */
   vms?: VmControl;
 }
@@ -56,6 +58,7 @@ async function askNodes({ stack, cluster, planned }: RemainingOptions, tools: To
         configuration,
         talosctl,
       )),
+      ...hostNameFindings(node, plan?.isKept ? undefined : plan?.hostName, configuration),
       ...(await nameServerFindings(node, configuration, dnsPods, talosctl)),
     ];
   };
@@ -69,6 +72,19 @@ async function askNodes({ stack, cluster, planned }: RemainingOptions, tools: To
   };
   await Promise.all(Array.from({ length: nodesAtOnce }, work));
   return found.flat();
+}
+
+/** No `up` gives a deployed node its first domain. @param wanted host name with a domain; undefined if it needs none */
+function hostNameFindings({ name, role }: GateNode, wanted: string | undefined, configuration: string): Finding[] {
+  if (!wanted || namingOf(configuration).hostName !== name || wanted === name) return [];
+  return [
+    {
+      node: name,
+      kind: "host-name",
+      reason: `the host name lacks the domain ${wanted.slice(name.length + 1)}`,
+      next: () => `remove it from \`name\`, or ${removalSteps(role)}, then add it again`,
+    },
+  ];
 }
 
 async function vmFindings({ stack, cluster, planned = [], vms }: RemainingOptions): Promise<Finding[]> {

@@ -2,7 +2,16 @@
 export interface Remaining {
   nodes: string[];
   /** `unknown` if the nodes could not be checked. */
-  kind: "taints" | "labels" | "annotations" | "volume" | "install-disk" | "vm" | "name-servers" | "unknown";
+  kind:
+    | "taints"
+    | "labels"
+    | "annotations"
+    | "volume"
+    | "install-disk"
+    | "vm"
+    | "name-servers"
+    | "host-name"
+    | "unknown";
   reason: string;
   /** The step that ends it. */
   next: string;

@@ -332,6 +332,16 @@ describe("a worker that was edited", () => {
     });
   }
 
+  it("names a domain that it cannot get", async () => {
+    await create({});
+    const planned = [{ name: "node21", hostName: "node21.example.net" }];
+    assert.deepEqual((await findRemaining({ stack: "luna", cluster: cluster(), planned })).map(describeRemaining), [
+      "not in effect on node21: the host name lacks the domain example.net; remove it from `name`, or remove the node, deploy the cluster, then add it again",
+    ]);
+    await edit({ machine: { network: { hostname: "node21.example.net" } } });
+    assert.deepEqual(await findRemaining({ stack: "luna", cluster: cluster(), planned }), []);
+  });
+
   it("names CoreDNS until it has started with the new name servers", async () => {
     const startDns = () => {
       const startedAt = timestamp(rig.lab.world.clock.nowMs);
