@@ -2,6 +2,7 @@ import type { VmAddress, VmControl } from "../../machines/proxmox/vm-control.ts"
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
+import { pairProblem } from "../health/health.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
 import { Gate } from "./gate.ts";
 import { restartVm } from "./pending-vms.ts";
@@ -62,6 +63,13 @@ export class Reboot extends Operation<RebootOptions> {
         throw new Error(
           `no node of cluster ${cluster.name} was rebooted, because ${written.name} would start the system of an ` +
             "interrupted upgrade; run `up` to finish the upgrade",
+        );
+      }
+      const named = controlPlanes.find(({ name }) => names.includes(name));
+      if (named && controlPlanes.length === 2 && (await pairProblem(cluster.nodes, named.name, talosctl))) {
+        throw new Error(
+          `no node of cluster ${cluster.name} was rebooted, because etcd has two members, and would lose its quorum ` +
+            `without ${named.name}; name only workers, or first add or remove a control plane with \`up\``,
         );
       }
       const isLeft = ({ name }: GateNode) => seen.some((node) => node.name === name && node.cordonedByRun);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { Gate } from "../../../../operations/gate/gate.ts";
+import { Reboot } from "../../../../operations/gate/reboot.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("a power cycle", () => {
@@ -33,6 +34,18 @@ describe("a power cycle", () => {
     await assert.rejects(cycle("node23"), /node21/);
     await cycle("node21");
     await cycle("node22");
+  });
+
+  it("is refused without a wait for one of two control planes that both work", async () => {
+    await hang([11, 12, 21]);
+    const reboot = new Reboot({ ...rig.options, endpoint: "fd00:102::10", retry: "reboot" });
+    await assert.rejects(
+      reboot.order(["node21", "node12"]),
+      /rebooted, because etcd has two members, .* without node12;/,
+    );
+    assert.deepEqual(await reboot.order(["node21"]), ["node21"]);
+    rig.lab.talos.power.powerOff(rig.machineOf("node12").hardware.key);
+    assert.deepEqual(await reboot.order(["node12"]), ["node12"]);
   });
 
   it("is refused if no control plane of several answers", async () => {
