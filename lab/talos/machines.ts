@@ -7,11 +7,12 @@ import { talosVersionOfImage } from "./configuration.ts";
 import { erase } from "./disks.ts";
 import { parseDuration } from "./duration.ts";
 import type { Etcd } from "./etcd.ts";
+import { diskWith } from "./files.ts";
 import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { registryError, timeError } from "./uplink.ts";
-import { dropEphemeral, growVolumes, provision } from "./user-volumes.ts";
+import { dropPartition, growVolumes, provision } from "./user-volumes.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
@@ -244,7 +245,14 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     if (labels?.includes("EPHEMERAL") ?? true) {
       machine.images = undefined;
       machine.systemFiles = undefined;
-      dropEphemeral(machine);
+      dropPartition(machine, "EPHEMERAL");
+    }
+    // Talos accepts the ID of any volume. Source: v1.14.1, v1alpha1_server.go (`Reset`).
+    for (const label of labels?.filter((each) => each.startsWith("u-")) ?? []) {
+      const folder = `/var/mnt/${label.slice(2)}/`;
+      const files = diskWith(world.state, machine, folder) ?? {};
+      for (const path of Object.keys(files)) if (path.startsWith(folder)) delete files[path];
+      dropPartition(machine, label);
     }
     enter(machine, "rebooting", durationsMs.reboot);
   }

@@ -43,10 +43,10 @@ function volumesOf({ active }: Machine): WantedVolume[] {
   return !active || userVolumes[0]?.label === ephemeral.label ? userVolumes : [ephemeral, ...userVolumes];
 }
 
-/** Deletes the partition, so that the next boot creates it again. */
-export function dropEphemeral(machine: Machine): void {
+/** Deletes a partition, so that the next boot creates it again. */
+export function dropPartition(machine: Machine, dropped: string): void {
   for (const [key, partitions] of Object.entries(machine.partitions ?? {}))
-    Object.assign(machine.partitions ?? {}, { [key]: partitions.filter(({ label }) => label !== ephemeral.label) });
+    Object.assign(machine.partitions ?? {}, { [key]: partitions.filter(({ label }) => label !== dropped) });
 }
 
 /**

@@ -235,6 +235,18 @@ describe("a worker that was edited", () => {
     });
   }
 
+  it("equals a new one after the manual's steps for a volume that must move", async () => {
+    const to = data([9, 50], { maxSize: "20GiB" }, "disk.size > 45u * GiB");
+    await create(data([9, 50], {}));
+    await edit(to);
+    await create(to, 22);
+    const reset = "reset --system-labels-to-wipe u-data --graceful=false --reboot".split(" ");
+    await withTools(({ talosctl }) => talosctl.call(worker, reset));
+    await rig.lab.world.clock.sleep(120_000);
+    assert.deepEqual(await remaining(), []);
+    assert.deepEqual(await stateOf("node21"), await stateOf("node22"));
+  });
+
   it("only reports a taint that an earlier release has not set, until a refresh or an edit", async () => {
     const file = { taints: [taint("ai")] };
     await create({});
