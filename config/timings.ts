@@ -106,13 +106,14 @@ export const patchTimings: Table = {
   ],
   creation: [["VolumeConfig", "`diskSelector`, and lower or relative sizes"]],
   refused: [
-    ["UserVolumeConfig", "a removal, `volumeType`, and the type of its file system"],
+    ["UserVolumeConfig", "a removal, `volumeType`, the type of its file system, and another whole disk"],
     ["VolumeConfig", "a partition for a folder of `EPHEMERAL`"],
     "cluster.network.dnsDomain",
   ],
   unobserved: [
     ["debug", "at the next reboot"],
     ["EtcFileConfig", "when the program that reads the file starts"],
+    ["UserVolumeConfig", "a larger disk with `volumeType: disk`, at the next reboot"],
     ["VolumeConfig", "options of `filesystem`, when the volume is created"],
     ...words("cluster.inlineManifests cluster.extraManifests cluster.coreDNS cluster.proxy").map(
       (key): TimedSetting => [key, "existing objects, at the next upgrade of Kubernetes"],

@@ -27,7 +27,29 @@ export async function newVolumeProblem(
   });
   if (changed.length === 0) return undefined;
   const command = (args: string): string => `${cli("talosctl")} -n ${node.address} ${args}`;
-  return overwriteProblem(changed, await readDisks(node, talosctl), command);
+  const disks = await readDisks(node, talosctl);
+  return otherDiskProblem(before, changed, disks) ?? overwriteProblem(changed, disks, command);
+}
+
+/** Talos finds a volume on a whole disk by its selector instead of its name. Source: volumes/locate.go. */
+export function otherDiskProblem(
+  before: ReadonlyMap<string, WantedVolume>,
+  volumes: readonly WantedVolume[],
+  disks: readonly SeenDisk[],
+): string | undefined {
+  for (const { name, label, match, hasNoPartition } of volumes) {
+    const old = before.get(label);
+    if (!hasNoPartition || !old?.hasNoPartition) continue;
+    // If several disks match, the volume has failed.
+    const [disk, ...others] = disks.filter((each) => selectorMatches(old.match, each, false));
+    const hasFiles = disk?.volumes.some(({ format, index }) => !index && /^(xfs|ext|btrfs|luks)/.test(format));
+    if (disk && hasFiles && others.length === 0 && selectorMatches(match, disk, false) === false)
+      return (
+        `its volume ${name} would leave its data on ${describeDisk(disk)} at the next boot; select that disk, or, ` +
+        `if its data is not needed, first change the selector with \`${cli("talosctl")} edit machineconfig\``
+      );
+  }
+  return undefined;
 }
 
 /** Counts each disk that matches, because their order can change at a boot. @param command returns a line for `talosctl` */
