@@ -84,7 +84,9 @@ function members(api: TalosApi, { node, machine }: Session): string {
 function status(api: TalosApi, { node, machine }: Session): string {
   // A member reports its own status even if the cluster has no quorum.
   const cluster = explain("error getting status", () => api.etcdOf(machine, false));
-  const { leader, term } = cluster;
+  const { term } = cluster;
+  // A leader steps down when it loses its quorum.
+  const leader = api.etcd.health(cluster).quorum ? cluster.leader : undefined;
   const member = cluster.members.find(({ id }) => id === machine.etcd?.memberId);
   const { sizeBytes, usedBytes } = sizesOf(cluster, member);
   const index = 1000 * term;
