@@ -100,6 +100,14 @@ export const clusterBackup = z.strictObject({
   dataEveryHours: dataEveryHours.optional(),
 });
 
+export const downstreamBackup = clusterBackup.extend({
+  /**
+   * ID of [its own access key](backup-details.md#an-access-key-for-one-cluster) for the bucket. Its secret is
+   * `orrery:backupSecretKey-<cluster>`. @default the key of the management cluster
+   */
+  accessKeyId: bucketSettings.shape.accessKeyId.optional(),
+});
+
 function hasChecksum(key: string): boolean {
   // Loaded on demand, because most clusters do not need it.
   const age: typeof import("age-encryption") = createRequire(import.meta.url)("age-encryption");

@@ -210,7 +210,7 @@ export function exposedSecret(key: string, file: string): Problem {
 
 /** The plan of a cluster also finds the secrets of its add-ons, which can have any name. */
 function hasPlainSecret(name: string, value: unknown): boolean {
-  if (["routerKey", "backupSecretKey"].includes(name)) return true;
+  if (/^(routerKey|backupSecretKey(-.+)?)$/.test(name)) return true;
   return leavesOf(value, [name]).some(({ leaf, path }) =>
     isPlainSecret(String(path.findLast((part) => typeof part === "string")), String(leaf)),
   );

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { appsLayout, downstreamAddon, providedElsewhere } from "./addons.ts";
-import { clusterBackup } from "./backup.ts";
+import { downstreamBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
 import { databaseAccess } from "./database-access.ts";
 import { downstreamPlanes, downstreamWorkers, machineSizes, ownAddresses } from "./downstream-nodes.ts";
@@ -196,7 +196,7 @@ const downstreamCluster = z.strictObject({
    * Its data that gets [backups](backups.md#downstream-clusters), or `false` for no backups at all.
    * @default only etcd and the keys, if the site has the setting `backup`
    */
-  backup: z.union([z.literal(false), clusterBackup]).optional(),
+  backup: z.union([z.literal(false), downstreamBackup]).optional(),
   /** How its applications are deployed from Git. @default `downstream.apps` */
   apps: apps.optional(),
   /** Whether each of its workloads has its own Application. @default `downstream.appsLayout` */

@@ -85,7 +85,8 @@ config:
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
           bucket: { namespaces: [plex] }
-          backup: { volumes: [plex/plex] }
+          # Create this access key with the policy of `npx orrery backup media --policy`. It only opens the data of media.
+          backup: { volumes: [plex/plex], accessKeyId: media }
         dev:
           id: 2
           bootTimeoutSeconds: 120

@@ -1,7 +1,14 @@
 /** Gives commands access to the backups of a cluster's volumes, databases and OpenBAO. */
 
+import { valueAt } from "../../config/schema-tree.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
-import { backupsIn, type DataBackups, dataOwner, dataPasswords } from "../../operations/backup/data/record.ts";
+import {
+  backupsIn,
+  type DataBackups,
+  dataAccess,
+  dataOwner,
+  dataPasswords,
+} from "../../operations/backup/data/record.ts";
 import type { DataContext } from "../../operations/backup/data/types.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import { identityIn } from "../../operations/backup/identity.ts";
@@ -27,12 +34,11 @@ export async function withDataContext<T>(
     downstream?.cluster,
   );
   const owner = dataOwner(picture.stored?.name ?? cluster.name, downstream?.cluster);
+  // Commands copy this key into the cluster's namespaces.
+  const ownSecret = downstream && valueAt(picture.outputs, ["downstreamBackupKeys", downstream.cluster]);
+  const access = dataAccess(store.access, backups, ownSecret);
   const kubeconfig = await readKubeconfig();
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
   const messages = { progress: log, warn: (message: string): void => log(`warning: ${message}`) };
-  return withClusterAccess(
-    kubeconfig,
-    { ...backups, ...messages, cluster: owner, access: store.access, ...passwords },
-    work,
-  );
+  return withClusterAccess(kubeconfig, { ...backups, ...messages, cluster: owner, access, ...passwords }, work);
 }

@@ -6,16 +6,21 @@ import { bucketOf, withBackupAddons } from "../../stacks/plan/backups/settings.t
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
+import { findDownstream } from "../project/downstream-names.ts";
 import { projectFolder } from "../project/folders.ts";
 
 /** Needs no state, unless a program has the settings of the cluster. */
-export async function policyOf(stack: string, request: ProjectRequest, terminal: Terminal): Promise<object> {
+export async function policyOf(name: string, request: ProjectRequest, terminal: Terminal): Promise<object> {
   const project = projectFolder(request);
+  const downstream = findDownstream(project, name);
+  const stack = downstream?.stack ?? name;
   requireCluster(project, stack);
   const { shared, clusters } = readStackFiles(project);
   const config =
     clusters[stack] ?? (await withStoredCluster(stack, request, terminal, async ({ picture }) => picture.settings));
   const settings = config && bucketOf(withBackupAddons(config, shared));
   if (!settings) throw new UsageError(`cluster ${stack} has no bucket; see docs/backups.md#set-up-backups`);
-  return accessPolicy(settings.bucket, config.name ?? stack);
+  if (downstream && !Object.hasOwn(config.downstream?.clusters ?? {}, downstream.cluster))
+    throw new UsageError(`cluster ${stack} has no downstream cluster ${downstream.cluster}`);
+  return accessPolicy(settings.bucket, config.name ?? stack, downstream?.cluster);
 }

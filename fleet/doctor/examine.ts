@@ -16,6 +16,7 @@ import { configKeys } from "../engine/work-copy.ts";
 import { type Selection, select } from "../picture/stack-selection.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
+import { checkBucketKeys } from "./bucket-keys.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
 import { checkEtcd } from "./etcd.ts";
@@ -64,13 +65,15 @@ async function runChecks(
   const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, probes?.port ?? probeInLab));
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
+  const secretOf = secretReader(texts, folder);
   const checks = [
     resultOf("tools", [...checkTools(selection), ...(await checkDownloads(folder))]),
     resultOf("backend", backend),
     lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", [...secrets.map(findingOf), ...plain]),
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
-    ...(await checkClusters(selection, { probes, api, secretOf: secretReader(texts, folder) })),
+    ...(await checkClusters(selection, { probes, api, secretOf })),
+    ...(await checkBucketKeys(selection, { probes, secretOf })),
     ...(await checkEtcd(plans, folders)),
     ...(await checkUserVolumes(plans, folders)),
   ];

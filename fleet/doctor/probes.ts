@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, rootCertificates } from "node:tls";
 import { gitInClone } from "../../machines/tools/git.ts";
+import { Bucket, type BucketAccess, BucketError } from "../../operations/backup/bucket.ts";
 import { type Answer, probePort } from "./addresses.ts";
 
 /** A resolver answers `failed` if it forwards the question to a server that is down. */
@@ -26,9 +27,11 @@ export interface Probes {
   certificate(url: string, authority: string | undefined): Promise<string | undefined>;
   /** Returns the paths of all files. @throws Error with the reason of Git */
   files(repository: Repository): Promise<string[]>;
+  /** Returns an object in one of the folders that an access key can read; undefined if it finds none. */
+  readableObject(access: BucketAccess, folders: readonly string[]): Promise<string | undefined>;
 }
 
-export const realProbes: Probes = { port: probePort, ask, certificate, files };
+export const realProbes: Probes = { port: probePort, ask, certificate, files, readableObject };
 
 async function ask(server: string | undefined, name: string, type: "A" | "SOA"): Promise<Reply> {
   const resolver = new Resolver({ timeout: 5_000, tries: 1 });
@@ -82,4 +85,18 @@ async function files({ url, revision, username }: Repository): Promise<string[]>
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
+}
+
+/** It tries objects that exist, because S3 can report a missing one without checking the permission. */
+async function readableObject(access: BucketAccess, folders: readonly string[]): Promise<string | undefined> {
+  const bucket = new Bucket(access);
+  const refused = (error: unknown): undefined => {
+    if (error instanceof BucketError && error.code === "AccessDenied") return undefined;
+    throw error;
+  };
+  for (const folder of folders) {
+    const key = (await bucket.list(`${folder}/`).catch(refused))?.[0]?.key;
+    if (key && (await bucket.read(key, 1).catch(refused))) return key;
+  }
+  return undefined;
 }

@@ -2,11 +2,11 @@ import * as pulumi from "@pulumi/pulumi";
 import type { DownstreamPlan } from "../../components/downstream-clusters/cluster-plan.ts";
 import type { DataStepsArgs } from "../../components/downstream-clusters/data-steps.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
-import { dataPassword } from "../../operations/backup/data/record.ts";
+import { dataAccess, dataPassword } from "../../operations/backup/data/record.ts";
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
-import { backupStoreOf } from "./backup-store.ts";
+import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
@@ -24,10 +24,14 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
   // The steps of a new item would wait for a cluster that is off.
   const backups = wanted && child?.isParked ? { ...wanted, items: scheduled?.items ?? [] } : wanted;
   if (!backups?.items.length && steps.length === 0) return undefined;
+  const store = backupStoreOf(plan) ?? pulumi.output({} as StoreAccess);
+  const secret = child && downstreamBackupKeys(plan)[child.name];
   return {
     // Ending the backups of the last items needs neither a schedule nor the bucket.
     backups: backups ?? { items: [], schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 0 },
-    access: backupStoreOf(plan) ?? pulumi.output({} as StoreAccess),
+    access: backups?.accessKeyId
+      ? store.apply((access) => pulumi.output(secret).apply((own) => dataAccess(access, backups, own)))
+      : store,
     password: talos.snapshotPassword.apply((password) => dataPassword(password, child?.name)),
     earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, child?.name)),
     kubeconfig: talos.kubeconfig,

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import {
   backupAddon,
   backupSecretKey,
+  downstreamSecretKey,
   maxAgeHours,
   snapshotPrefix,
 } from "../../catalogue/addons/talos-backup/backup-store.ts";
@@ -25,6 +26,16 @@ export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): 
       secretAccessKey,
       maxAgeHours: maxAgeHours(data),
     })),
+  );
+}
+
+/** Returns the secrets of the access keys that downstream clusters have for themselves, by cluster. */
+export function downstreamBackupKeys({ downstream, secrets }: CheckedPlan): Record<string, pulumi.Output<string>> {
+  return Object.fromEntries(
+    (downstream?.clusters ?? []).flatMap(({ name, backups }) => {
+      const secret = backups?.accessKeyId && secrets[downstreamSecretKey(name)];
+      return secret ? [[name, secret]] : [];
+    }),
   );
 }
 

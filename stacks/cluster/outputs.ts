@@ -15,7 +15,7 @@ import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
 import { isSameRelease } from "../checks/release-record.ts";
 import type { Outputs } from "../options.ts";
-import { backupStoreOf } from "./backup-store.ts";
+import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
 import { warnOfRemaining } from "./remaining.ts";
@@ -32,6 +32,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
   const { facts, addons, downstream, published, deployed } = plan;
   const plugin = ownNetworkPlugin(plan.config);
   const backupStore = backupStoreOf(plan);
+  const ownKeys = downstreamBackupKeys(plan);
   const earlier = earlierPasswordsIn(deployed.resources?.());
   const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
   const clusterApiProviders = providerVersions(addons);
@@ -45,6 +46,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
     ...(backupStore ? { backupStore } : {}),
+    ...(Object.keys(ownKeys).length > 0 ? { downstreamBackupKeys: pulumi.secret(ownKeys) } : {}),
     ...(plan.retiredKeys?.length ? { retiredKeys: plan.retiredKeys } : {}),
     ...(plan.backups
       ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply((password) => dataPassword(password)) }

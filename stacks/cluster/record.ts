@@ -21,7 +21,7 @@ const plain = [
   "backups",
   "retiredKeys",
 ];
-const secret = ["kubeconfig", "talosconfig", "backupStore"];
+const secret = ["kubeconfig", "talosconfig", "backupStore", "downstreamBackupKeys"];
 
 /** Names of all outputs that a cluster can have. */
 export const outputNames: readonly string[] = [

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { backupSecretKey, downstreamSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { secretKeysOf } from "../../catalogue/plan/own-secrets.ts";
 import { exposedSecret } from "../../config/check-file.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
@@ -39,6 +39,15 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
     ...addons.flatMap(({ name, secrets }) => neededBy(`the add-on ${name}`, secrets)),
     ...neededBy("the management of downstream clusters", downstream?.services?.secrets ?? []),
     ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
+    ...(downstream?.clusters ?? []).flatMap(({ name, backups }) =>
+      backups?.accessKeyId
+        ? {
+            configKey: downstreamSecretKey(name),
+            description: `secret of the access key ${backups.accessKeyId} for the bucket with backups`,
+            neededBy: `the downstream cluster ${name}`,
+          }
+        : [],
+    ),
   ];
 }
 

@@ -41,6 +41,7 @@ export const sources: Record<string, Source> = {
   "kube-scheduler": server,
   kubectl: { conda: `kubernetes-client=${kubernetes}` },
   "redis-server": { conda: "redis-server" },
+  restic: { conda: "restic" },
   socat: { conda: "socat" },
   "kubernetes-provider": { commands: [`${installPlugin} kubernetes ${manifest.dependencies["@pulumi/kubernetes"]}`] },
   "talos-provider": { commands: [`${installPlugin} talos ${talosSdk.version} --server ${talosSdk.pulumi.server}`] },

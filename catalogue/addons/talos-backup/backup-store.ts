@@ -28,6 +28,11 @@ export const backupSettings = bucketSettings.extend({
 });
 export type BackupSettings = z.output<typeof backupSettings>;
 
+/** Returns the secret key for the own access key of a downstream cluster. */
+export function downstreamSecretKey(cluster: string): string {
+  return `${backupSecretKey}-${cluster}`;
+}
+
 export function snapshotPrefix(cluster: string): string {
   return `etcd/${cluster}`;
 }

@@ -2,9 +2,11 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { oldestDefaults } from "../../../config/defaults.ts";
+import { requireCredential } from "../../../facts/credentials.ts";
 import type { DefaultsFacts } from "../../../facts/defaults/defaults.ts";
 import { imageOf } from "../../../facts/defaults/images.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
+import type { StoreAccess } from "../store.ts";
 import type { BackupItem, DataContext } from "./types.ts";
 
 export interface DataBackups
@@ -12,6 +14,8 @@ export interface DataBackups
   items: BackupItem[];
   /** Age of an item's newest backup that causes a warning. */
   maxAgeHours: number;
+  /** Own key of a downstream cluster. @default it gets that of its management cluster */
+  accessKeyId?: string;
 }
 
 export function rcloneImageOf({ rcloneImage }: Pick<DataContext, "rcloneImage">): string {
@@ -35,6 +39,21 @@ export function backupsIn(
   const { backups: byName = {} } = (outputs.downstream ?? {}) as { backups?: Record<string, DataBackups> };
   if (downstream === undefined) return outputs.backups as DataBackups | undefined;
   return Object.hasOwn(byName, downstream) ? byName[downstream] : undefined;
+}
+
+/**
+ * Returns the access that a cluster's namespaces get.
+ * @param access of the stack's cluster
+ * @param secret of the own key of a downstream cluster
+ * @throws Error if that secret is missing, because the cluster must not get the wider key instead
+ */
+export function dataAccess(access: StoreAccess, { accessKeyId }: DataBackups, secret: unknown): StoreAccess {
+  if (accessKeyId === undefined) return access;
+  return {
+    ...access,
+    accessKeyId,
+    secretAccessKey: requireCredential(secret, `secret of the access key ${accessKeyId}`),
+  };
 }
 
 /** Returns the name of a cluster's folder below `data`. No kind of item is called "downstream". */

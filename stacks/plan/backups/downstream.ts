@@ -1,10 +1,19 @@
 /** Plans the backups of a downstream cluster, which use the bucket of its management cluster. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { backupAddon } from "../../../catalogue/addons/talos-backup/backup-store.ts";
-import { type ClusterConfig, type Problem, problemIf, type SharedConfig } from "../../../config/index.ts";
+import {
+  type ClusterConfig,
+  type DownstreamClusterConfig,
+  type Problem,
+  pathOf,
+  problemIf,
+  type SharedConfig,
+} from "../../../config/index.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planBackups } from "./backups.ts";
 import { entryOf } from "./settings.ts";
+
+type DownstreamBackup = Exclude<DownstreamClusterConfig["backup"], false | undefined>;
 
 export interface BackupSite {
   /** Of the management cluster. */
@@ -15,7 +24,7 @@ export interface BackupSite {
 }
 
 /**
- * Data only gets backups with the cluster's own setting, because its namespaces then receive the key of the bucket.
+ * Data only gets backups with the cluster's own setting, because its namespaces then receive a key of the bucket.
  * Paths of problems are relative to the cluster.
  */
 export function planDownstreamBackups(
@@ -32,7 +41,17 @@ export function planDownstreamBackups(
   // The add-ons of a new cluster can start before a restore. Certificates of a new authority would outlive its replacement.
   const isListed = config.backup.secrets?.includes("cert-manager/cluster-ca");
   const items = planned.backups?.items.filter(({ addon }) => addon !== "cert-manager" || isListed) ?? [];
-  return { ...planned, backups: planned.backups && { ...planned.backups, items } };
+  const { accessKeyId } = config.backup as DownstreamBackup;
+  return { ...planned, backups: planned.backups && { ...planned.backups, items, ...(accessKeyId && { accessKeyId }) } };
+}
+
+/** The add-on talos-backup in a downstream cluster has an access key too, but the backups of its data do not use it. */
+export function ignoredKeyWarnings(name: string, config: ClusterConfig, backups: DataBackups | undefined): string[] {
+  const { accessKeyId } = entryOf(config).settings ?? {};
+  if (!accessKeyId || !backups?.items.length || backups.accessKeyId) return [];
+  return [
+    `cluster ${name}: the backups of its data use the access key of the management cluster, not ${accessKeyId} of its add-on ${backupAddon}; set ${pathOf(["downstream", "clusters", name])}.backup.accessKeyId: docs/backup-details.md#an-access-key-for-one-cluster`,
+  ];
 }
 
 function bucketProblems({ backup }: ClusterConfig): Problem[] {

@@ -37,7 +37,7 @@ import { isAutoscaled, patchesByGroup } from "../../../facts/machine-groups.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import { type DataBackups, withRcloneImage } from "../../../operations/backup/data/record.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
-import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
+import { type BackupSite, ignoredKeyWarnings, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { unusedAddresses } from "../network/downstream.ts";
@@ -113,6 +113,7 @@ export function planPlatform(
     if (saved.backups) backups[target.name] = withRcloneImage(saved.backups, facts);
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
+    warnings.push(...ignoredKeyWarnings(target.name, ownConfig, saved.backups));
     warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
     const prefixed = withDeployedPrefix(saved.addons, ownConfig, delivered, { name: target.name, pathOfAddon });
     const addons = withSpegelMirrors(withServices(prefixed, facts, site), facts, () =>
@@ -226,12 +227,12 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
     release: releaseName,
     labels,
     provided: downstream.provided,
-    backup: config.backup,
     delivery: "sveltos",
   });
   // The add-ons are already checked, and contain their files.
   return {
     ...parsed,
+    ...(config.backup !== undefined && { backup: config.backup }),
     addons: {
       ...addons,
       // Each node announces load-balancer addresses to the router. Pod addresses are not announced.

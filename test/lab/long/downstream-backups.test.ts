@@ -5,6 +5,7 @@ import { foldersOf } from "../../../fleet/project/folders.ts";
 import type { Recovery } from "../../../fleet/recover/outcome.ts";
 import { writeRecord } from "../../../fleet/recovery-file/records.ts";
 import { renderStack } from "../../../fleet/render/render-stack.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestRepository } from "../support/repository.ts";
@@ -17,6 +18,8 @@ const claim = {
   metadata: { name: "files", namespace: "default" },
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 };
+
+const digestOf = (text: string): string => `sha256:${sha256(btoa(text))}`;
 
 describe("backups of a downstream cluster that Git manages", function () {
   this.timeout(900_000);
@@ -83,6 +86,35 @@ describe("backups of a downstream cluster that Git manages", function () {
     assert.ok(find("ReplicationSource.volsync.backube/default/orrery-backup-files"));
   });
 
+  /** Returns the access keys that the Secrets of the downstream cluster have. The lab only stores their digests. */
+  function keysInMedia(): { id: string; secret: string }[] {
+    const clusters = Object.entries(site.world().parts.kubernetes?.clusters ?? {});
+    const [, { objects }] = clusters.find(([name]) => name.endsWith("media")) ?? assert.fail();
+    return Object.values(objects).flatMap(({ kind, data }) =>
+      kind === "Secret" && data?.AWS_ACCESS_KEY_ID
+        ? { id: data.AWS_ACCESS_KEY_ID, secret: data.AWS_SECRET_ACCESS_KEY }
+        : [],
+    );
+  }
+  let siteSecret: string;
+  function assertOwnKey(): void {
+    const keys = keysInMedia();
+    assert.ok(keys.length >= 2, "the volume and the database have a key");
+    assert.deepEqual(new Set(keys.map(({ id }) => id)), new Set([digestOf("media")]));
+    assert.ok(keys.every(({ secret }) => secret && secret !== siteSecret));
+  }
+
+  it("move from the site's access key to its own", async () => {
+    assert.deepEqual(new Set(keysInMedia().map(({ id }) => id)), new Set([digestOf("orrery")]));
+    siteSecret = keysInMedia()[0]?.secret ?? assert.fail();
+    site.edit("sol", (config) => {
+      const media = config.downstream?.clusters?.media ?? assert.fail();
+      media.backup = { volumes: ["default/files"], accessKeyId: "media" };
+    });
+    assert.deepEqual((await site.succeed("up sol --only")).sol?.warnings, []);
+    assertOwnKey();
+  });
+
   it("are taken and restored by its name", async () => {
     write({ a: "saved" });
     const { snapshot } = await runCommand(site, 0, "backup", "media");
@@ -90,6 +122,8 @@ describe("backups of a downstream cluster that Git manages", function () {
     write({ a: "damaged" });
     await runCommand(site, 0, "restore", "media", "--volume", "default/files", "--at", "latest", "--yes");
     assert.deepEqual(files(), { a: "saved" });
+    await runCommand(site, 0, "drill", "media", "--key", key);
+    assertOwnKey();
   });
 
   it("bring it back with its keys, its files and its database", async () => {
@@ -105,6 +139,7 @@ describe("backups of a downstream cluster that Git manages", function () {
     ]);
     assert.deepEqual([find("Secret./media/media-ca").data, files()], [authority, { a: "saved" }]);
     assert.deepEqual(clusters[0]?.restored?.map(({ item }) => item).sort(), [database, ownAuthority, claimed]);
+    assertOwnKey();
   });
 
   it("only count as restored if the cluster has them", async () => {

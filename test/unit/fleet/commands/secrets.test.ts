@@ -39,6 +39,7 @@ describe("secrets", () => {
     assert.deepEqual(asked.sort(), [
       "alertsOps",
       "backupPingUrl",
+      "backupSecretKey-media",
       "cloudflareToken",
       "downstreamProxmoxToken",
       "proxmoxCsiToken",

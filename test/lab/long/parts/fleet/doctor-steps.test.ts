@@ -73,6 +73,7 @@ describe("doctor, on the way through docs/platform.md", function () {
 
   const probes: Probes = {
     files: realProbes.files,
+    readableObject: async () => undefined,
     certificate: async (_, authority) => (authority ? undefined : "UNABLE_TO_VERIFY_LEAF_SIGNATURE"),
     port: async (_, port) => ((port === 179 ? did("router") : did("deploy") && did("routes")) ? "open" : "silent"),
     async ask(address, name) {

@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { checkBucketKeys } from "../../../../fleet/doctor/bucket-keys.ts";
+import { realProbes } from "../../../../fleet/doctor/probes.ts";
+import { accessPolicy } from "../../../../operations/backup/access-policy.ts";
+import { dataAccess } from "../../../../operations/backup/data/record.ts";
+import type { StoreAccess } from "../../../../operations/backup/store.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../../../stacks/plan/secrets.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
+
+const backup = {
+  endpoint: "https://s3.example.net",
+  bucket: "backups",
+  accessKeyId: "site",
+  publicKey: "age16et99msd4fhtmxg9jq82gxazgrwqxh2tlj3drgrts0uelv8mld7sa5qtxc",
+};
+const volumes = ["shop/data"];
+
+function siteWith(clusters: object, others: object = {}) {
+  const addons = { "cert-manager": true, "cluster-api-operator": true, "external-secrets": true, sveltos: true };
+  const sol = testCluster({ addons, downstream: { proxmox: { url: "https://pve01.example.net:8006" }, clusters } });
+  const files = { shared: testShared({ backup }), clusters: { sol } };
+  return { files: { ...files, clusters: { sol, ...others } }, plans: { sol: planCluster("sol", files) } };
+}
+
+async function findingsOf(site: ReturnType<typeof siteWith>, foreign?: string) {
+  const probes = { ...realProbes, readableObject: async () => foreign };
+  const results = await checkBucketKeys(site, { probes, secretOf: async () => "secret" });
+  assert.ok(results.every(({ result }) => result === "warned"));
+  return results.flatMap(({ findings }) => findings);
+}
+
+describe("the access key of a downstream cluster", () => {
+  const own = { media: { id: 1, backup: { volumes, accessKeyId: "media" } } };
+
+  it("has a policy for its data alone", () => {
+    const text = JSON.stringify(accessPolicy("backups", "sol", "media"));
+    assert.deepEqual(
+      new Set(text.match(/(?<=:::)[^"]+/g)),
+      new Set(["backups", "backups/data/sol/downstream/media", "backups/data/sol/downstream/media/*"]),
+    );
+  });
+
+  it("needs its own secret", () => {
+    const keysOf = (clusters: object): string[] =>
+      expectedSecrets(siteWith(clusters).plans.sol).flatMap(({ configKey }) => configKey.match(/^backup.*/) ?? []);
+    assert.deepEqual(keysOf(own), ["backupSecretKey", "backupSecretKey-media"]);
+    assert.deepEqual(keysOf({ media: { id: 1, backup: { volumes } } }), ["backupSecretKey"]);
+  });
+
+  it("is never replaced by the wider key", () => {
+    const backups = siteWith(own).plans.sol.downstream?.clusters[0]?.backups ?? assert.fail();
+    const wide = { accessKeyId: "site", secretAccessKey: "wide" } as StoreAccess;
+    assert.deepEqual(dataAccess(wide, backups, "narrow"), { accessKeyId: "media", secretAccessKey: "narrow" });
+    assert.throws(() => dataAccess(wide, backups, undefined), /secret of the access key media is not available/);
+  });
+
+  it("is not that of its add-on talos-backup, as a warning says", () => {
+    const addons = { "talos-backup": { settings: { ...backup, accessKeyId: "media" } } };
+    const warningsOf = (media: object): string => String(siteWith({ media }).plans.sol.downstream?.warnings);
+    assert.match(
+      warningsOf({ id: 1, addons, backup: { volumes } }),
+      /not media of its add-on talos-backup; set downstream.clusters.media.backup.accessKeyId/,
+    );
+    assert.doesNotMatch(warningsOf({ ...own.media, addons }), /accessKeyId/);
+  });
+
+  describe("in doctor", () => {
+    it("passes if it is narrow, or if the cluster gets none", async () => {
+      assert.deepEqual(await findingsOf(siteWith({ ...own, dev: { id: 2 } })), []);
+    });
+
+    it("is named if it is the site's, with steps that keep the old key until the end", async () => {
+      const [finding, ...others] = await findingsOf(siteWith({ media: { id: 1, backup: { volumes } } }));
+      assert.deepEqual(others, []);
+      assert.equal(
+        finding?.message,
+        "cluster sol/media gets the access key site, which can read and delete the backups of the whole site",
+      );
+      assert.match(
+        finding.fix,
+        /backup sol.media --policy.*media.backup.accessKeyId.*backupSecretKey-media.*up sol.*only then replace/,
+      );
+    });
+
+    it("is named if two clusters have it", async () => {
+      const found = await findingsOf(siteWith({ ...own, dev: { ...own.media, id: 2 } }));
+      assert.deepEqual(
+        found.map(({ message }) => message.split(" ").at(-1)),
+        ["sol/dev", "sol/media"],
+      );
+      const [ofStack] = await findingsOf(siteWith(own, { luna: testCluster({ id: 102 }) }));
+      assert.match(String(ofStack?.fix), /backup sol --policy.*addons.talos-backup.settings.accessKeyId/);
+    });
+
+    it("is named if the server allows more than the policy", async () => {
+      assert.deepEqual(
+        (await findingsOf(siteWith(own), "recovery/a")).map(({ message }) => message),
+        ["the access key media of cluster sol/media can also read s3://backups/recovery/a"],
+      );
+    });
+  });
+});
