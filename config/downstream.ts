@@ -205,6 +205,19 @@ const downstreamCluster = z.strictObject({
   patches: z.array(patch).default([]),
 });
 
+const limit = z.number().int().min(1).optional();
+
+const tenantLimits = z.strictObject({
+  /** Number of nodes. @default no limit */
+  nodes: limit,
+  /** CPU cores of all nodes. @default no limit */
+  cores: limit,
+  /** Memory of all nodes, in MiB. @default no limit */
+  memoryMiB: limit,
+  /** System disks of all nodes, in GiB. @default no limit */
+  diskGiB: limit,
+});
+
 const kubeRouteValues = "ingress, none, or a Gateway as namespace/name";
 
 /** Schema of `downstream` in `orrery:cluster`: clusters that this one creates through Cluster API. */
@@ -296,6 +309,11 @@ export const downstreamSchema = z.strictObject({
    * @default all others; none on a network without a VLAN tag
    */
   tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
+  /**
+   * [Largest cluster](tenants.md#limits) that a tenant can request, as sums over its control planes and workers. With this
+   * setting, a tenant also cannot request the ID of another cluster in `clusters`. @default none
+   */
+  tenantLimits: tenantLimits.optional(),
   /**
    * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the files of `up --push`
    * from Git.

@@ -76,6 +76,7 @@ config:
       addons: { login-roles: *roles }
       # Tenants can request clusters and services: docs/tenants.md.
       crossplane: true
+      tenantLimits: { nodes: 6, cores: 24, memoryMiB: 49152, diskGiB: 300 }
       kubeRoute: envoy-gateway-system/public
       kubeRoutePassthrough: true
       clusters:

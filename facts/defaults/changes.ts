@@ -28,6 +28,11 @@ export const defaultChanges = {
     addons: ["crossplane-helm"],
     text: "PlatformService also works if imageTags selects a provider-helm before 1.4",
   },
+  tenantIds: {
+    since: "next",
+    addons: ["crossplane"],
+    text: "a tenant cannot request the ID of another cluster in the stack file",
+  },
 } satisfies Record<string, DefaultChange>;
 
 export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {

@@ -66,8 +66,10 @@ function versionChanges(now: ClusterPlan, then: ClusterPlan): string[] {
 
 function otherChanges(now: ClusterPlan, then: ClusterPlan): string[] {
   const clusters = [now.facts, ...Object.values(now.downstream?.addonFacts ?? {})];
-  const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] =>
-    [...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name));
+  const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] => [
+    ...[...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name)),
+    ...(names.includes("crossplane") ? (downstream?.interfaces ?? []) : []),
+  ];
   return Object.values<DefaultChange>(defaultChanges)
     .filter(({ since }) => includesDefaults(newestDefaults, since))
     .filter(({ since }) => clusters.some((facts) => !includesDefaults(defaultsOf(facts), since)))

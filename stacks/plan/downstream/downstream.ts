@@ -24,6 +24,7 @@ import {
   tenantCluster,
   tenantClusterDefinition,
 } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import { tenantPolicy } from "../../../components/downstream-clusters/crossplane/tenant-policy.ts";
 import type { Inputs } from "../../../components/downstream-clusters/new-machines.ts";
 import { reservedNameProblems } from "../../../components/downstream-clusters/reserved-names.ts";
 import {
@@ -46,6 +47,7 @@ import {
 } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { downstreamRollout } from "../../../config/rollout.ts";
+import { hasChange } from "../../../facts/defaults/changes.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import { factoryMirror } from "../../../facts/factory-mirror.ts";
@@ -398,6 +400,7 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   const applications = applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain);
   return [
     ...crossplaneAccess(),
+    ...(downstream.tenantLimits || hasChange(facts, "tenantIds") ? tenantPolicy(downstream) : []),
     tenantClusterDefinition(Object.keys(releases), usual, metal, base.waitsForUp ? applied : undefined),
     tenantClusterComposition(base, releases, blocks, {
       hosts: placeOf(downstream, shared).hosts,

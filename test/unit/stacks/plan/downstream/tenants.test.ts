@@ -6,6 +6,15 @@ import { plan, specOf } from "./tenant-plan.ts";
 const oidc = { issuerUrl: "https://auth.example.net", clientId: "7", groupsPrefix: "oidc:" };
 
 describe("tenants", () => {
+  it("only get an admission policy with limits or with newer defaults", () => {
+    const hasPolicy = (more: object, defaults: string): boolean =>
+      plan(more, {}, { defaults }).interfaces.some(({ kind }) => kind === "ValidatingAdmissionPolicy");
+    assert.deepEqual(
+      [hasPolicy({}, "v1.5"), hasPolicy({ tenantLimits: {} }, "v1.5"), hasPolicy({}, "next")],
+      [false, true, true],
+    );
+  });
+
   it("get their own address for CoreDNS", () => {
     const { platform, interfaces } = plan();
     const values = platform.filter(({ metadata }) => metadata.name.endsWith("coredns-values"));
