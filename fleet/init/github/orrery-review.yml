@@ -44,7 +44,8 @@ jobs:
             else await github.rest.issues.createComment({ ...issue, body });
       # <clean>
 
-  # Code from a fork gets neither credentials nor your runners. Its stack files are previewed in an empty lab.
+  # A pull request from a fork gets no secrets, so its stack files are previewed in an empty lab.
+  # It can still change this file and reach your runners: use a private repository.
   lab:
     if: github.event.pull_request.head.repo.full_name != github.repository || github.actor == 'dependabot[bot]'
     runs-on: ubuntu-latest
