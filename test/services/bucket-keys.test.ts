@@ -10,6 +10,7 @@ import { compareVersions } from "../../config/compatibility.ts";
 import { realProbes } from "../../fleet/doctor/probes.ts";
 import { Bucket, type BucketAccess } from "../../operations/backup/bucket.ts";
 import { loadObjects, saveObjects } from "../../operations/backup/data/folders.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
 import { dataOwner, dataPassword } from "../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import { repositorySecret, snapshotsIn } from "../../operations/backup/data/volsync/repository.ts";
@@ -101,6 +102,15 @@ describe("access keys of downstream clusters, with a real SeaweedFS and Restic",
       assert.deepEqual(await loadObjects(folder, context), []);
     });
   }
+
+  // Some versions only allow lists in the folders of the policy: github.com/seaweedfs/seaweedfs/issues/9788.
+  it("find the backups of each kind of data", async () => {
+    for (const kind of ["volume", "database", "secret", "openbao"] as const) {
+      const other = { kind, namespace: "shop", name: "shop" };
+      await saveObjects(other, live, [], contextOf("media", "site"));
+      await methodOf(other).list(other, contextOf("media", "media"));
+    }
+  });
 
   it("cannot read, replace or delete any other object", async () => {
     const site = new Bucket(accessOf("site"));

@@ -33,7 +33,7 @@ import {
 } from "./postgres/recovery.ts";
 import { generatedSecrets, objectsOf } from "./postgres/saved-objects.ts";
 import { schedule, takeBackup, unschedule } from "./postgres/schedule.ts";
-import { itemId } from "./record.ts";
+import { isDownstreamOwner, itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
 
 interface Restore extends Hold {
@@ -101,7 +101,8 @@ function whyUnprotected(live: Database): string | undefined {
 
 async function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
   const [generations, own] = await Promise.all([
-    generationsOf(context.cluster, item, context.access),
+    // A downstream cluster has no generations, and its own key can be refused a list of their folder.
+    isDownstreamOwner(context.cluster) ? [] : generationsOf(context.cluster, item, context.access),
     ownPoints(item, context),
   ]);
   return [...generations.flatMap(({ points }) => points), ...own];

@@ -61,6 +61,10 @@ export function dataOwner(cluster: string, downstream?: string): string {
   return downstream === undefined ? cluster : `${cluster}/downstream/${downstream}`;
 }
 
+export function isDownstreamOwner(owner: string): boolean {
+  return owner.includes("/downstream/");
+}
+
 /**
  * Returns the password of the data's backups. Namespaces of applications get it, so it must not open snapshots of etcd.
  * That of a downstream cluster follows from its management cluster's, so the recovery file has it before the first backup.

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { checkBucketKeys } from "../../../../fleet/doctor/bucket-keys.ts";
 import { realProbes } from "../../../../fleet/doctor/probes.ts";
 import { accessPolicy } from "../../../../operations/backup/access-policy.ts";
-import { dataAccess } from "../../../../operations/backup/data/record.ts";
+import { Bucket } from "../../../../operations/backup/bucket.ts";
+import { methodOf } from "../../../../operations/backup/data/methods.ts";
+import { dataAccess, dataOwner } from "../../../../operations/backup/data/record.ts";
+import type { DataContext } from "../../../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../../../operations/backup/store.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../stacks/plan/secrets.ts";
@@ -38,6 +42,28 @@ describe("the access key of a downstream cluster", () => {
     assert.deepEqual(
       new Set(text.match(/(?<=:::)[^"]+/g)),
       new Set(["backups", "backups/data/sol/downstream/media", "backups/data/sol/downstream/media/*"]),
+    );
+  });
+
+  it("finds the backups of each kind of data without a list of another folder", async () => {
+    const context = { cluster: dataOwner("sol", "media"), password: "a" } as DataContext;
+    const listed: string[] = [];
+    const record = async (folder: string): Promise<never[]> => {
+      listed.push(folder);
+      return [];
+    };
+    const stubs = [mock.method(Bucket.prototype, "list", record), mock.method(Bucket.prototype, "folders", record)];
+    try {
+      for (const kind of ["volume", "database", "secret", "openbao"] as const) {
+        const item = { kind, namespace: "shop", name: "shop" };
+        await methodOf(item).list(item, context);
+      }
+    } finally {
+      for (const stub of stubs) stub.mock.restore();
+    }
+    assert.deepEqual(
+      new Set(listed.map((folder) => folder.split("/", 4).join("/"))),
+      new Set(["data/sol/downstream/media"]),
     );
   });
 
