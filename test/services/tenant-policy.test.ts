@@ -3,21 +3,24 @@
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
+import { tenantPolicy } from "../../components/downstream-clusters/crossplane/tenant-policy.ts";
+import { downstreamSchema } from "../../config/downstream.ts";
 import type { Open } from "../proxmox/support/client.ts";
 import { plan } from "../unit/stacks/plan/downstream/tenant-plan.ts";
 import { eventually, Servers } from "./servers.ts";
 
 describe("requests of tenants", () => {
-  const { interfaces } = plan({
+  const settings = {
     clusters: { media: { id: 1 }, lab: { id: 5, createdBy: "tenant" } },
     tenantLimits: { nodes: 4, cores: 16, memoryMiB: 32_768, diskGiB: 200 },
-  });
+  };
+  const { interfaces } = plan(settings);
   const asTenant = ["--as=tenant"];
   const dryRun = [...asTenant, "--dry-run=server"];
   let servers: Servers;
 
-  function request(name: string, spec: object, flags = dryRun): void {
-    const metadata = { name, namespace: name };
+  function request(name: string, spec: object, flags = dryRun, labels?: object): void {
+    const metadata = { name, namespace: name, labels };
     const object = { apiVersion: "platform.orrery/v1alpha1", kind: "TenantCluster", metadata, spec };
     servers.run(
       ["kubectl", "apply", "--server-side", "--validate=false", ...flags, "-f", "-"],
@@ -87,5 +90,24 @@ describe("requests of tenants", () => {
     assert.throws(() => request("old", { id: 1, workers: { count: 9 } }), /10 nodes/);
     servers.kubectl("label tenantcluster old -n old a=b");
     servers.kubectl("delete tenantcluster old -n old --as=tenant");
+  });
+
+  it("leave Flux the dry run of a commit that adds a cluster and changes the policy", async () => {
+    const large = { id: 1, workers: { count: 9 } };
+    const asFlux = ["--dry-run=server", "--as=flux"];
+    const labelsOf = (name: string): object => ({
+      "kustomize.toolkit.fluxcd.io/name": name,
+      "kustomize.toolkit.fluxcd.io/namespace": "flux-system",
+    });
+    servers.kubectl("create clusterrolebinding flux --clusterrole=cluster-admin --user=flux");
+    await eventually(() =>
+      assert.throws(() => request("shop", large, asFlux, labelsOf("orrery-downstream")), /denied/),
+    );
+    servers.apply(...tenantPolicy(downstreamSchema.parse({ ...settings, delivery: "git" })));
+    await eventually(() => request("shop", large, asFlux, labelsOf("orrery-downstream")));
+    assert.throws(() => request("shop", large, asFlux, labelsOf("orrery-apps")), /belongs to/);
+    assert.throws(() => request("shop", large, asFlux), /belongs to/);
+    assert.throws(() => request("shop", large, dryRun, labelsOf("orrery-downstream")), /belongs to/);
+    request("shop", { id: 6 });
   });
 });

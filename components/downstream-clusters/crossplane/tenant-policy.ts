@@ -3,9 +3,11 @@
  * Unlike the composition, it refuses a request before it is stored, and leaves existing clusters alone.
  * Source: kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/.
  */
+import { fluxNamespaceName } from "../../../catalogue/delivery/flux.ts";
 import type { DownstreamConfig } from "../../../config/downstream.ts";
 import { platformGroup } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { downstreamKustomization } from "../../../facts/git-objects.ts";
 
 const apiVersion = "admissionregistration.k8s.io/v1";
 const name = "orrery-tenant-clusters";
@@ -16,7 +18,19 @@ type Size = keyof typeof units;
 /** A preview sends a new cluster of the stack file to the server, whose policy is still that of the last `up`. */
 const isFromStack = `"system:masters" in request.userInfo.groups && request.options.?fieldManager.orValue("").startsWith("pulumi-kubernetes")`;
 
-export function tenantPolicy({ clusters, tenantLimits = {} }: DownstreamConfig): KubernetesObject[] {
+/**
+ * Flux applies nothing if the dry run of one object fails, so the policy of the last commit would block its own update.
+ * Argo CD applies the policy in an earlier wave. A tenant can copy Flux's labels, but cannot change the policy.
+ * Source: github.com/fluxcd/pkg: ssa/manager_apply.go (`ApplyAll`), ssa/manager.go (`SetOwnerLabels`).
+ */
+const isFromFlux = [
+  ...Object.entries({ name: downstreamKustomization, namespace: fluxNamespaceName }).map(
+    ([key, value]) => `object.metadata.?labels[?"kustomize.toolkit.fluxcd.io/${key}"].orValue("") == "${value}"`,
+  ),
+  `authorizer.group("admissionregistration.k8s.io").resource("validatingadmissionpolicies").name("${name}").check("patch").allowed()`,
+].join(" && ");
+
+export function tenantPolicy({ clusters, delivery, tenantLimits = {} }: DownstreamConfig): KubernetesObject[] {
   const listed = Object.entries(clusters).toSorted(([, a], [, b]) => a.id - b.id);
   const owners = Object.fromEntries(listed.map(([cluster, { id }]) => [id, cluster]));
   const unlimited = listed.flatMap(([cluster, { createdBy }]) => (createdBy === "tenant" ? [] : cluster));
@@ -36,7 +50,10 @@ export function tenantPolicy({ clusters, tenantLimits = {} }: DownstreamConfig):
         },
       ],
     },
-    matchConditions: [{ name: "not-from-the-stack", expression: `!(${isFromStack})` }],
+    matchConditions: [
+      { name: "not-from-the-stack", expression: `!(${isFromStack})` },
+      ...(delivery === "git" ? [{ name: "not-from-flux", expression: `!(${isFromFlux})` }] : []),
+    ],
     variables: [
       { name: "owner", expression: `${JSON.stringify(owners)}[?string(object.spec.id)].orValue("")` },
       { name: "isUnlimited", expression: `object.metadata.name in ${JSON.stringify(unlimited)}` },
