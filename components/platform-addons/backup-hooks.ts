@@ -1,6 +1,7 @@
 /** Hooks of the steps in `backup-steps.ts`. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { downstreamSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { deliveryAddons, neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
@@ -73,7 +74,8 @@ export function backupHooks(
         const about = { name: `${pulumi.getStack()}/${downstream.name}` };
         if (config) await aboutStack(about, () => runWith(config, dataOwner(downstream.management, downstream.name)));
       } catch (error) {
-        throw new Error(`${downstream ? `cluster ${downstream.name}: ` : ""}${purpose}: ${messageOf(error)}`);
+        const text = `${purpose}: ${messageOf(error)}`;
+        throw new Error(downstream ? downstreamFailure(downstream.name, backups, text) : text);
       }
     };
     const hooks = [resourceHook(`${cluster}-backups-${name}`, work, { onDryRun: true })];
@@ -84,6 +86,20 @@ export function backupHooks(
     restore: binding("restore", restoreStep(addons, again)),
     schedule: binding("schedule", scheduleStep(again)),
   };
+}
+
+/** The management cluster reads the same bucket with another key, so the server's answer alone would mislead. */
+export function downstreamFailure(
+  name: string,
+  { accessKeyId }: Pick<DataBackups, "accessKeyId">,
+  text: string,
+): string {
+  if (!accessKeyId || !/\b(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch)\b/.test(text))
+    return `cluster ${name}: ${text}`;
+  return (
+    `cluster ${name}: the bucket refuses its own access key ${accessKeyId}; check backup.accessKeyId of this cluster, ` +
+    `orrery:${downstreamSecretKey(name)} and the key's policy: docs/backup-details.md#an-access-key-for-one-cluster\n${text}`
+  );
 }
 
 /** Creates a log function whose warnings name a downstream cluster. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
+import { downstreamFailure } from "../../../../components/platform-addons/backup-hooks.ts";
 import { checkBucketKeys } from "../../../../fleet/doctor/bucket-keys.ts";
 import { realProbes } from "../../../../fleet/doctor/probes.ts";
 import { accessPolicy } from "../../../../operations/backup/access-policy.ts";
@@ -79,6 +80,19 @@ describe("the access key of a downstream cluster", () => {
     const wide = { accessKeyId: "site", secretAccessKey: "wide" } as StoreAccess;
     assert.deepEqual(dataAccess(wide, backups, "narrow"), { accessKeyId: "media", secretAccessKey: "narrow" });
     assert.throws(() => dataAccess(wide, backups, undefined), /secret of the access key media is not available/);
+  });
+
+  it("is named with its secret if the bucket refuses it", () => {
+    const [refused, down] = [
+      "cannot list s3://backups/data: InvalidAccessKeyId",
+      "cannot list s3://backups/data: status 502",
+    ];
+    assert.match(
+      downstreamFailure("media", own.media.backup, refused),
+      /own access key media; .*backupSecretKey-media/,
+    );
+    assert.equal(downstreamFailure("media", own.media.backup, down), `cluster media: ${down}`);
+    assert.equal(downstreamFailure("media", {}, refused), `cluster media: ${refused}`);
   });
 
   it("is not that of its add-on talos-backup, as a warning says", () => {
