@@ -24,6 +24,7 @@ import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warnin
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
+import { checkTenants } from "./tenants.ts";
 import { checkUserVolumes } from "./user-volumes.ts";
 import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstation.ts";
 
@@ -76,6 +77,7 @@ async function runChecks(
     ...(await checkBucketKeys(selection, { probes, secretOf })),
     ...(await checkEtcd(plans, folders)),
     ...(await checkUserVolumes(plans, folders)),
+    ...checkTenants(selection),
   ];
   return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
 }
