@@ -70,6 +70,8 @@ config:
       delivery: git
       takesOver: true
       writeAs: tenant-cluster
+      # For the clusters that tenants request: docs/tenants.md.
+      tenantLimits: { nodes: 6, cores: 24, memoryMiB: 49152, diskGiB: 300 }
       # By default, nodes are in VLAN 40 with 10.10.40.0/24, and Cilium announces 10.10.50.0/24 by BGP.
       network: { router: vyos }
       harvester:
