@@ -11,6 +11,7 @@ import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import type { ProxmoxApi } from "../machines/proxmox/api.ts";
 import { type GroupProvider, providerOn } from "../machines/proxmox/group-providers.ts";
+import { filterTemplate, type TemplateFirewall } from "../machines/proxmox/template-firewall.ts";
 import { type MachineTemplate, vmTemplateArguments, waitUntilListed } from "../machines/proxmox/vm-template.ts";
 import { reportMachines } from "../operations/downstream/machine-progress.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
@@ -97,7 +98,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     const { proxmox } = this.args;
     const listed =
       proxmox && resourceHook(`${name}-listed`, ({ id }) => waitUntilListed(proxmox.of(template.host), Number(id)));
-    return new VmLegacy(name, vmTemplateArguments(template), {
+    const vm = new VmLegacy(name, vmTemplateArguments(template), {
       parent: this,
       ...providerOn(this.args, template.host),
       // Proxmox VE does not reserve the next free VM ID, so two templates at the same time could get the same one.
@@ -109,6 +110,23 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       ignoreChanges: ["disks[0].speed", "poolId"],
       hooks: listed && { afterCreate: [listed] },
     });
+    return template.firewall ? this.createFirewall(name, vm, template.host, template.firewall) : vm;
+  }
+
+  /** An import could not adopt the provider's firewall resources, because the ID of a template is not planned. */
+  private createFirewall(name: string, vm: VmLegacy, host: string, firewall: TemplateFirewall): Command {
+    const { proxmox } = this.args;
+    if (!proxmox) throw new Error("the firewall of downstream machines needs the argument proxmox");
+    const filter = resourceHook(`${name}-filter`, ({ newInputs }) =>
+      filterTemplate(proxmox.of(host), host, String(newInputs?.triggers[0]), firewall),
+    );
+    // A new template can get the ID of a lost one, but not its MAC address.
+    const triggers = [vm.id, vm.networkDevices.apply((devices) => devices?.[0]?.macAddress ?? "")];
+    return new Command(
+      `${name}-filter`,
+      { triggers, addPreviousOutputInEnv: false },
+      { parent: this, dependsOn: vm, hooks: { beforeCreate: [filter] } },
+    );
   }
 
   /** Stores that a change of machines has begun. Its output changes each time, even when the change is reverted. */

@@ -48,6 +48,8 @@ const downstreamNetwork = z.strictObject({
 
 const poolValues = "the name of a resource pool, or false";
 
+const poolName = /^[A-Za-z0-9._-]+(\/[A-Za-z0-9._-]+){0,2}$/;
+
 const downstreamProxmox = z.strictObject({
   /** API of Proxmox as the management cluster reaches it. */
   url: apiUrl,
@@ -66,11 +68,12 @@ const downstreamProxmox = z.strictObject({
    * Resource pool of the VMs, or `false` for none. A change replaces all machines.
    * @default the shared `pool`; none if the clusters were created without one
    */
-  pool: z
-    .union([z.literal(false), z.string().regex(/^[A-Za-z0-9._-]+(\/[A-Za-z0-9._-]+){0,2}$/, poolValues)], {
-      error: poolValues,
-    })
-    .optional(),
+  pool: z.union([z.literal(false), z.string().regex(poolName, poolValues)], { error: poolValues }).optional(),
+  /**
+   * Resource pool of new VM templates. Cluster API's token can clone every VM in it. Existing templates
+   * [stay in their pool](privileges.md#narrow-a-token). @default the shared `pool`
+   */
+  templatePool: z.string().regex(poolName, "the name of a resource pool").optional(),
   /**
    * Whether control planes have the name of their VM, which etcd requires, or of their Machine. A change replaces them.
    * @default vm; machine if the clusters were created with it
@@ -293,6 +296,11 @@ export const downstreamSchema = z.strictObject({
    * @default false
    */
   kubeRoutePassthrough: z.boolean().default(false),
+  /**
+   * Filters the machines on Proxmox VE with [its firewall](firewall.md#downstream-clusters). A change replaces all machines.
+   * @default false
+   */
+  firewall: z.boolean().optional(),
   /**
    * API used to create clusters: objects of Cluster API, or a `TenantCluster` from which Crossplane creates them.
    * @default cluster-api

@@ -53,6 +53,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
   const clonePools = clusters.map(({ downstream }) => downstream?.proxmox?.pool);
+  const templatePools = clusters.map(({ downstream }) => downstream?.proxmox?.templatePool);
   return {
     groups: hostGroups(proxmox),
     hosts: Object.fromEntries(
@@ -75,7 +76,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
       ]),
     ),
     bridges: [...new Set(["vmbr0", ...clusters.flatMap((each) => bridgesOf(each))])].sort(),
-    pools: [...new Set([proxmox.pool, ...clonePools].filter((pool) => typeof pool === "string"))],
+    pools: [...new Set([proxmox.pool, ...clonePools, ...templatePools].filter((pool) => typeof pool === "string"))],
     ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),

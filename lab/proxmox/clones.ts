@@ -50,6 +50,8 @@ export function proxmoxHypervisor(dataCenter: DataCenter, power?: MachinePower):
         return { problem: `can't clone to non-shared storage '${spec.storage}'` };
       }
       state.vms[vmId] = clone(template, vmId, host, name, spec);
+      const firewall = state.firewall[`vm/${template.vmId}`];
+      if (firewall) state.firewall[`vm/${vmId}`] = structuredClone(firewall);
       world.record("vm.clone", `vm/${vmId}`, { host, name, template: template.vmId, pool });
       return { id: String(vmId) };
     },
@@ -71,6 +73,7 @@ export function proxmoxHypervisor(dataCenter: DataCenter, power?: MachinePower):
       if (silent) return silent;
       if (vm.config.protection === true) return `can't remove VM ${id} - protection mode enabled`;
       delete state.vms[id];
+      delete state.firewall[`vm/${id}`];
       world.record("vm.delete", `vm/${id}`);
       power?.destroyed(`vm/${id}`);
       return undefined;
@@ -145,7 +148,12 @@ function clone(template: VmState, vmId: number, host: string, name: string, spec
     tags: [...new Set([...(template.config.tags ?? []), ...(tags as string[])])],
     cpu: { ...template.config.cpu, cores: Number(numCores) },
     memory: { dedicated: Number(memoryMiB) },
-    networkDevices: devices.filter(isRecord).map(({ bridge, vlan }) => ({ bridge, vlanId: vlan })) as Properties[],
+    networkDevices: devices.filter(isRecord).map(({ bridge, vlan, mtu }, index) => {
+      // The provider only keeps a device that matches, and writes none with the flag `firewall`.
+      const kept = template.config.networkDevices?.[index];
+      const isKept = kept?.bridge === bridge && kept?.mtu === mtu && (vlan === undefined || kept?.vlanId === vlan);
+      return { bridge, vlanId: vlan, ...(isKept && kept.firewall ? { firewall: true } : {}) };
+    }) as Properties[],
   };
   return { vmId, host, status: "running", config, volumes: structuredClone(template.volumes) };
 }

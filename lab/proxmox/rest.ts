@@ -106,9 +106,16 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     }));
   }
   if (method === "PUT" && rest === "/firewall/options") {
-    const enabled = new URLSearchParams(await text(request)).get("enable") === "1";
+    const { enable, policy_in: inputPolicy } = Object.fromEntries(new URLSearchParams(await text(request)));
     const scope = scopeOf(dataCenter, `vm/${vmId}`);
-    scope.options = { ...scope.options, enabled };
+    scope.options = { ...scope.options, enabled: enable === "1", ...(inputPolicy && { inputPolicy }) };
+    return null;
+  }
+  if (method === "POST" && rest === "/firewall/rules") {
+    const { enable, ...rule } = Object.fromEntries(new URLSearchParams(await text(request)));
+    await dataCenter.call("POST /nodes/{node}/qemu/{vmid}/firewall/rules", `vm/${vmId}`, () =>
+      scopeOf(dataCenter, `vm/${vmId}`).rules.unshift({ ...rule, enabled: enable === "1" }),
+    );
     return null;
   }
   if (method === "DELETE" && pos !== undefined) return void rules.splice(Number(pos), 1);

@@ -4,6 +4,7 @@ import type { Release } from "../../config/index.ts";
 import type { PublishedImage } from "../../facts/facts.ts";
 import { tryUntil } from "../wait.ts";
 import type { Client } from "./group-access.ts";
+import type { TemplateFirewall } from "./template-firewall.ts";
 import { hardware } from "./vm-arguments.ts";
 
 export interface MachineTemplate {
@@ -16,6 +17,8 @@ export interface MachineTemplate {
   storage: string;
   /** Resource pool, outside of which the API token cannot create VMs. @default none */
   pool?: string;
+  /** @default clones are not filtered */
+  firewall?: TemplateFirewall;
 }
 
 /**
@@ -24,7 +27,7 @@ export interface MachineTemplate {
  * clone.
  */
 export function vmTemplateArguments(template: MachineTemplate): VmLegacyArgs {
-  const { name, tags, release, image, host, storage, pool } = template;
+  const { name, tags, release, image, host, storage, pool, firewall } = template;
   return {
     nodeName: host,
     name: `talos-${name.replaceAll(".", "-")}`,
@@ -38,6 +41,7 @@ export function vmTemplateArguments(template: MachineTemplate): VmLegacyArgs {
     memory: { dedicated: 2048 },
     disks: [{ interface: "scsi0", datastoreId: storage, size: 10, fileFormat: "raw", discard: "on", ssd: true }],
     cdrom: { interface: "ide2", fileId: image.fileIds[host] },
+    ...(firewall && { networkDevices: [{ ...firewall.device, model: "virtio", firewall: true }] }),
     bootOrders: ["scsi0", "ide2"],
     stopOnDestroy: true,
   };

@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { messageOf } from "../../../facts/message.ts";
 import { isRecord, type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../../protocol/provider.ts";
@@ -388,10 +389,12 @@ function configOf(vmId: number, inputs: Properties, existing?: VmState): Propert
   );
   if (config.tags) config.tags = config.tags.toSorted();
   const known = existing?.config.networkDevices ?? [];
+  // Real addresses are random. That matters for a template, which often gets the ID of a deleted one.
+  const seed = config.template ? randomInt(2 ** 20) : vmId;
   if (config.networkDevices) {
     config.networkDevices = config.networkDevices.map((device: Properties, index: number) => ({
       ...device,
-      macAddress: device.macAddress ?? known[index]?.macAddress ?? generatedMac(vmId, index),
+      macAddress: device.macAddress ?? known[index]?.macAddress ?? generatedMac(seed, index),
     }));
   }
   return config;

@@ -60,6 +60,7 @@ import { tagsOnHost } from "../../../machines/proxmox/cluster-api.ts";
 import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.compat.ts";
 import { type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
+import { firewallTag } from "../../../machines/proxmox/template-firewall.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
 import { receiverWarnings } from "../../checks/alert-receivers.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
@@ -70,6 +71,7 @@ import { planDownstreamAddresses, unusedAddresses } from "../network/downstream.
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
 import { extensionWarnings, waitingExtensions } from "./extensions.ts";
+import { firewallProblems, machineFirewall } from "./firewall.ts";
 import { addressProblems, linkProblems } from "./fixed-addresses.ts";
 import { groupProblems, groupWarnings } from "./group-problems.ts";
 import { metricsWarnings, type Site } from "./implied-addons.ts";
@@ -153,6 +155,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     ...linkProblems(downstream, management.running),
     ...downstreamRouterProblems(config, shared),
     ...nameServerProblems(downstream, shared),
+    ...firewallProblems(downstream, shared),
     ...infrastructures.flatMap(({ machines, clusters }) => machines.problems(downstream, shared, clusters)),
   );
   const targets = Object.entries(downstream.clusters).flatMap(([name, cluster]): PlatformTarget[] => {
@@ -334,12 +337,24 @@ function machineTemplates(
   const others = isLocal()
     ? hosts.slice(1)
     : onProxmox.flatMap(groupsOf).flatMap(({ templateHost }) => templateHost ?? []);
+  const pool = proxmox?.templatePool ?? site.pool;
+  const firewall = firewallOf(management);
   const templates = all.flatMap((release) => {
     const image = planImage(release, site);
+    const base = [image.name, ...firewallTags(management)].join("-");
     return [undefined, ...others].map((own): MachineTemplate => {
-      const [name, host] = own ? [`${image.name}-${own}`, own] : [image.name, hosts[0] ?? ""];
+      const [name, host] = own ? [`${base}-${own}`, own] : [base, hosts[0] ?? ""];
       const tags = tagsOnHost(tagsOf(image, management), own);
-      return { name, tags, release, image: image.published, host, storage: storageOn(host), pool: site.pool };
+      return {
+        name,
+        tags,
+        release,
+        image: image.published,
+        host,
+        storage: storageOn(host),
+        pool,
+        ...(firewall && { firewall }),
+      };
     });
   });
   return [...new Map(templates.map((template) => [template.name, template])).values()];
@@ -349,9 +364,23 @@ function machineTemplates(
  * Returns the tags with which Cluster API finds the VM template for an image. It does not clone if another template has
  * the same ones, and would replace all machines if deployed ones changed.
  */
-function tagsOf({ name }: ImagePlan, { config, running, hasOlderTemplates }: Management): string[] {
+function tagsOf({ name }: ImagePlan, management: Management): string[] {
+  const { config, running, hasOlderTemplates } = management;
   const [deployed] = [...(running?.values() ?? [])].flatMap(({ templateTag }) => templateTag ?? []);
-  return [deployed ?? (hasOlderTemplates ? `orrery-template-${config.id}` : "orrery-template"), name];
+  return [
+    deployed ?? (hasOlderTemplates ? `orrery-template-${config.id}` : "orrery-template"),
+    name,
+    ...firewallTags(management),
+  ];
+}
+
+function firewallOf({ config: { downstream }, shared, facts }: Management) {
+  return downstream && machineFirewall(downstream, shared, facts.addresses);
+}
+
+function firewallTags(management: Management): string[] {
+  const firewall = firewallOf(management);
+  return firewall ? [firewallTag(firewall)] : [];
 }
 
 function installerOf({ published: { installer } }: ImagePlan, installers: readonly string[]): string {
