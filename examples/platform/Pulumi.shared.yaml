@@ -10,6 +10,7 @@ config:
       storages:
         resources: { shared: true, content: [iso] }
         rbd-vm: { shared: true, content: [images] }
+        rbd-downstream: { shared: true, content: [images] }
       imageStorage: resources
       diskStorage: rbd-vm
       pool: orrery

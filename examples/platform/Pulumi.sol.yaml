@@ -68,7 +68,7 @@ config:
       domain: k8s.example.net
       # The router also peers with the Proxmox hosts, so its ASN must differ from theirs.
       network: { routerAsn: 65000 }
-      proxmox: { url: "https://pve01.example.net:8006", pool: downstream }
+      proxmox: { url: "https://pve01.example.net:8006", pool: downstream, templatePool: templates }
       vault: true
       apps: push
       dns: true
@@ -85,6 +85,12 @@ config:
           bootTimeoutSeconds: 120
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
+          addons:
+            # With its own token and storage, the cluster cannot reach the disks of sol: docs/privileges.md.
+            proxmox-csi:
+              settings:
+                tokenId: downstream-csi@pve!csi
+                storageClasses: [{ name: proxmox, storage: rbd-downstream, default: true }]
           bucket: { namespaces: [plex] }
           # Create this access key with the policy of `npx orrery backup media --policy`. It only opens the data of media.
           backup: { volumes: [plex/plex], accessKeyId: media }

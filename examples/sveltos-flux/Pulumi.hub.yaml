@@ -38,13 +38,19 @@ config:
       # Flux applies the clusters from Git.
       delivery: git
       takesOver: true
-      proxmox: { url: "https://pve01.example.net:8006", pool: downstream }
+      proxmox: { url: "https://pve01.example.net:8006", pool: downstream, templatePool: templates }
       # Cilium announces load balancers with ARP, so they are in the subnet of the nodes.
       network: { nodeSubnet: 10.10.40.0/23, loadBalancerRange: 10.10.41.0/24, announcements: l2 }
       # Each cluster gets External Secrets and cert-manager with access to OpenBAO, and its records in PowerDNS.
       vault: true
       dns: true
-      addons: { proxmox-csi: true, trust-manager: true }
+      addons:
+        trust-manager: true
+        # With their own token and storage, the clusters cannot reach the disks of hub: docs/privileges.md.
+        proxmox-csi:
+          settings:
+            tokenId: downstream-csi@pve!csi
+            storageClasses: [{ name: proxmox, storage: rbd-downstream, default: true }]
       # Signs the Ingress kube.<cluster>.k8s.example.net, which Sveltos creates once capsule-proxy has an address.
       kubeRouteIssuer: cluster-ca
       clusters:

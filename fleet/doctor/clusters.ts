@@ -4,7 +4,6 @@ import { orrery } from "../../config/command-name.ts";
 import { clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import { emptyPatches } from "../../config/patch-sources.ts";
 import { messageOf } from "../../facts/message.ts";
-import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { extensionHazards, repeatedDevices } from "../../stacks/shared/repeated-entries.ts";
@@ -29,15 +28,16 @@ import {
   checkRepository,
   isDeployed,
 } from "./platform.ts";
+import { tokensOf } from "./pod-tokens.ts";
 import type { Probes } from "./probes.ts";
 import { titleOf } from "./steps.ts";
-import { checkCertificates, checkTokens, type Login } from "./tokens.ts";
+import { checkCertificates, checkTokens, type TokenAccess } from "./tokens.ts";
 
 export interface Access {
   /** Undefined in the lab, which has no name servers, routers or further tokens. */
   probes: Probes | undefined;
   /** Undefined if the API cannot be used. */
-  api: { get: Get; login: Login; guests: Guest[] } | undefined;
+  api: ({ get: Get } & TokenAccess) | undefined;
   secretOf(stack: string, key: string): Promise<string | undefined>;
 }
 
@@ -82,8 +82,14 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     );
     return known.length > 0 || !probes ? known : checkNames(plan, planned, probes.ask);
   });
-  if (managers.length === 0) return [...settings, await names];
   const online = probes && api;
+  const withTokens = plans.filter(([, plan]) => tokensOf(plan).length > 0);
+  const tokens = run(
+    "other tokens",
+    withTokens,
+    online && ((_, stack) => checkTokens(planned, stack, (key) => secretOf(stack, key), api)),
+  );
+  if (managers.length === 0) return Promise.all([...settings, names, ...(withTokens.length > 0 ? [tokens] : [])]);
   const running = managers.filter(([, plan]) => api && isDeployed(plan, api.guests));
   const [waiting] = managers.find((manager) => api && !running.includes(manager)) ?? [];
   const afterUp = (name: string, check: Check | undefined) =>
@@ -95,11 +101,7 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     names,
     run("domain", managers, probes && checkDomain),
     run("certificates", managers, probes && ((plan) => checkCertificates(plan, probes.certificate))),
-    run(
-      "other tokens",
-      managers,
-      online && ((plan, stack) => checkTokens(plan, stack, (key) => secretOf(stack, key), api.login)),
-    ),
+    tokens,
     run("FRR", managers, online && ((plan) => checkFrr(plan, api.get))),
     run("router", managers, probes && ((plan) => checkGateway(plan, probes.port))),
     run("repository", managers, probes && ((plan) => checkRepository(plan, probes.files))),

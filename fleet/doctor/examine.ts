@@ -22,6 +22,7 @@ import { withoutApi } from "./data-center.ts";
 import { checkEtcd } from "./etcd.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warning } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
+import { accountOf } from "./needs.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
 import { checkTenants } from "./tenants.ts";
@@ -116,7 +117,7 @@ async function checkProxmox(selection: Selection, folder: string): Promise<Proxm
     return (path) => client.call("GET", path);
   };
   const { results, guests } = await checkGroups(selection, api, env);
-  return guests ? { results, guests, api: { get, login, guests } } : { results };
+  return guests ? { results, guests, api: { get, login, guests, account: accountOf(env) } } : { results };
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */

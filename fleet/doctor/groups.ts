@@ -7,7 +7,7 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { checkDataCenter } from "./data-center.ts";
 import { error, type Get, type Planned, resultOf } from "./findings.ts";
 import { accountOf } from "./needs.ts";
-import { placeOf } from "./tokens.ts";
+import { placeOf } from "./pod-tokens.ts";
 
 export async function checkGroups(
   planned: Planned,

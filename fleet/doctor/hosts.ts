@@ -14,8 +14,8 @@ import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
 import { checkLateStorage } from "./late-storage.ts";
+import { placeOf } from "./pod-tokens.ts";
 import { inStep } from "./steps.ts";
-import { placeOf } from "./tokens.ts";
 
 export interface Host {
   node: string;
@@ -77,7 +77,10 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
 }
 
 export function poolsOf({ files, plans }: Planned): string[] {
-  const ofDownstream = Object.values(plans).map((plan) => plan.downstream && placeOf(plan).pool);
+  const ofDownstream = Object.values(plans)
+    .filter(({ downstream }) => downstream)
+    .map(placeOf)
+    .flatMap(({ pool, templatePool }) => [pool, templatePool]);
   return [...new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined))];
 }
 

@@ -7,8 +7,8 @@ import { shellWord } from "../../facts/shell-word.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./needs.ts";
+import { placeOf, volumeStorages } from "./pod-tokens.ts";
 import { vmPrivileges } from "./roles.ts";
-import { placeOf, volumeStorages } from "./tokens.ts";
 
 /**
  * @param account `user@realm`, or `user@realm!token`
@@ -131,11 +131,15 @@ function podVolumeNeeds({ plans }: Planned): Need[] {
 function downstreamNeeds({ plans }: Planned): Need[] {
   return Object.values(plans)
     .filter(({ config }) => config.downstream?.proxmox)
-    .map((plan) => {
-      const { pool } = placeOf(plan);
+    .flatMap((plan) => {
+      const { pool, templatePool } = placeOf(plan);
       const path = pool === undefined ? "/vms" : `/pool/${pool}`;
       const need = on(path, ["VM.Migrate", "VM.PowerMgmt"], "migrate, stop and start downstream machines", "OrreryVMs");
-      return { ...need, paths: [path, "/vms"], isLater: true };
+      const hasOwnPool = templatePool !== plan.shared.proxmox.pool;
+      return [
+        { ...need, paths: [path, "/vms"], isLater: true },
+        ...(hasOwnPool ? [on(`/pool/${templatePool}`, vmPrivileges, "create VM templates", "OrreryVMs")] : []),
+      ];
     });
 }
 

@@ -16,7 +16,7 @@ export const vmPrivileges = [
 ];
 
 /** Privileges of the role CSI. */
-export const volumePrivileges = [
+const volumePrivileges = [
   "VM.Audit",
   "VM.Config.Disk",
   "Datastore.Allocate",
@@ -38,6 +38,7 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
   OrreryMachines: vmPrivileges.filter((privilege) => !/Cloudinit|HWType/.test(privilege)),
   OrreryScheduler: ["Sys.Audit"],
+  OrreryReader: ["VM.Audit"],
   CSI: volumePrivileges,
 };
 
@@ -51,8 +52,8 @@ export interface Role {
 export type Grant = [path: string, role: string];
 
 /** Returns whether a role also applies below its path. */
-export function isPropagated([path, role]: Grant): boolean {
-  return path !== "/" || role === "CSI";
+export function isPropagated([path]: Grant): boolean {
+  return path !== "/";
 }
 
 /**

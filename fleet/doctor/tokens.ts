@@ -1,43 +1,41 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
 
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
-import { imageStorageOf } from "../../config/shared.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
-import { machineStorages } from "../../machines/proxmox/cluster-api-hosts.ts";
+import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { expectedSecrets } from "../../stacks/plan/secrets.ts";
-import { type Diagnosis, error, type Get, warning } from "./findings.ts";
-import { type Need, Permissions } from "./needs.ts";
+import { type Diagnosis, error, type Get, type Planned, warning } from "./findings.ts";
+import { Permissions } from "./needs.ts";
+import { type PodToken, placeOf, tokensOf } from "./pod-tokens.ts";
 import type { Probes } from "./probes.ts";
-import { documentedRoles, volumePrivileges } from "./roles.ts";
 import { inStep } from "./steps.ts";
+import { checkExcess, checkReach } from "./wide-tokens.ts";
 
 /** Returns a client for the endpoint of a host, with another token: `user@realm!token=<secret>`. */
 export type Login = (token: string, host?: string) => Get;
 
-/** Returns the tokens that the pods of a cluster use, each with the key of its secret. */
-export function tokensOf(plan: ClusterPlan): { key: string; account: string; needs: Need[] }[] {
-  const needs: Record<string, Need[]> = {
-    proxmoxCsiToken: volumeNeeds(plan, volumeStorages(plan)),
-    downstreamProxmoxCsiToken: volumeNeeds(plan, [placeOf(plan).storage]),
-    downstreamProxmoxToken: clusterApiNeeds(plan),
-  };
-  const expected = new Map(expectedSecrets(plan).map(({ configKey, secret }) => [configKey, secret?.tokenId]));
-  return [...expected].flatMap(([key, account]) => (account && needs[key] ? { key, account, needs: needs[key] } : []));
+export interface TokenAccess {
+  login: Login;
+  guests: Guest[];
+  /** Orrery's own token, without its secret. @default unknown */
+  account?: string;
 }
 
 /** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
 export async function checkTokens(
-  plan: ClusterPlan,
+  planned: Planned,
   stack: string,
   secretOf: (key: string) => Promise<string | undefined>,
-  login: Login,
+  { login, guests, account: own }: TokenAccess,
 ): Promise<Diagnosis[]> {
+  const plan = planned.plans[stack] as ClusterPlan;
   const findings: Diagnosis[] = [];
-  for (const { key, account, needs } of tokensOf(plan)) {
+  for (const token of tokensOf(plan)) {
+    const { key, account, needs } = token;
+    findings.push(...checkReach(planned, plan, token));
     const secret = await secretOf(key);
     if (!secret) continue;
     const [user, name] = account.split("!").map(shellWord);
@@ -51,10 +49,33 @@ export async function checkTokens(
           ]
         : Promise.reject(reason);
     const host = key === "proxmoxCsiToken" ? plan.facts.nodes.find(({ vm }) => vm)?.vm?.host : placeOf(plan).hosts[0];
-    const permissions = new Permissions(login(`${account}=${secret}`, host), account);
-    findings.push(...(await permissions.check(needs, true).catch(rejected)));
+    const get = login(`${account}=${secret}`, host);
+    const permissions = new Permissions(get, account);
+    const check = async () => [
+      ...(await permissions.check(needs, true)),
+      ...(await checkMembers(token, permissions, guests)),
+      ...(await checkExcess(planned, account, get, account === own)),
+    ];
+    findings.push(...(await check().catch(rejected)));
   }
   return findings.map((finding) => inStep("tokens", finding));
+}
+
+/** Warns about VMs that the token does not reach, because they are outside of their pool. */
+async function checkMembers({ reached }: PodToken, permissions: Permissions, guests: Guest[]): Promise<Diagnosis[]> {
+  const findings: Diagnosis[] = [];
+  for (const { kind, pool, ids, tags } of reached) {
+    const members = guests
+      .filter(
+        ({ vmId, isTemplate = false }) => isTemplate === (kind === "templates") && RegExp(`^(${ids})$`).test(`${vmId}`),
+      )
+      .filter((guest) => tags.every((tag) => guest.tags?.includes(tag)))
+      .map(({ vmId }) => vmId);
+    findings.push(
+      ...(await permissions.checkMembers(pool, members, [kind === "templates" ? "VM.Clone" : "VM.Config.Disk"])),
+    );
+  }
+  return findings.map(({ message, fix }) => warning(message, fix));
 }
 
 /** Pods only trust public authorities, and the one in the stack file. */
@@ -71,55 +92,4 @@ export async function checkCertificates({ config, shared }: ClusterPlan, probe: 
     findings.push(warning(`pods cannot verify the certificate of ${path}.url: ${problem}`, fix));
   }
   return findings;
-}
-
-/** Returns where the machines of downstream clusters are created. */
-export function placeOf({ config, shared }: ClusterPlan) {
-  const { pool, hosts, storage } = (config.downstream && withAccess(config.downstream, shared).proxmox) ?? {};
-  return {
-    pool: pool || undefined,
-    hosts: hosts ?? Object.keys(shared.proxmox.hosts),
-    storage: storage ?? shared.proxmox.diskStorage,
-  };
-}
-
-/** Returns the storages of the cluster's own add-on proxmox-csi. */
-export function volumeStorages({ config }: ClusterPlan): string[] {
-  return offersOf(config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage) ?? [];
-}
-
-function volumeNeeds(plan: ClusterPlan, storages: string[]): Need[] {
-  const pools = [plan.shared.proxmox.pool, placeOf(plan).pool].flatMap((pool) => (pool ? `/pool/${pool}` : []));
-  return storages.map((storage) => ({
-    privileges: volumePrivileges,
-    paths: ["/vms", ...pools, `/storage/${storage}`],
-    purpose: "create volumes",
-    grant: ["/", "CSI"],
-  }));
-}
-
-/** The privileges of docs/privileges.md. */
-function clusterApiNeeds(plan: ClusterPlan): Need[] {
-  const { pool, hosts } = placeOf(plan);
-  const storages = plan.config.downstream ? machineStorages(plan.config.downstream, plan.shared) : [];
-  const { proxmox } = plan.shared;
-  const { bridge, vlanId } = plan.config.downstream?.network ?? {};
-  const images = hosts.map((host) => imageStorageOf(proxmox, host));
-  const inPool = (name: string | undefined) => (name ? `/pool/${name}` : "/vms");
-  const need = (path: string, role: string, purpose: string, privileges = documentedRoles[role] ?? []): Need => ({
-    privileges,
-    paths: [path, ...(path.startsWith("/pool/") ? ["/vms"] : [])],
-    purpose,
-    grant: [path, role],
-  });
-  return [
-    need(inPool(pool), "OrreryMachines", "create machines"),
-    need(inPool(proxmox.pool), "PVETemplateUser", "clone templates", ["VM.Audit", "VM.Clone"]),
-    { ...need("/nodes", "OrreryScheduler", "choose hosts"), paths: hosts.map((host) => `/nodes/${host}`) },
-    ...storages.map((name) => need(`/storage/${name}`, "OrreryDisks", "create disks")),
-    ...images.map((name) => need(`/storage/${name}`, "OrreryImages", "store machine configurations")),
-    need(`/sdn/zones/localnetwork/${bridge}${vlanId ? `/${vlanId}` : ""}`, "OrreryNetworks", "connect machines", [
-      "SDN.Use",
-    ]),
-  ];
 }

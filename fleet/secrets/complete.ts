@@ -5,7 +5,7 @@ import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { type Expected, expectedSecrets, inheritedKeys } from "../../stacks/plan/secrets.ts";
-import { tokensOf } from "../doctor/tokens.ts";
+import { tokensOf } from "../doctor/pod-tokens.ts";
 import { UnstoredCluster } from "./existing-cluster.ts";
 import { formats } from "./formats.ts";
 import type { SecretStore } from "./store.ts";

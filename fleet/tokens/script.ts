@@ -11,9 +11,10 @@ import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
 import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { poolsOf } from "../doctor/hosts.ts";
 import type { Need } from "../doctor/needs.ts";
+import { type PodToken, tokensOf } from "../doctor/pod-tokens.ts";
 import { creationNeeds, ownNeeds } from "../doctor/privileges.ts";
 import { documentedRoles, isPropagated } from "../doctor/roles.ts";
-import { tokensOf } from "../doctor/tokens.ts";
+import { narrowingLines } from "./narrow.ts";
 
 const header = `#!/bin/sh
 # Run this as root on one host of Proxmox VE. It prints the secret of each new token once.
@@ -65,16 +66,50 @@ export function tokenScript(planned: Planned, account: string): string {
   const storages = unique([diskStorage, ...Object.values(hosts).flatMap((host) => host.diskStorage ?? [])]);
   // An import reads VMs before a stack file has them.
   const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", storages);
-  const ofPods = Object.values(planned.plans).flatMap(tokensOf);
+  const ofPods = podTokens(planned);
   const tokens = [{ account, needs: [...ownNeeds(planned, newest), ...toImport] }, ...ofPods];
-  const users = Map.groupBy(tokens, (token) => token.account.replace(/!.*/, ""));
-  const needsOf = (some: typeof tokens) =>
-    some.flatMap(({ needs }) => needs).filter(({ privileges }) => privileges.length > 0);
-  const roles = rolesOf(needsOf(tokens));
-  const parts = [
+  return textOf([
     [header],
     ofPods.length > 0 ? [warnAboutExcess] : [],
     groupNotes(planned),
+    ...creationLines(planned, tokens, account),
+    ...[...Map.groupBy(ofPods, (token) => token.account)].map(([token, uses]) =>
+      podTokenLines(token, needsOf(uses), token === account),
+    ),
+  ]);
+}
+
+/** Returns a script that takes from a token of pods what they do not need. @param token must be one of {@link podTokens} */
+export function narrowingScript(planned: Planned, token: string): string {
+  const uses = podTokens(planned).filter(({ account }) => account === token);
+  return textOf([
+    [header],
+    ...creationLines(planned, uses),
+    // The VMs that the checks name can then move to their pools without an outage.
+    grants(token, needsOf(uses), "--tokens"),
+    ...narrowingLines(token, uses, entriesOf(needsOf(uses))),
+  ]);
+}
+
+export function podTokens({ plans }: Planned): PodToken[] {
+  return Object.values(plans).flatMap(tokensOf);
+}
+
+type Token = Pick<PodToken, "account" | "needs">;
+
+function needsOf(tokens: Token[]): Need[] {
+  return tokens.flatMap(({ needs }) => needs).filter(({ privileges }) => privileges.length > 0);
+}
+
+function textOf(parts: string[][]): string {
+  return `${parts.flatMap((lines) => (lines.length > 0 ? lines.join("\n") : [])).join("\n\n")}\n`;
+}
+
+/** Creates the pools, roles, users and tokens. @param account Orrery's own token, if it is one of them */
+function creationLines(planned: Planned, tokens: Token[], account?: string): string[][] {
+  const users = Map.groupBy(tokens, (token) => token.account.replace(/!.*/, ""));
+  const roles = rolesOf(needsOf(tokens));
+  return [
     unique(poolsOf(planned).flatMap(withParents)).map((pool) => `create pveum pool add ${shellWord(pool)}`),
     Object.entries(documentedRoles)
       .filter(([role]) => roles.includes(role))
@@ -87,11 +122,7 @@ export function tokenScript(planned: Planned, account: string): string {
     unique(tokens.map((token) => token.account)).map(
       (token) => `create pveum user token add ${tokenWords(token)} --privsep ${token === account ? 0 : 1}`,
     ),
-    ...[...Map.groupBy(ofPods, (token) => token.account)].map(([token, uses]) =>
-      podTokenLines(token, needsOf(uses), token === account),
-    ),
   ];
-  return `${parts.flatMap((lines) => (lines.length > 0 ? lines.join("\n") : [])).join("\n\n")}\n`;
 }
 
 function groupNotes({ files }: Planned): string[] {

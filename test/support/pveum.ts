@@ -10,12 +10,14 @@ import { join } from "node:path";
 const standIn = `pveum() {
   case "$*" in
     "user permissions "*) echo "$PERMISSIONS"; return ;;
+    "acl list "*) echo "$ACL"; return ;;
     "$FAILS"*) echo "no quorum" >&2; return 255 ;;
     *" add "*) if grep -qxF "pveum $*" log; then echo "create failed: '$3' already exists" >&2; return 255; fi ;;
   esac
   printf '%s\\n' "pveum $*" >>log
   [ "$2" != token ] || printf '%s\\n' "secret of $4!$5"
 }
+pvesh() { echo "$GUESTS"; }
 `;
 
 interface Site {
@@ -25,14 +27,20 @@ interface Site {
   permissions?: Record<string, number>;
   /** Start of a command that fails. */
   fails?: string;
+  /** Entries of the access control list, with sorted keys. */
+  acl?: object[];
+  /** Entries of `/cluster/resources`. */
+  guests?: object[];
 }
 
 /** Returns the result of the script, and the commands that have succeeded. */
-export function runTokenScript(script: string, { earlier = "", permissions = {}, fails = "none" }: Site = {}) {
+export function runTokenScript(script: string, site: Site = {}) {
+  const { earlier = "", permissions = {}, fails = "none", acl = [], guests = [] } = site;
   const cwd = mkdtempSync(join(tmpdir(), "pveum-"));
   try {
     writeFileSync(join(cwd, "log"), earlier);
-    const env = { PATH: process.env.PATH, PERMISSIONS: JSON.stringify({ "/": permissions }), FAILS: fails };
+    const [PERMISSIONS, ACL, GUESTS] = [{ "/": permissions }, acl, guests].map((reply) => JSON.stringify(reply));
+    const env = { PATH: process.env.PATH, PERMISSIONS, ACL, GUESTS, FAILS: fails };
     const { status, stdout, stderr } = spawnSync("sh", { cwd, env, input: standIn + script, encoding: "utf8" });
     return { status, stdout, stderr, commands: readFileSync(join(cwd, "log"), "utf8").slice(earlier.length) };
   } finally {

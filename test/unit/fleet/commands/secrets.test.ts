@@ -11,6 +11,8 @@ async function complete(more: Partial<SecretStore> = {}, clientId = "pending-arg
   const files = structuredClone(readStackFiles(join(import.meta.dirname, "../../../../examples/platform")));
   const { sol } = files.clusters;
   sol.addons = JSON.parse(JSON.stringify(sol.addons).replace("pending-argocd", clientId));
+  // Without its own settings, the downstream cluster has the same token for volumes.
+  Object.assign(sol.downstream?.clusters.media ?? {}, { addons: {} });
   const values: Record<string, string> = {};
   const store: SecretStore = {
     stack: "sol",

@@ -32,6 +32,7 @@ describe("tokens", () => {
     assert.deepEqual(second.stdout.match(/\S+!\S+/g), [
       "orrery@pve!pulumi",
       "kubernetes-csi@pve!csi",
+      "downstream-csi@pve!csi",
       "capmox@pve!capi",
     ]);
     const third = runTokenScript(script, { earlier: failed.commands + second.commands });
@@ -95,7 +96,71 @@ describe("tokens", () => {
 
   it("keeps the roles of two tokens of one user", () => {
     const { commands } = runTokenScript(scriptOf(undefined, "kubernetes-csi@pve!pulumi"));
-    assert.ok(granted(commands, "kubernetes-csi@pve", "/vms/100")["VM.Config.Disk"]);
+    assert.ok(granted(commands, "kubernetes-csi@pve", "/storage/rbd-vm")["Datastore.Allocate"]);
+    assert.ok(granted(commands, "kubernetes-csi@pve", "/pool/orrery")["VM.Allocate"]);
+  });
+
+  it("gives the tokens of pods only their storages and pools", () => {
+    const { commands } = runTokenScript(script);
+    const paths = ["/", "/vms/100", "/storage", "/storage/backups", "/storage/rbd-vm", "/storage/rbd-downstream"];
+    const where = (token: string, privilege: string) =>
+      [...paths, "/pool/orrery", "/pool/downstream", "/pool/templates"]
+        .filter((path) => granted(commands, token, path)[privilege])
+        .filter((path) => !path.startsWith(privilege.startsWith("VM.") ? "/storage" : "/pool"));
+    assert.deepEqual(where("kubernetes-csi@pve!csi", "Datastore.Allocate"), ["/storage/rbd-vm"]);
+    assert.deepEqual(where("kubernetes-csi@pve!csi", "VM.Config.Disk"), ["/pool/orrery"]);
+    assert.deepEqual(where("downstream-csi@pve!csi", "Datastore.Allocate"), ["/storage/rbd-downstream"]);
+    assert.deepEqual(where("downstream-csi@pve!csi", "VM.Config.Disk"), ["/pool/downstream"]);
+    assert.deepEqual(where("capmox@pve!capi", "VM.Clone"), ["/pool/templates"]);
+    assert.deepEqual(where("capmox@pve!capi", "VM.Audit"), ["/pool/orrery", "/pool/downstream", "/pool/templates"]);
+  });
+
+  describe("--narrow", () => {
+    const [csi, capi] = ["kubernetes-csi@pve!csi", "capmox@pve!capi"];
+    const entry = (path: string, roleid: string, ugid: string) => ({ path, propagate: 1, roleid, type: "token", ugid });
+
+    it("grants the narrow roles first, and only removes the other roles of this token", () => {
+      const acl = [entry("/", "CSI", csi), entry("/", "CSI", `${csi}2`), entry("/storage/rbd-vm", "CSI", csi)];
+      const { status, commands } = runTokenScript(tokens("--narrow", csi).stdout, { acl });
+      assert.equal(status, 0);
+      assert.deepEqual(commands.trim().split("\n").slice(-4), [
+        `pveum acl modify /pool/orrery --tokens ${csi} --roles OrreryVolumes`,
+        `pveum acl modify /storage/rbd-vm --tokens ${csi} --roles CSI`,
+        "pveum user token modify kubernetes-csi@pve csi --privsep 1",
+        `pveum acl delete / --tokens ${csi} --roles CSI`,
+      ]);
+      assert.doesNotMatch(commands, /orrery@pve|capmox/);
+    });
+
+    it("removes nothing while a template or a machine is outside of its pool", () => {
+      const narrowing = tokens("--narrow", capi).stdout;
+      const tags = /find_guests \S+ 1 (.*)/.exec(narrowing)?.[1].replace(" ", ";");
+      const run = (ofTemplate: string, ofMachine: string) =>
+        runTokenScript(narrowing, {
+          acl: [entry("/pool/orrery", "PVETemplateUser", capi)],
+          guests: [
+            { pool: ofTemplate, tags, template: 1, vmid: 100 },
+            { tags: "other", template: 1, vmid: 101 },
+            { pool: ofMachine, tags: `media;${tags};talos`, template: 0, vmid: 101501 },
+          ],
+        });
+      const [template, machine] = [run("orrery", "downstream"), run("templates", "orrery")];
+      assert.match(
+        template.stderr,
+        /would lose the VMs 100; run "pveum pool modify templates --vms 100 --allow-move 1"/,
+      );
+      assert.match(machine.stderr, /would lose the VMs 101501; .* set downstream\.proxmox\.pool to downstream/);
+      assert.doesNotMatch(template.commands + machine.commands, /acl delete|token modify/);
+      assert.match(run("templates", "downstream").commands, /acl delete \/pool\/orrery /);
+    });
+
+    it("refuses Orrery's own token, and one that no pods use", () => {
+      assert.match(tokens("--narrow", csi, "--token-id", csi).stderr, /^error: .* is also Orrery's own token/);
+      const { status, stderr } = tokens("--narrow", `${csi}=hidden`);
+      assert.equal(status, 2);
+      assert.match(stderr, /^error: --narrow must be a token of pods in the stack files: kubernetes-csi@pve!csi, /);
+      assert.doesNotMatch(stderr, /hidden/);
+    });
   });
 
   for (const tokenId of ["root@pam!capi", "orrery@pve!capi", "kubernetes-csi@pve!capi"]) {
@@ -113,7 +178,7 @@ describe("tokens", () => {
     const { status, stderr, commands } = runTokenScript(script, { earlier, permissions: { "VM.Allocate": 1 } });
     assert.equal(status, 0);
     assert.equal(
-      stderr,
+      stderr.split(/(?<=\n)/)[0],
       'warning: pods can read the token kubernetes-csi@pve!csi, which has privileges that they do not need, such as VM.Allocate; name a new token in the stack file or, if nothing else uses it, run "pveum user token modify kubernetes-csi@pve csi --privsep 1"; then run the script again\n',
     );
     assert.doesNotMatch(commands, /token modify/);
