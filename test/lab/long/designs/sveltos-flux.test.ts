@@ -33,6 +33,7 @@ describe("examples/sveltos-flux, deployed by commits", function () {
     );
     const { objects } = site.cluster("shop");
     assert.ok(Object.values(objects).some(({ kind }) => kind === "CiliumL2AnnouncementPolicy"));
+    assert.ok(objects["Tenant.capsule.clastix.io//catalog"]?.spec.namespaceOptions.forbiddenLabels);
     assert.equal(objects["Certificate.cert-manager.io/podinfo/podinfo"]?.status?.conditions[0].status, "True");
     assert.deepEqual([vms("shop"), routeOf("shop")], [3, "kube.shop.k8s.example.net"]);
   });
