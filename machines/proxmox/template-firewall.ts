@@ -12,7 +12,7 @@ import type { Client } from "./group-access.ts";
 export interface TemplateFirewall {
   /** The network device of the machines. */
   device: { bridge: string; mtu: number; vlanId?: number };
-  /** What the machines accept. The comments differ. */
+  /** The rules of the machines. The comments differ. */
   rules: { proto?: string; dport?: string; source?: string; dest?: string; comment: string }[];
 }
 

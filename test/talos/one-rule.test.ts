@@ -134,7 +134,7 @@ async function remainingAfter(line: string): Promise<string[]> {
     assert.deepEqual(await remainingAfter("status luna"), []);
   });
 
-  it("gets the immediate settings without a reboot, and keeps a taint of somebody else", async () => {
+  it("gets the immediate settings without a reboot, and keeps a taint of another tool", async () => {
     const boots = await cluster.boots();
     await cluster.kubectl("taint", "node", worker, "other=1:NoSchedule", "--overwrite");
     writeFile(cluster, 1);
@@ -168,7 +168,7 @@ async function remainingAfter(line: string): Promise<string[]> {
     await cluster.kubectl("taint", "node", worker, "other-");
   });
 
-  it("names a taint that somebody has removed, until the hint is followed", async () => {
+  it("names a taint that a user has removed, until the hint is followed", async () => {
     await cluster.kubectl("taint", "node", worker, "added-");
     assert.match((await remainingAfter("status luna")).join("\n"), /^lunawk01: the node lacks .*added=1:NoSchedule$/);
     assert.deepEqual(await remainingAfter("up luna --only --refresh"), []);
