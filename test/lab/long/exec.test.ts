@@ -118,9 +118,9 @@ describe("exec in a site that has deployed nothing", function () {
   });
 
   it("is only suggested with --lab by a command in the lab", () => {
-    const cluster = { id: 102, release: "stable", workers: { wk: { count: 1, labels: { "kubernetes.io/a": "b" } } } };
-    writeFileSync(join(site, "Pulumi.luna.yaml"), JSON.stringify({ config: { "orrery:cluster": cluster } }));
-    assert.match(fleet("machine-config luna lunawk01"), / exec --stack luna --folder \S+ kubectl label/);
-    assert.match(fleet("start"), / exec --stack luna --lab --folder \S+ kubectl label/);
+    const config = { "orrery:cluster": { id: 102, release: "stable" }, "orrery:routerKey": "in plain text" };
+    writeFileSync(join(site, "Pulumi.luna.yaml"), JSON.stringify({ config }));
+    assert.match(fleet("machine-config luna lunawk01"), / exec --stack luna --folder \S+ pulumi config set/);
+    assert.match(fleet("start"), / exec --stack luna --lab --folder \S+ pulumi config set/);
   });
 });
