@@ -5,7 +5,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { urnsOfNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { fullTypeOf } from "../../facts/urn.ts";
+import { fullTypeOf, isPartOf } from "../../facts/urn.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
 import { urnsInOfflineGroups } from "../state-repair/endpoints.ts";
@@ -36,6 +36,12 @@ export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, depl
   const result = await deploy();
   if (run.touched) run.outcome.result = "changed";
   return result;
+}
+
+/** Returns the URNs of the VMs of a cluster's nodes, and of their firewalls. */
+export function machinesIn({ opened }: EngineStack): string[] {
+  const urns = resourcesOf(opened).map(({ urn }) => urn);
+  return urns.filter((urn) => isPartOf(urn, types.talosCluster) && isOfFamily(fullTypeOf(urn), "proxmox"));
 }
 
 /** Refreshes all that is outside of Kubernetes. */
