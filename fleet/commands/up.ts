@@ -19,5 +19,6 @@ default is all stacks. After an interruption, run the same command again.`,
     ...engineOptions,
   },
   check: checkEngineOptions,
+  // The function `up` in ../run/up.ts lists the steps for each stack.
   run: (call) => performOnStacks(fleetRequest("up", call)),
 });

@@ -12,6 +12,7 @@ import { expiryNotices } from "../picture/expiry.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { reportGit } from "../run/git-status.ts";
+import { preview } from "../run/preview.ts";
 import { runFleet } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { hasPendingOperations } from "../state/format.ts";
@@ -57,7 +58,8 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const differences = new Map<string, Difference[]>();
   const unpushed: string[] = [];
-  const afterStack = async (run: StackRun) => {
+  const compare = async (run: StackRun) => {
+    await preview(run);
     const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
     if (isPlanned) differences.set(run.stack, differencesIn(run));
     addCharts(run, found);
@@ -69,7 +71,7 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     if (warning && run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
     else if (warning) found.unreadRepositories = [...(found.unreadRepositories ?? []), `${run.stack}: ${warning}`];
   };
-  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, afterStack);
+  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, compare);
   for (const each of outcome?.stacks ?? []) {
     const { conditions = [] } = each;
     const named = (texts: string[]) => texts.map((text) => `${each.stack}: ${text}`);
@@ -120,6 +122,7 @@ async function findUndeployed(
   if (differences.size === 0) return [];
   const found: string[] = [];
   await runFleet({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
+    await preview(run);
     const stack = await run.fleet.engine.open(run.stack);
     // After a failed or interrupted `up`, the remaining changes count as drift, because they need attention.
     if (!stack || hasPendingOperations(stack.opened) || (await stack.hasFailedUp())) return;

@@ -1,5 +1,4 @@
 import type { Ask } from "../../machines/tools/askpass.ts";
-import type { RecoveryRun } from "../../stacks/options.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
 import type { Display } from "./display.ts";
 import type { Stop } from "./stop.ts";
@@ -25,17 +24,8 @@ export interface RunOptions extends LabSettings {
   stackFiles?: string;
   /** Command that continues after a failure. @default that of the request */
   command?: string;
-  /** Node to replace before the `up` of its cluster. @default none */
-  replacedNode?: string;
   /** Whether stacks without changes since their last `up` are skipped. @default true */
   skipUpToDate?: boolean;
   /** Whether `up` previews a stack before it deploys the stack. @default true */
   previewFirst?: boolean;
-  /** @default the `up` is not a step of `recover` */
-  recovery?: RecoveryStep;
-}
-
-export interface RecoveryStep extends RecoveryRun {
-  /** Whether further steps follow. Otherwise, a successful `up` ends the recovery. @default false */
-  continues?: boolean;
 }

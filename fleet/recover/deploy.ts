@@ -10,7 +10,6 @@ import { sharedStack } from "../../stacks/names.ts";
 import { runCli } from "../backend/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { variablesOf } from "../engine/proxmox.ts";
-import type { RecoveryStep } from "../progress/run-options.ts";
 import { writeRecord } from "../recovery-file/records.ts";
 import { excludedBeforeRestore } from "../run/before-restore.ts";
 import { runFleet } from "../run/run.ts";
@@ -25,6 +24,7 @@ import { asSecret } from "../state/secrets.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { settle } from "../state-repair/settle.ts";
+import { type RecoveryStep, redeploy } from "./redeploy.ts";
 import type { Session } from "./session.ts";
 
 /** Returns the warnings of the run. */
@@ -33,7 +33,8 @@ export async function deploy(session: Session, stack: string, recovery: Recovery
   if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, recovery);
   const outcome = await runFleet(
     { ...request, verb: "up", stacks: [stack], only: true, refresh: true, parallel: 1 },
-    { ...terminal.options, previewFirst: false, recovery },
+    { ...terminal.options, previewFirst: false },
+    (run) => redeploy(run, recovery),
   );
   const { failure, warnings = [] } = outcome?.stacks[0] ?? {};
   if (outcome?.ok) return [...new Set(warnings)];

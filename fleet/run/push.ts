@@ -69,7 +69,7 @@ async function pushAndDeploy(run: StackRun, stack: EngineStack, clone: Clone, de
   try {
     for (const step of pushSteps(planned)) {
       await take(step, { run, stack, clone, deploy, plan: planned.plan });
-      if (step.kind !== "deploy" || !outcome.conditions?.some(({ kind }) => kind === "shutdown")) continue;
+      if (step.kind !== "deploy" || !run.isShutDown) continue;
       if (planned.after.size > 0)
         outcome.warnings.push("Git is behind the stack file; run this command again when the cluster is on");
       return;

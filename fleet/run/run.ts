@@ -36,17 +36,21 @@ import { addVerdicts } from "./verdicts.ts";
 
 const notConfirmed = "because the changes were not confirmed";
 
-const verbs: Record<Verb, (run: StackRun) => Promise<void>> = { up, preview, destroy, status };
+/** The steps of a command for one stack. */
+type StackSteps = (run: StackRun) => Promise<void>;
+
+const verbs: Record<Verb, StackSteps> = { up, preview: previewWithPush, destroy, status };
 
 /**
- * Executes a request.
+ * Executes a request: reads and checks the stack files, opens the backend, and runs the steps for each stack.
+ * @param stackSteps @default those of the request's verb
  * @returns undefined if the user did not confirm it
  * @throws UsageError or ConfigError before anything is started
  */
 export async function runFleet(
   request: FleetRequest,
   options: RunOptions,
-  afterStack?: FleetRun["afterStack"],
+  stackSteps: StackSteps = verbs[request.verb],
 ): Promise<FleetOutcome | undefined> {
   const startedMs = performance.now();
   const project = projectFolder(request);
@@ -61,36 +65,47 @@ export async function runFleet(
     await engine.connect();
     if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);
     if (request.verb === "status") await addStoredClusters(engine, selection, request.stacks);
-    const steps = orderOf(request.verb, selection.stacks);
-    const display = options.display(steps.flat());
+    const order = orderOf(request.verb, selection.stacks);
+    const display = options.display(order.flat());
     try {
       const state = await engine.backendFolder();
       const settings = { skipUpToDate: true, previewFirst: true, ...options };
       const conditions = new ConditionReader(engine, selection.files.shared.proxmox);
-      const fleet = { request, options: settings, selection, engine, display, conditions, afterStack };
-      const stacks = await runStacks(steps, fleet);
+      const fleet = { request, options: settings, selection, engine, display, conditions };
+      const stacks = await runStacks(order, fleet, stackSteps);
       for (const stack of stacks) stack.warnings.push(...warnings);
       stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
-      const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
-      return {
-        verb: request.verb,
-        lab: request.lab,
-        ...(request.folder === undefined ? {} : { folder: request.folder }),
-        ...(request.only ? { only: true as const } : {}),
-        ok:
-          stacks.every(({ result }) => result !== "failed" && result !== "skipped") &&
-          !(request.failOnRefusal && stacks.some(isRefused)),
-        seconds: (performance.now() - startedMs) / 1000,
-        stacks,
-        state,
-        ...(!request.lab &&
-          stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
-        ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),
-      };
+      return await fleetOutcome(fleet, project, { seconds: (performance.now() - startedMs) / 1000, stacks, state });
     } finally {
       await display.close();
     }
   });
+}
+
+async function previewWithPush(run: StackRun): Promise<void> {
+  await preview(run);
+  if (run.fleet.request.push) await (await import("./push.ts")).previewPush(run);
+}
+
+async function fleetOutcome(
+  { request, engine }: FleetRun,
+  project: string,
+  results: Pick<FleetOutcome, "seconds" | "stacks" | "state">,
+): Promise<FleetOutcome> {
+  const { stacks } = results;
+  const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
+  return {
+    verb: request.verb,
+    lab: request.lab,
+    ...(request.folder === undefined ? {} : { folder: request.folder }),
+    ...(request.only ? { only: true as const } : {}),
+    ok:
+      stacks.every(({ result }) => result !== "failed" && result !== "skipped") &&
+      !(request.failOnRefusal && stacks.some(isRefused)),
+    ...results,
+    ...(!request.lab && stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
+    ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),
+  };
 }
 
 /**
@@ -115,12 +130,12 @@ function selectFrom(source: string, request: FleetRequest, { work }: Folders) {
   }
 }
 
-async function runStacks(steps: Steps, fleet: FleetRun): Promise<StackOutcome[]> {
-  const runs = new Map(steps.flat().map((stack) => [stack, new StackRun(stack, fleet)]));
+async function runStacks(order: Steps, fleet: FleetRun, stackSteps: StackSteps): Promise<StackOutcome[]> {
+  const runs = new Map(order.flat().map((stack) => [stack, new StackRun(stack, fleet)]));
   await runSteps(
-    steps,
+    order,
     fleet.request.parallel,
-    (stack) => aboutStack({ name: stack }, () => runStack(runs.get(stack) as StackRun)),
+    (stack) => aboutStack({ name: stack }, () => runStack(runs.get(stack) as StackRun, stackSteps)),
     (stack, causes) => {
       const { outcome } = runs.get(stack) as StackRun;
       outcome.result = "skipped";
@@ -139,32 +154,44 @@ function skipReason(causes: string[], stop: Stop): string {
   return `because ${causes.join(", ")} could not be destroyed`;
 }
 
-async function runStack(run: StackRun): Promise<boolean> {
+/** Returns false if the stacks that depend on this one must be skipped. */
+async function runStack(run: StackRun, stackSteps: StackSteps): Promise<boolean> {
   const { outcome, fleet, stack } = run;
   const startedMs = performance.now();
   try {
     run.stopped.throwIfAborted();
-    await verbs[fleet.request.verb](run);
-    if (fleet.request.verb === "preview" && fleet.request.push) await (await import("./push.ts")).previewPush(run);
-    await fleet.afterStack?.(run);
+    await stackSteps(run);
   } catch (error) {
-    const restore = orrery(`restore ${stack} --from <snapshot>`);
-    const [damage] = run.touched ? await fleet.engine.damagedStates(stack) : [];
-    const failure = failureOf(error, {
-      damaged: damage && new DamagedState(damage),
-      during: run.phase,
-      tracker: run.tracker,
-      touched: run.touched || Boolean(outcome.git?.pushed.length),
-      isDestroy: fleet.request.verb === "destroy",
-      command: retryCommand(run),
-      restore,
-      interrupted: run.stopped.aborted,
-      stopReason: run.stopped.reason,
-    });
-    if (error instanceof NotConfirmed) Object.assign(outcome, { result: "skipped", skipped: notConfirmed });
-    else Object.assign(outcome, { result: "failed", failure });
+    await addFailure(run, error);
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
+  addChangesAndWarnings(run);
+  fleet.display.finish(stack, lineOf(outcome));
+  return outcome.result !== "failed" && outcome.skipped !== notConfirmed;
+}
+
+async function addFailure(run: StackRun, error: unknown): Promise<void> {
+  const { outcome, fleet, stack } = run;
+  const restore = orrery(`restore ${stack} --from <snapshot>`);
+  const [damage] = run.touched ? await fleet.engine.damagedStates(stack) : [];
+  const failure = failureOf(error, {
+    damaged: damage && new DamagedState(damage),
+    during: run.phase,
+    tracker: run.tracker,
+    touched: run.touched || Boolean(outcome.git?.pushed.length),
+    isDestroy: fleet.request.verb === "destroy",
+    command: retryCommand(run),
+    restore,
+    interrupted: run.stopped.aborted,
+    stopReason: run.stopped.reason,
+  });
+  if (error instanceof NotConfirmed) Object.assign(outcome, { result: "skipped", skipped: notConfirmed });
+  else Object.assign(outcome, { result: "failed", failure });
+}
+
+/** Adds what the engine and the program have reported to the outcome, even after a failure. */
+function addChangesAndWarnings(run: StackRun): void {
+  const { outcome, fleet, stack } = run;
   const { verb } = fleet.request;
   if (run.touched || verb === "preview") outcome.changes = run.changes;
   const { charts } = run;
@@ -179,8 +206,6 @@ async function runStack(run: StackRun): Promise<boolean> {
   // The program has not run, which would repeat this warning.
   if (outcome.upToDate) outcome.warnings.push(...plainKeyWarnings(stack, fleet.selection.texts[stack]));
   if (fleet.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
-  fleet.display.finish(stack, lineOf(outcome));
-  return outcome.result !== "failed" && outcome.skipped !== notConfirmed;
 }
 
 /**

@@ -25,8 +25,6 @@ export interface FleetRun {
   engine: Engine;
   display: Display;
   conditions: ConditionReader;
-  /** Further work on each stack after the command has succeeded for it. @default none */
-  afterStack?: (run: StackRun) => Promise<void>;
   /** True after a preview of `shared` with changes. The previews of clusters then use its planned outputs. */
   hasSharedChanges?: boolean;
   /** Reboots and deletions to which the user has agreed, and steps that were announced. @default none */
@@ -101,11 +99,16 @@ export class StackRun {
     this.phase = phase;
     this.tracker = tracker;
     this.trackers.push(tracker);
-    const { display, options } = this.fleet;
     // The engine only receives a stop during an operation.
     this.stopped.throwIfAborted();
-    display.phase(this.stack, phase, () => tracker.view);
-    return { onEvent: (event) => tracker.take(event), signal: options.stop.engine };
+    this.fleet.display.phase(this.stack, phase, () => tracker.view);
+    return this.operation;
+  }
+
+  /** Options for an operation of the engine in the current phase. */
+  get operation(): OperationOptions {
+    const { tracker } = this;
+    return { onEvent: (event) => tracker.take(event), signal: this.fleet.options.stop.engine };
   }
 
   /** Reads the conditions of the stack, and adds them to the outcome. */
@@ -113,6 +116,11 @@ export class StackRun {
     const conditions = await this.fleet.conditions.read(stack, warn);
     this.outcome.conditions = conditions.length > 0 ? conditions : undefined;
     return conditions;
+  }
+
+  /** Whether the conditions that were read last include a shutdown of the cluster. */
+  get isShutDown(): boolean {
+    return this.outcome.conditions?.some(({ kind }) => kind === "shutdown") ?? false;
   }
 
   /** Adds the results of unrecorded creates to the outcome. */

@@ -27,6 +27,7 @@ import { failureOf } from "../summary/failure.ts";
 import type { FleetOutcome, StackOutcome } from "../summary/outcome.ts";
 import { runFleet } from "./run.ts";
 import { runningRelease } from "./running-versions.ts";
+import { status as readStatus } from "./status.ts";
 import { chartsOfStep } from "./upgrade-charts.ts";
 import { type ReleaseVersions, upgradePath } from "./upgrade-path.ts";
 
@@ -57,6 +58,7 @@ export async function runUpgrade(
   let failing: string | undefined;
   let withState = plan;
   const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async (run) => {
+    await readStatus(run);
     const [{ stack }, { engine }] = [run, run.fleet];
     if (stack !== request.stack) return;
     withState = run.plan ?? plan;

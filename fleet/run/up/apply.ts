@@ -1,13 +1,29 @@
+/** The steps of `up` that change a stack, and that record the change. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import type { Warning } from "../../../facts/effects.ts";
 import { offlineHint, onlineNodes } from "../../../facts/offline.ts";
 import { waitForNodes } from "../../../operations/health/node-states.ts";
-import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../../engine/engine.ts";
 import { clusterFiles } from "../../picture/cluster-files.ts";
+import { recordDeployedFile, writeRecord } from "../../recovery-file/records.ts";
+import { handBack } from "../../state-repair/runner-tag.ts";
 import { settleFailed } from "../../state-repair/settle.ts";
+import { summaryOf } from "../../summary/stack-summary.ts";
+import { clearLastUp, recordUp } from "../last-up.ts";
+import { withRestoredCharts } from "../restore-charts.ts";
 import type { StackRun } from "../stack-run.ts";
+
+/** Runs the engine, which creates, updates and deletes the resources. */
+export async function apply(run: StackRun, stack: EngineStack): Promise<StackOutputs> {
+  await clearLastUp(run, stack);
+  run.touched = true;
+  const outputs = await withRestoredCharts(run, stack, () =>
+    upWithRetry(run, stack, run.begin("deploying", run.tracker.resources)),
+  );
+  run.clearEarlierWarnings();
+  setResult(run);
+  return outputs;
+}
 
 /**
  * Deploys a stack. Retries if the creation of an object failed although the object exists and belongs to the stack: the
@@ -32,23 +48,20 @@ export async function upWithRetry(run: StackRun, stack: EngineStack, options: Op
   }
 }
 
-export function report({ outcome, tracker, earlierChanges }: StackRun): void {
+/** Sets the result of the stack from the last operation of the engine. */
+export function setResult({ outcome, tracker, earlierChanges }: StackRun): void {
   outcome.unchangedResources = tracker.unchangedWithout(earlierChanges);
   outcome.result = tracker.unchanged && outcome.leftToGit.length === 0 && !outcome.restores ? "unchanged" : "changed";
 }
 
-/**
- * Nodes that do not become ready in time are reported as a warning, because the engine's operation succeeded.
- * @param postponed warnings that name nodes which can be off on purpose
- */
-export async function reportUnreadyNodes(
-  run: StackRun,
-  { facts, config }: ClusterPlan,
-  postponed: Warning[],
-): Promise<void> {
+/** Waits for the nodes after a change. Those that are not ready in time get a warning, because the engine has succeeded. */
+export async function waitForReadyNodes(run: StackRun): Promise<void> {
+  if (!run.plan || !run.touched) return;
+  const { facts, config } = run.plan;
   const { kubeconfig, talosconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
   if (!existsSync(kubeconfig)) return;
-  const held = [...postponed, ...run.tracker.warningsWith("broken-node")].flatMap(({ nodes = [] }) => nodes);
+  // These warnings name nodes that can be off on purpose, or that no wait makes ready.
+  const held = [...run.postponed, ...run.tracker.warningsWith("broken-node")].flatMap(({ nodes = [] }) => nodes);
   run.begin("waiting for nodes");
   const nodes = onlineNodes(facts.nodes).map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const names = nodes.map(({ name }) => name).filter((name) => !held.includes(name));
@@ -64,4 +77,26 @@ export async function reportUnreadyNodes(
   const problems = await waitForNodes(kubeconfig, names, seconds, run.stopped, show, cluster);
   if (problems.length > 0)
     run.outcome.warnings.push(`after ${seconds} seconds, ${problems.join("; ")}; ${offlineHint}`);
+}
+
+/** Records the deployment, so that the next `up` can skip the stack, unless work was postponed. */
+export function updateLastUp(run: StackRun, stack: EngineStack): Promise<void> {
+  return run.postponed.length > 0 ? clearLastUp(run, stack) : recordUp(run, stack);
+}
+
+/** Adds the conditions and the summary of the deployed stack to the outcome. */
+export async function readResult(run: StackRun, stack: EngineStack, outputs: StackOutputs): Promise<void> {
+  run.begin("reading the result");
+  // A successful `up` has ended all conditions, except those that keep VMs as they are.
+  const held = run.postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
+  run.outcome.conditions = held.length > 0 ? held : undefined;
+  run.outcome.summary = await summaryOf(run.fleet.engine.folders, run.stack, outputs);
+}
+
+/** Records the deployed stack file, ends an interrupted recovery, and removes the mark of `--exclusive`. */
+export async function finishDeployment(run: StackRun, stack: EngineStack): Promise<void> {
+  const { engine, request } = run.fleet;
+  recordDeployedFile(engine.folders, run.stack);
+  if (request.refresh || run.touched) writeRecord(engine.folders, run.stack, "recovering");
+  if (request.exclusive) await handBack(stack);
 }

@@ -1,3 +1,4 @@
+/** The steps of `up` that decide whether a stack must be deployed, and whether it may be. */
 import { ConfigError } from "../../../config/problems.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
 import { hasVolumeCordon } from "../../../operations/nodes/volume-cordon.ts";
@@ -20,11 +21,11 @@ import { machinesIn, refreshResources } from "../refresh.ts";
 import { runningRelease } from "../running-versions.ts";
 import type { StackRun } from "../stack-run.ts";
 import { stopIfRefused } from "../verdicts.ts";
-import { report } from "./apply.ts";
+import { setResult } from "./apply.ts";
 
 /** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
-export async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
-  if (run.hasUnrecordedFiles || !(await isUpToDate(run, stack))) return false;
+export async function skipIfUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
+  if (mustStoreCommit(run) || run.hasUnrecordedFiles || !(await isUpToDate(run, stack))) return false;
   const { folders } = run.fleet.engine;
   const outputs = await outputsOf(run, stack);
   writeClusterFiles(folders, run.stack, outputs);
@@ -42,14 +43,19 @@ export async function skip(run: StackRun, stack: EngineStack): Promise<boolean> 
   return true;
 }
 
-export async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
+/** @throws Error if a guard refuses a change */
+export async function previewChanges(run: StackRun, stack: EngineStack): Promise<void> {
   await previewStack(run, stack, false, false);
   if (run.tracker.warningsWith("lost-vm").length > 0) {
     await refreshResources(run, stack, machinesIn(stack), "searching for lost VMs");
     await previewStack(run, stack, false, false);
   }
   stopIfRefused(run);
-  report(run);
+  setResult(run);
+}
+
+/** Returns whether the engine must update the stack. Must directly follow {@link previewChanges}. */
+export async function needsUpdate(run: StackRun, stack: EngineStack): Promise<boolean> {
   const { unchanged, hasOutdatedRecords } = run.tracker;
   const hasUncheckedNodes = run.tracker.warningsWith("unchecked-nodes").length > 0;
   // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
@@ -63,7 +69,7 @@ export async function hasChanges(run: StackRun, stack: EngineStack): Promise<boo
  * Returns whether `up` must run only to record the site's commit, because a push changes no resource. Without that
  * record, an older checkout could push the old files again.
  */
-export function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
+function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
   return !touched && git !== undefined && git.pushed.length + git.outdated.length > 0;
 }
 

@@ -6,6 +6,7 @@ import { clusterStacksIn, readStackFiles } from "../../../config/load.ts";
 import type { EngineStack, OperationOptions } from "../../../fleet/engine/engine.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
 import type { RunOptions } from "../../../fleet/progress/run-options.ts";
+import { replaceNode } from "../../../fleet/run/replace.ts";
 import type { FleetOutcome, StackOutcome } from "../../../fleet/summary/outcome.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
@@ -15,10 +16,10 @@ import { deployOrCopy } from "./deployed-labs.ts";
 import { withPlainStack } from "./plain-stack.ts";
 
 /** Faults during a run. */
-export type Mishaps = Pick<
-  RunOptions,
-  "faults" | "seed" | "kubeconfig" | "skipUpToDate" | "previewFirst" | "replacedNode"
->;
+export type Mishaps = Pick<RunOptions, "faults" | "seed" | "kubeconfig" | "skipUpToDate" | "previewFirst"> & {
+  /** Node for which the run takes the steps of `replace`. @default none */
+  replacedNode?: string;
+};
 
 /** A message of the engine or of the program. */
 export interface EngineMessage {
@@ -66,9 +67,13 @@ export class TestSite {
   }
 
   /** Runs the fleet program in the lab: `up luna`. */
-  async run(line: string, display: Display = silent, mishaps: Mishaps = {}): Promise<FleetOutcome> {
+  async run(
+    line: string,
+    display: Display = silent,
+    { replacedNode, ...mishaps }: Mishaps = {},
+  ): Promise<FleetOutcome> {
     const request = requestOf([...line.split(" "), "--lab", "--folder", this.folder]);
-    const outcome = await runFleet(request, {
+    const options: RunOptions = {
       display: () => display,
       stop: neverStopped,
       // Tests compare the engine's results.
@@ -76,7 +81,12 @@ export class TestSite {
       // Most faults only affect the deployment.
       previewFirst: mishaps.faults === undefined,
       ...mishaps,
-    });
+    };
+    const outcome = await runFleet(
+      request,
+      options,
+      replacedNode ? (run) => replaceNode(run, replacedNode) : undefined,
+    );
     if (!outcome) throw new Error("the run was refused");
     return outcome;
   }
