@@ -11,7 +11,6 @@ import { runCli } from "../backend/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { variablesOf } from "../engine/proxmox.ts";
 import { writeRecord } from "../recovery-file/records.ts";
-import { excludedBeforeRestore } from "../run/before-restore.ts";
 import { runFleet } from "../run/run.ts";
 import {
   type DeploymentResource,
@@ -24,6 +23,7 @@ import { asSecret } from "../state/secrets.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { settle } from "../state-repair/settle.ts";
+import { excludedBeforeRestore } from "./before-restore.ts";
 import { type RecoveryStep, redeploy } from "./redeploy.ts";
 import type { Session } from "./session.ts";
 

@@ -2,7 +2,6 @@
 import type { RecoveryRun } from "../../stacks/options.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { recordDeployedFile, writeRecord } from "../recovery-file/records.ts";
-import { excludedBeforeRestore } from "../run/before-restore.ts";
 import { clearLastUp } from "../run/last-up.ts";
 import { reportPausedApplications } from "../run/paused-applications.ts";
 import { refreshMachines } from "../run/refresh.ts";
@@ -12,6 +11,7 @@ import { checkCheckout, leaveToGit, prepareProgram, readStack, repairState } fro
 import { reportAbandonedRestore, reportDownstreamClusters } from "../run/up/report.ts";
 import { deploy } from "../run/up.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
+import { excludedBeforeRestore } from "./before-restore.ts";
 
 export interface RecoveryStep extends RecoveryRun {
   /** Whether further steps follow. Otherwise, a successful `up` ends the recovery. @default false */
@@ -29,7 +29,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
 
   await deploy(run, stack);
   if (run.plan && !step.continues) {
-    const { finishFromGit } = await import("../run/recovered-git.ts");
+    const { finishFromGit } = await import("./recovered-git.ts");
     await finishFromGit(run, stack, run.plan, (current) => deploy(run, current, false));
   }
   const { folders } = run.fleet.engine;

@@ -8,11 +8,11 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
+import { reportGit } from "../run/git-status.ts";
+import { waitForAddons, waitForClusters } from "../run/git-waits.ts";
+import { awaitsGit } from "../run/last-up.ts";
+import type { StackRun } from "../run/stack-run.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
-import { reportGit } from "./git-status.ts";
-import { waitForAddons, waitForClusters } from "./git-waits.ts";
-import { awaitsGit } from "./last-up.ts";
-import type { StackRun } from "./stack-run.ts";
 
 /** Waits for Argo CD or Flux, and deploys again if the first deployment has missed what they create. */
 export async function finishFromGit(
