@@ -27,7 +27,8 @@ import { groupProvider } from "./proxmox-provider.ts";
 import { deployedIn } from "./read/deployed.ts";
 import { readSecrets } from "./read/read-secrets.ts";
 import { readShared, sharedReference } from "./read/shared-facts.ts";
-import { publishedImages, shared } from "./shared.ts";
+import { publishedImages } from "./shared/published-images.ts";
+import { shared } from "./shared.ts";
 
 export async function mockedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
   const groups = groupsOf(files.shared);

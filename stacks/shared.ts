@@ -1,19 +1,13 @@
-import { Pci } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/pci.js";
-import { Usb } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/usb.js";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.ts";
 import type { ApiContext } from "../components/network/api-resources.ts";
 import { uploadGuard } from "../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
-import { withoutDigest } from "../components/talos-image/image-names.ts";
-import { planImage } from "../components/talos-image/image-plan.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { SharedConfig } from "../config/index.ts";
-import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
-import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
 import { defaultsOutput, siteDefaults } from "./charts/kept-defaults.ts";
@@ -21,7 +15,9 @@ import type { Outputs } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
+import { hardwareMappings } from "./shared/hardware-mappings.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
+import { pinnedImages } from "./shared/published-images.ts";
 import { checkRepeatedEntries } from "./shared/repeated-entries.ts";
 import { evpnZone } from "./shared/sdn.ts";
 
@@ -99,47 +95,6 @@ export async function shared(
   };
 }
 
-/**
- * Returns the image of each release. Its name is derived from its content, so it is known before the image exists.
- * @param published images, whose installers have digests
- */
-export function publishedImages(
-  config: SharedConfig,
-  published: readonly PublishedImage[],
-): Record<string, PublishedImage> {
-  return Object.fromEntries(
-    Object.entries(config.releases).map(([name, release]) => {
-      const image = planImage(release, config.proxmox).published;
-      return [name, { ...image, ...installersOf(image.installer, published) }];
-    }),
-  );
-}
-
-async function pinnedImages(
-  config: SharedConfig,
-  published: readonly PublishedImage[],
-  records?: ImageRecords,
-): Promise<Record<string, PublishedImage>> {
-  const images = publishedImages(config, []);
-  const pinned = Object.entries(images).map(async ([name, image]) => {
-    const source = config.releases[name]?.image.source;
-    if (!records || !source) return [name, image] as const;
-    const installer = await records.pin(image.installer, source, httpFactoryOf(config.releases[name]) !== undefined);
-    const before = installersOf(image.installer, published);
-    return [name, { ...image, downstreamInstaller: installer, ...before, installer }] as const;
-  });
-  return Object.fromEntries(await Promise.all(pinned));
-}
-
-/** Returns the references that an installer was published with; undefined for a new one. */
-function installersOf(
-  reference: string,
-  published: readonly PublishedImage[],
-): Pick<PublishedImage, "installer" | "downstreamInstaller"> | undefined {
-  const before = published.find(({ installer }) => withoutDigest(installer) === reference);
-  return before && { installer: before.installer, downstreamInstaller: before.downstreamInstaller };
-}
-
 /** Returns the previous outputs of this stack, which can read itself. */
 async function previousImages(): Promise<PreviousImages & { orreryDefaults: unknown }> {
   const self = new pulumi.StackReference("previous", { name: fullStackName(pulumi.getStack()) });
@@ -149,18 +104,4 @@ async function previousImages(): Promise<PreviousImages & { orreryDefaults: unkn
     ),
   );
   return { releases, retiredReleases, images, orreryDefaults };
-}
-
-/** Creates resource mappings: names for devices of the hosts, so that VMs can use them without root's password. */
-function hardwareMappings({ proxmox }: SharedConfig, { hosts, suffix, provider }: GroupProvider): void {
-  // After a failed creation, the comment tells a mapping from an administrator's. Earlier releases set none.
-  const comment = "created by Orrery";
-  const opts = { provider, ignoreChanges: ["comment"] };
-  const inGroup = <T extends { host: string }>(mappings: Record<string, T[]>) =>
-    Object.entries(mappings).flatMap(([name, all]) => {
-      const maps = all.filter(({ host }) => hosts.includes(host)).map(({ host, ...map }) => ({ node: host, ...map }));
-      return maps.length > 0 ? { name, comment, maps } : [];
-    });
-  for (const args of inGroup(proxmox.pciMappings)) new Pci(`mapping-${args.name}${suffix}`, args, opts);
-  for (const args of inGroup(proxmox.usbMappings)) new Usb(`mapping-${args.name}${suffix}`, args, opts);
 }

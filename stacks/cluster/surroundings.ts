@@ -12,7 +12,7 @@ import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
 import { withRefreshedVms } from "../read/refreshed-vms.ts";
 import { readShared, sharedReference } from "../read/shared-facts.ts";
-import { publishedImages } from "../shared.ts";
+import { publishedImages } from "../shared/published-images.ts";
 import type { ClusterRun } from "./run.ts";
 
 export interface Surroundings {
