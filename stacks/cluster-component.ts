@@ -6,11 +6,12 @@ import { readOwnState } from "../operations/hooks/read-state.ts";
 import { holdProgram } from "../operations/sdk-patches/held-program.ts";
 import { isProtected } from "../operations/sdk-patches/inherited-options.ts";
 import { plainArguments } from "./cluster/arguments.ts";
+import { runCluster } from "./cluster.ts";
 import type { ClusterArgs } from "./cluster-args.ts";
 import { type ClusterOptions, optionProblem, providerWarnings } from "./cluster-options.ts";
 import { sharedStack } from "./names.ts";
-import type { Outputs, OwnProgram } from "./options.ts";
-import { runInSite, type SiteOptions } from "./site-run.ts";
+import type { Outputs, OwnProgram, SiteOptions } from "./options.ts";
+import { runInSite } from "./site-run.ts";
 import { claimStack } from "./stack-claim.ts";
 
 type Components = Parameters<OwnProgram["onComponents"]>[0];
@@ -100,7 +101,7 @@ export class Cluster extends pulumi.ComponentResource {
         this.created.resolve(components);
       };
       const own = { component: this, protect: isProtected(this), cluster };
-      return await runInSite(site, signal, { ...own, onComponents, onRegistered: hold.release });
+      return await runInSite(runCluster, site, signal, { ...own, onComponents, onRegistered: hold.release });
     } catch (error) {
       if (pulumi.RunError.isInstance(error)) {
         // After a program has returned, the SDK prints the stack trace of every error.

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { types } from "../facts/resource-types.ts";
-import type { SiteOptions } from "./site-run.ts";
+import type { SiteOptions } from "./options.ts";
 
 const isNeverReplaced = "a cluster is never replaced";
 const isNeverRead = "Pulumi cannot read an existing cluster";

@@ -1,33 +1,48 @@
+/** The stack of a cluster. */
 import { Network } from "../components/network.ts";
 import { PlatformAddons } from "../components/platform-addons.ts";
 import type { StackPlan } from "../components/stack-plan.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
+import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { outputsBeforeRestore } from "./cluster/before-restore.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
 import { keepEarlierKeys } from "./cluster/earlier-keys.ts";
-import { changeNodes, clusterOutputs } from "./cluster/outputs.ts";
-import type { ClusterRun } from "./cluster/run.ts";
+import { clusterOutputs, outputsAfterNodes } from "./cluster/outputs.ts";
+import { beginClusterRun } from "./cluster/run.ts";
 import { readSurroundings } from "./cluster/surroundings.ts";
-import type { Outputs } from "./options.ts";
+import { mockedCluster } from "./mocked-stack.ts";
+import type { Outputs, ProgramOptions } from "./options.ts";
 
-/** The components of a cluster, unless the site's program passes its own function `compose`. */
-export function defaultComponents(plan: StackPlan): undefined {
+/** The four components of a cluster. A site's program can pass its own function `compose` instead. */
+function fourComponents(plan: StackPlan): undefined {
   const image = new TalosImage(plan.name, { plan });
   const network = new Network(plan.name, { plan });
   const cluster = new TalosCluster(plan.name, { plan, image, network });
   new PlatformAddons(plan.name, { plan, cluster });
 }
 
-/** Creates a cluster stack. `nodeChanges` in the result has the outputs that are only known after the nodes have changed. */
-export async function cluster(stack: string, files: StackFiles, args: ClusterRun): Promise<Outputs> {
-  await keepEarlierKeys(stack, args);
-  const surroundings = await readSurroundings(stack, files, args);
-  // An import expects VMs that the state does not have.
-  const plan = await checkedPlan(stack, files, args.importing ? { ...surroundings, guests: [] } : surroundings, args);
-  const composed = await composeCluster(plan, surroundings, args.compose ?? defaultComponents);
-  if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
-  return { ...clusterOutputs(plan, composed), nodeChanges: changeNodes(plan, composed) };
+/** Registers the resources of a cluster, and returns the outputs of its stack. */
+export async function runCluster(stack: string, site: StackFiles, options: ProgramOptions): Promise<Outputs> {
+  const compose = options.compose ?? fourComponents;
+  if (isMocked()) return mockedCluster(stack, site, options, compose);
+
+  // Read the state, the outputs of `shared`, and the guests on the hosts.
+  const { run, guard, files } = await beginClusterRun(stack, site, options);
+  return guard.around(async () => {
+    await keepEarlierKeys(stack, run);
+    const surroundings = await readSurroundings(stack, files, run);
+
+    // Plan the cluster as plain values, and check the plan against what runs.
+    const plan = await checkedPlan(stack, files, surroundings, run);
+
+    // Build the components, followed by `DownstreamClusters` if the stack file has any.
+    const composed = await composeCluster(plan, surroundings, compose);
+
+    // Apply: the engine calls the providers, and hooks decide when a running node can change.
+    if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
+    return { ...clusterOutputs(plan, composed), nodeChanges: outputsAfterNodes(plan, composed) };
+  });
 }

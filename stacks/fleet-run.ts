@@ -1,5 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ProgramOptions } from "./options.ts";
 
-/** Passes the options of the fleet program through a project's `index.ts` to Orrery's program. */
+/**
+ * Passes the options of the command `orrery` through a project's `index.ts` to Orrery's program. `fleet/engine/entry.ts`
+ * sets it. It is empty under the Pulumi CLI.
+ */
 export const fleetRun = new AsyncLocalStorage<{ options: ProgramOptions; isStarted: boolean }>();

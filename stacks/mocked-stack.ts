@@ -4,6 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import type { ApiContext } from "../components/network/api-resources.ts";
 import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, type StackFiles, usesProxmox } from "../config/index.ts";
 import type { Located } from "../facts/observed.ts";
@@ -16,10 +17,8 @@ import { siteDefaults } from "./charts/kept-defaults.ts";
 import type { CheckedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
-import { defaultComponents } from "./cluster.ts";
 import { ConditionGuard } from "./guards/condition-guard.ts";
-import { sharedStack } from "./names.ts";
-import type { Outputs, ProgramOptions } from "./options.ts";
+import type { Compose, Outputs, ProgramOptions } from "./options.ts";
 import { planCluster } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
 import type { ConnectedGroup } from "./proxmox-groups.ts";
@@ -28,14 +27,19 @@ import { deployedIn } from "./read/deployed.ts";
 import { readSecrets } from "./read/read-secrets.ts";
 import { readShared, sharedReference } from "./read/shared-facts.ts";
 import { publishedImages } from "./shared/published-images.ts";
-import { shared } from "./shared.ts";
 
-export async function mockedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
-  const groups = groupsOf(files.shared);
-  const api = new ProxmoxApi(files.shared.proxmox, () => Promise.reject(new Error("mocks have no Proxmox VE")));
-  const apiContext = { api, state: {}, deployed: new DeployedStack() };
-  if (stack === sharedStack) return shared(files.shared, { groups, former: [] }, undefined, apiContext);
+export function mockedHosts(config: SharedConfig): { groups: ConnectedGroup[]; apiContext: ApiContext } {
+  const api = new ProxmoxApi(config.proxmox, () => Promise.reject(new Error("mocks have no Proxmox VE")));
+  return { groups: groupsOf(config), apiContext: { api, state: {}, deployed: new DeployedStack() } };
+}
 
+export async function mockedCluster(
+  stack: string,
+  files: StackFiles,
+  options: ProgramOptions,
+  compose: Compose,
+): Promise<Outputs> {
+  const { groups, apiContext } = mockedHosts(files.shared);
   const reference = sharedReference();
   const { releases, sdn } = files.shared;
   const ofFile = { releases, images: publishedImages(files.shared, []), sdn: sdn && { zone: sdn.zone, mtu: sdn.mtu } };
@@ -59,15 +63,11 @@ export async function mockedStack(stack: string, files: StackFiles, options: Pro
     providers: groups[0] ? { proxmoxve: groups[0].provider } : {},
     apiContext,
     deployedStack: apiContext.deployed,
-    leftovers: new Leftovers([], api),
+    leftovers: new Leftovers([], apiContext.api),
     conditions: new ConditionGuard(stack, {}, { destroying: false }),
     secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),
   };
-  const composed = await composeCluster(
-    plan,
-    { available: published, reference },
-    options.compose ?? defaultComponents,
-  );
+  const composed = await composeCluster(plan, { available: published, reference }, compose);
   options.own?.onRegistered();
   return clusterOutputs(plan, composed);
 }

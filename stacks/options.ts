@@ -22,6 +22,21 @@ export type Outputs = Record<string, pulumi.Input<unknown>>;
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` has the type `void`
 export type Compose = (plan: StackPlan) => Outputs | void;
 
+export interface SiteOptions {
+  /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
+  folder?: string;
+  /**
+   * Functions that change resources before Pulumi registers them, for settings that stack files do not have. Each is
+   * called for every resource of every stack. @default none
+   */
+  transforms?: readonly Transform[];
+  /**
+   * Creates the four components of a cluster from its checked plan, and your own resources. It is not called for the
+   * stack `shared`. @default the four components, and nothing else
+   */
+  compose?: Compose;
+}
+
 /** Options of a run that `recover` starts. */
 export interface RecoveryRun {
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */

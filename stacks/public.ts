@@ -33,8 +33,7 @@ export {
 export type { ClusterArgs } from "./cluster-args.ts";
 export { Cluster } from "./cluster-component.ts";
 export type { ClusterOptions } from "./cluster-options.ts";
-export type { Compose, Outputs, Transform } from "./options.ts";
+export type { Compose, Outputs, SiteOptions, Transform } from "./options.ts";
 export { type ClusterPlan, planCluster } from "./plan/plan.ts";
 export { type MockedResource, SiteMocks } from "./site-mocks.ts";
 export { program } from "./site-program.ts";
-export type { SiteOptions } from "./site-run.ts";

@@ -1,25 +1,67 @@
+/** The stack `shared`. */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.ts";
 import type { ApiContext } from "../components/network/api-resources.ts";
 import { uploadGuard } from "../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
-import { TalosImage } from "../components/talos-image.ts";
+import { TalosImage, type TalosImageArgs } from "../components/talos-image.ts";
 import type { SharedConfig } from "../config/index.ts";
+import { clusterStacksIn, type StackFiles } from "../config/load.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
+import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { defaultsOutput, siteDefaults } from "./charts/kept-defaults.ts";
-import type { Outputs } from "./options.ts";
+import { guardStack } from "./guards/stack-guard.ts";
+import { mockedHosts } from "./mocked-stack.ts";
+import { openStack } from "./open-stack.ts";
+import type { Outputs, ProgramOptions } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
+import { isEmpty, scriptsIn } from "./read/deployed.ts";
+import { warnOfClusters } from "./shared/cluster-warnings.ts";
+import { keepUnknownImages, neededFiles, problemOfUsers } from "./shared/dependent-clusters.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
 import { hardwareMappings } from "./shared/hardware-mappings.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
+import { keyOutputs } from "./shared/key-outputs.ts";
+import { checkSharedPlan } from "./shared/plan-checks.ts";
 import { pinnedImages } from "./shared/published-images.ts";
 import { checkRepeatedEntries } from "./shared/repeated-entries.ts";
 import { evpnZone } from "./shared/sdn.ts";
+
+/** Registers the resources of the stack `shared`, and returns its outputs. */
+export async function runShared(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
+  if (isMocked()) {
+    const { groups, apiContext } = mockedHosts(files.shared);
+    return shared(files.shared, { groups, former: [] }, undefined, apiContext);
+  }
+  const { folder, destroying = false, importing } = options;
+
+  // Read the state.
+  const opened = await openStack(stack, files, options);
+  const { state, proxmox } = opened;
+  const destroyProblem = () => problemOfUsers(files.clusters, proxmox);
+  const guard = await guardStack(opened, { destroyProblem, isRunning: !isEmpty(state) });
+  return guard.around(async () => {
+    // Check the stack file against the hosts and the clusters.
+    const stacks = clusterStacksIn(folder);
+    await checkSharedPlan(files, stacks, proxmox, guard.apiContext, options);
+    if (!destroying) await warnOfClusters(files, state);
+
+    // Plan which images stay, because clusters still use them.
+    const config = await keepUnknownImages(files, proxmox, stacks);
+    const usedFiles = config.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+
+    // Build the resources.
+    const keys = destroying ? {} : await keyOutputs(state, files);
+    const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
+    const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
+    return { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };
+  });
+}
 
 /**
  * Creates the resources that all clusters share: boot images of all releases, SDN zone, firewall of the data center,
@@ -47,25 +89,7 @@ export async function shared(
   const beforeUpload = project && [uploadGuard(context.api, project.folder)];
   const { preflight } = context.deployed;
   if (preflight) pulumi.runtime.registerStackTransformation(preflight.hold);
-  const ready: Record<string, pulumi.Output<PublishedImage>> = {};
-  for (const [name, { releaseName, release }] of Object.entries({ ...current, ...retired })) {
-    const args = {
-      releaseName,
-      release,
-      use: "publish",
-      proxmox: config.proxmox,
-      groups,
-      records,
-      beforeUpload,
-    } as const;
-    ready[name] = new TalosImage(`talos-${name}`, args).ready;
-  }
-  for (const [name, image] of Object.entries(otherFactories(config, current))) {
-    // Without hosts, it only registers the schematic.
-    const args = { ...image, use: "publish", proxmox: { ...config.proxmox, hosts: {}, storages: {} } } as const;
-    ready[name] = new TalosImage(`talos-${name}`, args).ready;
-  }
-
+  const images = publishImages(config, { current, retired }, { groups, records, beforeUpload });
   const zone = evpnZone(config, context, opts, peers);
   for (const group of groups.length + former.length > 0 ? groups : [{ hosts: [], suffix: "" }]) {
     clusterFirewall(config, { ...context, api: context.api.of(group.hosts[0]) }, group);
@@ -77,7 +101,7 @@ export async function shared(
   await preflight?.run();
 
   // The output only exists once all images do, because other stacks use them.
-  const images = pulumi.all(Object.values(ready)).apply(() => pinnedImages(config, published, records));
+  const pinned = pulumi.all(images).apply(() => pinnedImages(config, published, records));
   const retiredReleases = Object.fromEntries(
     Object.values(retired).map(({ releaseName, release }) => [releaseName, release]),
   );
@@ -88,11 +112,31 @@ export async function shared(
   return {
     releases: config.releases,
     ...defaultsOutput(siteDefaults({ ...previous, releases: running })),
-    images,
+    images: pinned,
     ...(zone ? { sdn: zone } : {}),
     retiredReleases,
     ...(secret ? { [backupSecretKey]: secret } : {}),
   };
+}
+
+/** Creates a `TalosImage` for each release, and returns outputs that resolve when they exist. */
+function publishImages(
+  config: SharedConfig,
+  { current, retired }: ReturnType<typeof imagesToKeep>,
+  common: Pick<TalosImageArgs, "groups" | "records" | "beforeUpload">,
+): pulumi.Output<PublishedImage>[] {
+  const publish = (name: string, args: Omit<TalosImageArgs, "use">) =>
+    new TalosImage(`talos-${name}`, { ...args, use: "publish" }).ready;
+  // Without hosts, an image only registers its schematic.
+  const noHosts = { ...config.proxmox, hosts: {}, storages: {} };
+  return [
+    ...Object.entries({ ...current, ...retired }).map(([name, { releaseName, release }]) =>
+      publish(name, { ...common, releaseName, release, proxmox: config.proxmox }),
+    ),
+    ...Object.entries(otherFactories(config, current)).map(([name, image]) =>
+      publish(name, { ...image, proxmox: noHosts }),
+    ),
+  ];
 }
 
 /** Returns the previous outputs of this stack, which can read itself. */

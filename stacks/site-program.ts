@@ -1,24 +1,20 @@
 import * as pulumi from "@pulumi/pulumi";
-import { afterUp } from "../operations/hooks/after-up.ts";
-import { readOwnState } from "../operations/hooks/read-state.ts";
-import { fleetRun } from "./fleet-run.ts";
+import { runCluster } from "./cluster.ts";
+import { withShortFirstPreview } from "./first-preview.ts";
 import { sharedStack } from "./names.ts";
-import type { Outputs } from "./options.ts";
-import { isEmpty } from "./read/deployed.ts";
-import { runInSite, type SiteOptions } from "./site-run.ts";
+import type { Outputs, SiteOptions } from "./options.ts";
+import { runShared } from "./shared.ts";
+import { runInSite } from "./site-run.ts";
 import { claimStack } from "./stack-claim.ts";
 
-/** Runs the program of the current stack, `shared` or a cluster, and returns the stack's outputs. */
-export async function program(options: SiteOptions = {}): Promise<Outputs> {
-  const outputs = await runInSite(options, pulumi.getStack() === sharedStack ? undefined : claimStack("program()"));
-  return fleetRun.getStore() || !pulumi.runtime.isDryRun() ? outputs : shortened(outputs);
-}
-
-/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore unknown in its first preview. */
-async function shortened(outputs: Outputs): Promise<Outputs> {
-  if (!isEmpty(await readOwnState())) return outputs;
-  const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
-  return Object.fromEntries(
-    Object.entries(outputs).map(([name, value]) => [name, long.includes(name) ? afterUp(value) : value]),
-  );
+/**
+ * Runs the program of the current stack, and returns its outputs. The stack `shared` has what all clusters use, and
+ * every other stack is one cluster. `runInSite` gives both the stack files of the site.
+ */
+export async function program(site: SiteOptions = {}): Promise<Outputs> {
+  const outputs =
+    pulumi.getStack() === sharedStack
+      ? await runInSite(runShared, site)
+      : await runInSite(runCluster, site, claimStack("program()"));
+  return withShortFirstPreview(outputs);
 }

@@ -1,34 +1,53 @@
+/** What surrounds the run of every stack: the site's add-ons, transforms and stack files, and the checks of the SDK. */
 import * as pulumi from "@pulumi/pulumi";
 import { useAddonsOf } from "../catalogue/plan/addon-folder.ts";
 import { writeStoredCommands } from "../components/stored-commands.ts";
+import { aboutStack } from "../config/hint-context.ts";
+import type { StackFiles } from "../config/load.ts";
 import { messageOf } from "../facts/message.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
+import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
+import { requireRehearsalBackend } from "./checks/rehearsal.ts";
 import { fleetRun } from "./fleet-run.ts";
-import { program as stackProgram } from "./index.ts";
-import type { Compose, Outputs, OwnProgram, Transform } from "./options.ts";
+import type { Outputs, OwnProgram, ProgramOptions, SiteOptions, Transform } from "./options.ts";
+import { readExistingImages } from "./read/existing-images.ts";
+import { withStackFiles } from "./stack-files.ts";
+import { withClosingSummary } from "./summary/closing-summary.ts";
 
-export interface SiteOptions {
-  /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
-  folder?: string;
-  /**
-   * Functions that change resources before Pulumi registers them, for settings that stack files do not have. Each is
-   * called for every resource of every stack. @default none
-   */
-  transforms?: readonly Transform[];
-  /**
-   * Creates the four components of a cluster from its checked plan, and your own resources. It is not called for the
-   * stack `shared`. @default the four components, and nothing else
-   */
-  compose?: Compose;
-}
+/** Registers the resources of a stack, and returns its outputs. */
+type StackProgram = (stack: string, files: StackFiles, options: ProgramOptions) => Promise<Outputs>;
 
-/** Prepares a site's folder, add-ons and transforms, and registers the resources of the current stack. */
+/**
+ * Prepares a site, and calls `runStack` for the current stack.
+ * @throws pulumi.RunError with all problems of all stack files; it is shown without a stack trace
+ */
 export async function runInSite(
-  { folder = process.cwd(), transforms = [], compose }: SiteOptions,
+  runStack: StackProgram,
+  site: SiteOptions,
   signal?: AbortSignal,
   own?: OwnProgram,
 ): Promise<Outputs> {
   if (isMocked()) await prepareMocks();
+  const options = { ...prepareSite(site, own), own, signal, compose: site.compose };
+  checkSdk();
+  for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
+  if (!isMocked()) requireRehearsalBackend(options.folder);
+
+  const stack = pulumi.getStack();
+  const register = async (files: StackFiles): Promise<Outputs> =>
+    runStack(stack, isMocked() ? files : await readExistingImages(stack, files, options.folder), options);
+  const run = (): Promise<Outputs> =>
+    withStackFiles(stack, options, (files) => registerAllResources(() => register(files)));
+  // `orrery` prints the summary itself.
+  const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
+  return aboutStack({ name: stack, hasArguments: own?.cluster !== undefined }, () =>
+    hasSummary ? withClosingSummary(stack, run) : run(),
+  );
+}
+
+/** Returns the options of the run. They come from the command `orrery` if that has started the engine. */
+function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, own?: OwnProgram): ProgramOptions {
   const run = fleetRun.getStore();
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
@@ -45,7 +64,7 @@ export async function runInSite(
     throw new pulumi.RunError(messageOf(error));
   }
   for (const transform of transforms) pulumi.runtime.registerStackTransformation(asTransformation(transform));
-  return stackProgram({ ...options, own, signal, compose });
+  return options;
 }
 
 /** `setMocks` does not create the stack's root resource, which holds the transformations. */

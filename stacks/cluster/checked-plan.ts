@@ -61,10 +61,12 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests, deployed: observed, reference }: Surroundings & { reference: pulumi.StackReference },
+  { available, guests: listed, deployed: observed, reference }: Surroundings & { reference: pulumi.StackReference },
   args: ClusterRun,
 ): Promise<CheckedPlan> {
   const own = files.clusters[stack];
+  // An import expects VMs that the state does not have.
+  const guests = args.importing ? [] : listed;
   const deployed = await withLocatedMachines(observed, stack, files);
   args.leftovers.nodes = deployed.nodes;
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);

@@ -106,8 +106,11 @@ export function keepsNodes({ destroying, emptiedNode, importing }: CheckedPlan):
   return destroying || emptiedNode !== undefined || importing !== undefined;
 }
 
-/** Waits until the nodes have changed, and returns the remaining outputs. Only a preview has absent and pending nodes. */
-export async function changeNodes(
+/**
+ * Waits until the engine has changed the nodes, restores absent ones, and returns the remaining outputs. Only a preview
+ * has absent and pending nodes.
+ */
+export async function outputsAfterNodes(
   plan: CheckedPlan,
   { talos, platform, canaries: planned }: Composed,
 ): Promise<Outputs> {

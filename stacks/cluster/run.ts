@@ -1,29 +1,23 @@
 import type { ApiContext } from "../../components/network/api-resources.ts";
+import { type StackFiles, stackFileName } from "../../config/load.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { registerStorageHooks } from "../../operations/nodes/storage-hooks.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
-import type { ProgramOptions } from "../options.ts";
+import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
+import { openStack } from "../open-stack.ts";
+import type { ProgramOptions, Purpose } from "../options.ts";
 import type { ConnectedGroup } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
+import { deployedIn, scriptsIn } from "../read/deployed.ts";
+
+type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
+  Omit<Purpose, "unprotected"> &
+  Pick<ProgramOptions, "own" | "signal" | "compose">;
 
 /** Purpose of the run, and the state of the stack before it. */
-export interface ClusterRun
-  extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
-    Pick<
-      ProgramOptions,
-      | "afterRefresh"
-      | "isRefreshed"
-      | "correctsState"
-      | "reportsRemaining"
-      | "emptiedNode"
-      | "importing"
-      | "recovery"
-      | "chartChecks"
-      | "own"
-      | "signal"
-      | "compose"
-    > {
+export interface ClusterRun extends ClusterPurpose {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;
@@ -35,4 +29,70 @@ export interface ClusterRun
   /** Provider of resources that belong to no host. */
   providers: ProxmoxProvider;
   groups: ConnectedGroup[];
+}
+
+/**
+ * Reads the state of a cluster, and sets up its guards.
+ * @returns also the stack files, in which the cluster has the protection of this run
+ * @throws pulumi.RunError if the run must not begin
+ */
+export async function beginClusterRun(
+  stack: string,
+  files: StackFiles,
+  options: ProgramOptions,
+): Promise<{ run: ClusterRun; guard: StackGuard; files: StackFiles }> {
+  const opened = await openStack(stack, files, options);
+  const { state, proxmox, conditions } = opened;
+  const config = files.clusters[stack];
+  const protect = (config?.protect === true || options.own?.protect === true) && !options.unprotected;
+  const deployed = deployedIn(state);
+  const guard = await guardStack(opened, {
+    destroyProblem: async () => (protect ? protectedText(stack, options) : conditions.destroyProblem),
+    protect,
+    isIndivisible: true,
+    isRunning: deployed.isBootstrapped === true,
+    storedKubeconfig: deployed.kubeconfig,
+  });
+  const { apiContext, leftovers } = guard;
+  leftovers.beforeDeletion = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
+  const run: ClusterRun = {
+    ...purposeOf(options),
+    deployed,
+    builds: scriptsIn(state),
+    leftovers,
+    apiContext,
+    deployedStack: apiContext.deployed,
+    conditions,
+    providers: proxmox.groups[0] ? { proxmoxve: proxmox.groups[0].provider } : {},
+    groups: proxmox.groups,
+  };
+  const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
+  return { run, guard, files: { ...files, clusters } };
+}
+
+function purposeOf(options: ProgramOptions): ClusterPurpose {
+  const { folder, destroying = false, afterShared = false, afterRefresh, reportsRemaining } = options;
+  const { emptiedNode, importing, recovery, chartChecks, own, signal, compose } = options;
+  return {
+    folder,
+    destroying,
+    afterShared,
+    afterRefresh,
+    isRefreshed: options.isRefreshed || afterRefresh,
+    correctsState: options.correctsState || importing !== undefined,
+    reportsRemaining,
+    emptiedNode,
+    importing,
+    recovery,
+    chartChecks,
+    own,
+    signal,
+    compose,
+  };
+}
+
+function protectedText(stack: string, { own }: ProgramOptions): string {
+  const settings = own?.cluster === undefined ? stackFileName(stack) : "the arguments of Cluster";
+  const place = own?.protect ? "the options of Cluster" : settings;
+  return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${place} first`;
 }

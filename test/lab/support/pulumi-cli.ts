@@ -38,8 +38,8 @@ async function run(engine: Engine, args: string[], { prepare = [], env, interrup
   writeFileSync(
     join(work, "cli.js"),
     entry ??
-      `import { program } from ${JSON.stringify(join(root, "stacks", "index.ts"))};
-export default () => program({ folder: import.meta.dirname, env: process.env });`,
+      `import { program } from ${JSON.stringify(join(root, "stacks", "site-program.ts"))};
+export default () => program({ folder: import.meta.dirname });`,
   );
   const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(await engine.connect()) };
   for (const each of prepare) await promisify(execFile)("pulumi", each, { cwd: work, env: variables });

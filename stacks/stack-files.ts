@@ -1,15 +1,9 @@
+/** Reads the stack files of a site for one run, and reports all their problems together. */
 import * as pulumi from "@pulumi/pulumi";
-import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
-import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
-import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
-import { requireRehearsalBackend } from "./checks/rehearsal.ts";
-import { fleetRun } from "./fleet-run.ts";
-import { guardedStack } from "./guards/stack-guard.ts";
-import { mockedStack } from "./mocked-stack.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
@@ -17,28 +11,17 @@ import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
 import { namedChartProblems } from "./plan/release-charts.ts";
 import { expectedSecrets, inheritedKeys } from "./plan/secrets.ts";
 import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
-import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
-import { withClosingSummary } from "./summary/closing-summary.ts";
 
 /**
- * Runs the program of the current stack: `shared`, or a cluster.
- * @throws pulumi.RunError with all problems of all stack files; it is shown without a stack trace
+ * Calls `work` with the stack files.
+ * @throws pulumi.RunError with all problems of all stack files, including those that `work` finds
  */
-export async function program(options: ProgramOptions): Promise<Outputs> {
-  checkSdk();
-  for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
-  if (!isMocked()) requireRehearsalBackend(options.folder);
-  const name = pulumi.getStack();
-  const run = (): Promise<Outputs> => runStack(name, options);
-  // `orrery` prints the summary itself.
-  const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
-  return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () =>
-    hasSummary ? withClosingSummary(name, run) : run(),
-  );
-}
-
-async function runStack(stack: string, options: ProgramOptions): Promise<Outputs> {
+export async function withStackFiles(
+  stack: string,
+  options: ProgramOptions,
+  work: (files: StackFiles) => Promise<Outputs>,
+): Promise<Outputs> {
   let files: StackFiles | undefined;
   try {
     const settings = isMocked() ? undefined : options.env && { ...pulumi.runtime.allConfig(), ...options.env };
@@ -52,11 +35,7 @@ async function runStack(stack: string, options: ProgramOptions): Promise<Outputs
       ...(stack === sharedStack ? [...vnetRangeProblems(site), ...namedChartProblems(site)] : []),
     ];
     if (problems.length > 0) throw new ConfigError(problems);
-    return await registerAllResources(async () =>
-      isMocked()
-        ? mockedStack(stack, site, options)
-        : guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
-    );
+    return await work(site);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw withoutStackTrace(error);
     const others = files ? [...missingSecretsOf(stack, files), ...problemsOfOthers([stack], files)] : [];

@@ -1,0 +1,16 @@
+import * as pulumi from "@pulumi/pulumi";
+import { afterUp } from "../operations/hooks/after-up.ts";
+import { readOwnState } from "../operations/hooks/read-state.ts";
+import { fleetRun } from "./fleet-run.ts";
+import type { Outputs } from "./options.ts";
+import { isEmpty } from "./read/deployed.ts";
+
+const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
+
+/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore unknown in its first preview. */
+export async function withShortFirstPreview(outputs: Outputs): Promise<Outputs> {
+  if (fleetRun.getStore() || !pulumi.runtime.isDryRun() || !isEmpty(await readOwnState())) return outputs;
+  return Object.fromEntries(
+    Object.entries(outputs).map(([name, value]) => [name, long.includes(name) ? afterUp(value) : value]),
+  );
+}

@@ -1,0 +1,55 @@
+/** The first steps of every stack: reads its state, and connects to the hosts. */
+import * as pulumi from "@pulumi/pulumi";
+import type { StackFiles } from "../config/load.ts";
+import { ProxmoxApi } from "../machines/proxmox/api.ts";
+import { VmControl } from "../machines/proxmox/vm-control.ts";
+import { collectResources } from "../operations/guards/deletion-guard.ts";
+import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
+import { readOwnState, type State } from "../operations/hooks/read-state.ts";
+import { ignoredSettings } from "./checks/ignored-settings.ts";
+import { plainKeys } from "./checks/plain-keys.ts";
+import { guardCheckout } from "./guards/checkout-guard.ts";
+import { ConditionGuard } from "./guards/condition-guard.ts";
+import { reportOverrides } from "./guards/overrides.ts";
+import { keepNodesUnchanged } from "./guards/running-import.ts";
+import type { ProgramOptions } from "./options.ts";
+import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
+import { writtenConfig } from "./read/stack-config.ts";
+
+export interface OpenedStack {
+  options: ProgramOptions;
+  /** The state before this run. */
+  state: State;
+  proxmox: ProxmoxGroups & { api: ProxmoxApi };
+  conditions: ConditionGuard;
+  /** The Git checkout of this run, for the record in the state. */
+  checkout: Awaited<ReturnType<typeof guardCheckout>>;
+  /** Settings that override guards, for the same record. */
+  guardSettings: ReturnType<typeof reportOverrides>;
+  /** Returns the resources that the program has registered since. */
+  resources: ReturnType<typeof collectResources>;
+}
+
+/** @throws pulumi.RunError if an older checkout, a wrong endpoint or a condition of the cluster forbids the run */
+export async function openStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<OpenedStack> {
+  const { folder, destroying = false, importing, own } = options;
+  warnOfSettings(stack, folder);
+  const state = await readOwnState();
+  const resources = collectResources(Object.keys(state));
+  // The checks can need what the component depends on.
+  if (own) await whenRegistered([own.component]);
+  const checkout = await guardCheckout(stack, state, options);
+  options.signal?.throwIfAborted();
+  const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
+  const conditions = new ConditionGuard(stack, state, { destroying, importing });
+  await conditions.checkState(new VmControl(proxmox.api));
+  if (importing) keepNodesUnchanged(importing.controlPlane);
+  const guardSettings = reportOverrides(files.clusters[stack] ?? files.shared, state);
+  return { options, state, proxmox, conditions, checkout, guardSettings, resources };
+}
+
+function warnOfSettings(stack: string, folder: string): void {
+  const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
+  for (const warning of ignored) hookLog("warn")(warning);
+  for (const { message, fix } of plainKeys(stack, writtenConfig(folder, stack))) hookLog("warn")(`${message}; ${fix}`);
+}

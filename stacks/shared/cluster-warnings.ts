@@ -1,0 +1,18 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { StackFiles } from "../../config/load.ts";
+import { describe } from "../../config/problems.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
+import { problemsOfOthers } from "../plan/plan.ts";
+import { refusedReleases } from "./refused-releases.ts";
+
+/** The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail. */
+export async function warnOfClusters(files: StackFiles, state: State): Promise<void> {
+  const problems = problemsOfOthers([], files).map(describe);
+  if (problems.length > 0) {
+    pulumi.log.warn(
+      ["clusters do not match Pulumi.shared.yaml, so that their next `up` would fail:", ...problems].join("\n  "),
+    );
+  }
+  const refused = await refusedReleases(state, files);
+  if (refused) pulumi.log.warn(refused);
+}
