@@ -3,7 +3,6 @@
  * Cluster API, or for both.
  */
 
-import type * as pulumi from "@pulumi/pulumi";
 import type { DownstreamConfig, Release, SharedConfig } from "../config/index.ts";
 import type { Problem } from "../config/problems.ts";
 import type { DownstreamCluster } from "../facts/downstream-cluster.ts";
@@ -15,8 +14,6 @@ import type { WithGroups } from "./proxmox/group-providers.ts";
 /** Machines of a cluster whose nodes this program plans. */
 export interface OwnMachines {
   describe: (node: NodePlan, release: Release) => MachineDescription;
-  /** Creates the machine of a node. Absent if machines exist already. */
-  create?: (node: NodePlan, context: MachineContext, opts: pulumi.CustomResourceOptions) => pulumi.CustomResource;
 }
 
 /** Properties of a machine that its configuration needs. */

@@ -35,8 +35,6 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
         labels: vm ? topology(vm.host) : {},
       };
     },
-    // Plans do not need the provider's SDK.
-    create: (...args) => (require("./vm.ts") as typeof import("./vm.ts")).createVm(...args),
   },
   clusterApi: {
     installDisk,

@@ -15,5 +15,5 @@ export function platformBeforeRestore(plan: CheckedPlan, talos: TalosCluster): P
 export function outputsBeforeRestore(plan: CheckedPlan, talos: TalosCluster): Outputs {
   const stored = plan.deployed.outputs?.() ?? {};
   const all = Object.entries(stored).map(([name, value]) => [name, pulumi.secret(value)]);
-  return { ...Object.fromEntries(all), ...recordOf(stored), nodeChanges: talos.settle().then(() => ({})) };
+  return { ...Object.fromEntries(all), ...recordOf(stored), nodeChanges: talos.lifecycle.settle().then(() => ({})) };
 }

@@ -25,7 +25,7 @@ export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPla
   const cilium = Promise.withResolvers<pulumi.Resource[]>();
   return {
     forNodes: isNetworkFirst ? { cilium: cilium.promise } : {},
-    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.configurations } : {}),
+    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.lifecycle.configurations } : {}),
     resolve: (platform) => cilium.resolve(platform.resourcesOf("cilium")),
   };
 }

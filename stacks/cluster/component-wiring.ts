@@ -151,7 +151,7 @@ export class ComponentWiring {
       args: {
         ...platformArgs(plan, talos),
         ...this.cilium.forAddons(talos),
-        configurations: talos.configurations,
+        configurations: talos.lifecycle.configurations,
         waits: volumeWaits(plan, talos, this.netboot.forNodes.netboot?.nodes),
       },
       opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...own]),

@@ -114,18 +114,20 @@ export async function outputsAfterNodes(
   plan: CheckedPlan,
   { talos, platform, canaries: planned }: Composed,
 ): Promise<Outputs> {
+  const { lifecycle } = talos;
   const next = plan.facts.release;
   const { release, canaries: before } = plan.deployed;
   const isLeaving = keepsNodes(plan);
-  const absentNodes = isLeaving ? [] : await talos.settle();
+  const absentNodes = isLeaving ? [] : await lifecycle.settle();
   const keepsRelease =
     !release || (isSameRelease(release, next) && release.cilium === next.cilium && hasCanaries(before, planned));
-  const upgradeTimes = keepsRelease && !savesPlan() ? talos.upgradeTimes() : afterUp(talos.upgradeTimes());
+  const upgradeTimes =
+    keepsRelease && !savesPlan() ? lifecycle.hooks.upgradeTimes : afterUp(lifecycle.hooks.upgradeTimes);
   const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
   // `up` would violate a saved plan with these outputs.
-  const repaired = savesPlan() ? {} : { absentNodes, pendingNodes: talos.pendingNodes };
+  const repaired = savesPlan() ? {} : { absentNodes, pendingNodes: lifecycle.pendingNodes };
   // The run that removes a node upgrades no other node.
-  const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
+  const isUpgraded = isCurrent || (!isLeaving && (await lifecycle.hooks.isUpgraded()) && (await platform.hasCilium()));
   const canaries = isUpgraded ? planned : unfinished(before);
   // A recovery has further steps, and reports the add-ons at its own end.
   if (!isLeaving && !plan.recovery) await checkChangedAddons(platform);

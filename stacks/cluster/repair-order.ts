@@ -24,7 +24,7 @@ export function beforeAddons(
   const { kubeconfig } = plan.deployed;
   if (!kubeconfig || pulumi.runtime.isDryRun() || keepsNodes(plan) || areAddonsFirst(forNodes)) return talos.ready;
   return whileAnswering(() => isKubernetesReady(kubeconfig())).then(async (isReady) => {
-    if (!isReady) await talos.whenSettled;
+    if (!isReady) await talos.lifecycle.whenSettled;
     return talos.ready;
   });
 }

@@ -41,7 +41,7 @@ export function volumeWaits(plan: CheckedPlan, talos: TalosCluster, netbooted: r
     return {
       charts: [addon, ...engines].map(({ name }) => name),
       namespace: addon.fromGit || !addon.chart ? addon.namespace.name : undefined,
-      after: () => whenRegistered(talos.configurations),
+      after: () => whenRegistered(talos.lifecycle.configurations),
       hook: resourceHook(`${facts.name}-${addon.name}-user-volumes`, wait),
     };
   });

@@ -1,0 +1,56 @@
+import { Command } from "@pulumi/command/local/command.js";
+import type * as pulumi from "@pulumi/pulumi";
+import { types } from "../../facts/resource-types.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
+import {
+  type BootstrapRequest,
+  bootstrapProgram,
+  joinProgram,
+  revertsKey,
+} from "../../operations/nodes/bootstrap-request.ts";
+import type { NodeHooks } from "../../operations/nodes/node-hooks.ts";
+import { addressOf, type ClusterContext, nodesWith, withoutNetbooted } from "./args.ts";
+
+interface Inputs {
+  talosconfig: pulumi.Output<string>;
+  /** Applied configurations, by the names of their nodes. */
+  configured: ReadonlyMap<string, pulumi.Resource>;
+  hooks: NodeHooks;
+}
+
+/** Runs `lifecycle/bootstrap.ts`. The provider's bootstrap cannot be repeated after an interruption, but this one can. */
+export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured, hooks }: Inputs): Command {
+  const { parent, facts, config, cilium, deployed } = cluster;
+  const { revert, beforeBootstrap } = hooks;
+  const members = controlPlanesOf(nodesWith(types.configurationApply, cluster));
+  const request: BootstrapRequest = {
+    cluster: facts.name,
+    talos: facts.release.talos,
+    controlPlanes: members.map((node) => ({ name: node.name, address: addressOf(node) })),
+    timeoutSeconds: config.rollout.healthTimeoutSeconds,
+  };
+  // Another number updates the resource, so that the engine calls the hook. A destroy does not.
+  const reverts = (deployed?.reverts ?? 0) + (revert ? 1 : 0);
+  const before = revert
+    ? withoutNetbooted(cluster, configured)
+    : members.flatMap(({ name }) => configured.get(name) ?? []);
+  return new Command(
+    `${cluster.name}-bootstrap`,
+    {
+      create: bootstrapProgram,
+      // If all control planes were new, the cluster would appear to be new.
+      update: joinProgram,
+      environment: {
+        ORRERY_BOOTSTRAP: JSON.stringify(request),
+        ORRERY_TALOSCONFIG: talosconfig,
+        ...(reverts > 0 ? { [revertsKey]: String(reverts) } : {}),
+      },
+      addPreviousOutputInEnv: false,
+    },
+    {
+      parent,
+      dependsOn: cilium ? [] : before,
+      hooks: { beforeCreate: [beforeBootstrap], ...(revert ? { beforeUpdate: [revert] } : {}) },
+    },
+  );
+}

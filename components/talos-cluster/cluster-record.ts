@@ -1,0 +1,43 @@
+import * as pulumi from "@pulumi/pulumi";
+import { unfinished } from "../../facts/canaries.ts";
+import type { AppliedConfiguration } from "./applied-configuration.ts";
+import type { ClusterContext } from "./args.ts";
+import type { NodeLifecycle } from "./node-lifecycle.ts";
+import { nodeRecords } from "./node-records.ts";
+
+interface Inputs {
+  talosconfig: pulumi.Output<string>;
+  /** Forms of the machine configurations, by the names of their nodes. */
+  forms: ReadonlyMap<string, AppliedConfiguration["record"]>;
+  bootstrap: pulumi.Resource;
+  lifecycle: NodeLifecycle;
+}
+
+/**
+ * Returns the outputs of the component, from which the next run reads what this one has begun. The stack has no outputs
+ * before its first `up` succeeds.
+ */
+export function clusterRecord(
+  cluster: ClusterContext,
+  { talosconfig, forms, bootstrap, lifecycle }: Inputs,
+): pulumi.Inputs {
+  const { facts, deployed, deployedStack } = cluster;
+  const { hooks, publicRecords } = lifecycle;
+  const nodes = nodeRecords(facts, deployed, (node) => publicRecords.forState(node), forms);
+  const { talos, kubernetes, cilium } = facts.release;
+  const release = { name: facts.releaseName, talos, kubernetes, cilium, schematic: cluster.image.schematic };
+  // The previous release must have been read first. A refused run must not record that an upgrade has begun.
+  const mayBegin = cluster.state.then(() => deployedStack.preflight?.whenPassed);
+  const due = pulumi.output(hooks.revert ? bootstrap.urn : mayBegin.then(() => ""));
+  const canaries = cluster.canaries && { nodes: cluster.canaries.nodes, release: cluster.canaries.release };
+  const touched = canaries ?? deployed?.canaries;
+  return {
+    talosconfig,
+    release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
+    ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
+    nodes,
+    ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
+    ...(deployedStack.checkout ? { checkout: deployedStack.checkout } : {}),
+    ...(cluster.cilium ? { isCiliumFirst: true } : {}),
+  };
+}

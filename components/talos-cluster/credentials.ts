@@ -1,0 +1,62 @@
+/** The administrator's talosconfig and kubeconfig. */
+import type { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/talos/client/getConfiguration.js";
+import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
+import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import { withEndpoint } from "../../facts/endpoint.ts";
+import { onlineNodes } from "../../facts/offline.ts";
+import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
+import { isExpired } from "../../operations/rotation/valid-credentials.ts";
+import { addressOf, type ClusterContext } from "./args.ts";
+
+export function renderTalosconfig({ parent, facts }: ClusterContext, secrets: Secrets): pulumi.Output<string> {
+  const { talosConfig } = getClientConfiguration(
+    {
+      clusterName: facts.name,
+      clientConfiguration: pulumi.secret(secrets.clientConfiguration),
+      endpoints: controlPlanesOf(facts.nodes).map(addressOf),
+    },
+    { parent },
+  );
+  // The SDK drops the dependencies of a function whose arguments a preview does not know.
+  return pulumi.secret(pulumi.all([talosConfig, secrets.urn]).apply(([text]) => text));
+}
+
+export function createKubeconfig(
+  { name, parent, facts, deployed }: ClusterContext,
+  secrets: Secrets,
+  bootstrap: Command,
+): pulumi.Output<string> {
+  const [first] = controlPlanesOf(onlineNodes(facts.nodes));
+  const kubeconfig = new Kubeconfig(
+    `${name}-kubeconfig`,
+    { clientConfiguration: pulumi.secret(secrets.clientConfiguration), node: first ? addressOf(first) : "" },
+    {
+      parent,
+      dependsOn: bootstrap,
+      additionalSecretOutputs: ["clientConfiguration", "kubernetesClientConfiguration"],
+    },
+  );
+  const known = knownCredentials(kubeconfig.kubeconfigRaw, kubeconfig, deployed?.kubeconfig);
+  return facts.tokenIssuer ? known.apply((text) => withEndpoint(text, facts.addresses.endpoint)) : known;
+}
+
+/**
+ * Returns credentials as a secret. In the month before they expire, a preview does not know the renewed ones, and every
+ * add-on would appear to change. It uses the current ones, with the same dependency.
+ *
+ * A saved plan therefore cannot contain a renewal. An unknown kubeconfig would not help: the engine then skips the
+ * provider's `Check`, and the defaults that it adds to each Helm release during `up` violate the plan.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/provider_plugin.go (`Check`).
+ */
+export function knownCredentials(
+  renewed: pulumi.Output<string>,
+  source: pulumi.Resource,
+  current?: () => string,
+): pulumi.Output<string> {
+  if (!current) return pulumi.secret(renewed);
+  if (pulumi.runtime.isDryRun()) return pulumi.secret(source.urn.apply(current));
+  // A refresh and a destroy also run the program, but renew nothing.
+  return pulumi.secret(renewed.apply((text) => (isExpired(text) ? current() : text)));
+}
