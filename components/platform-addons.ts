@@ -1,76 +1,22 @@
-import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
-import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
-import { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { AddonPlan, Chart, ExpectedSecret, KubernetesObject } from "../catalogue/addon.ts";
-import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
-import { archivePath } from "../catalogue/charts/archive.ts";
-import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
-import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
-import { formerApiVersion, movedObjects } from "../catalogue/delivery/moved-objects.ts";
-import { inputsOfObject } from "../catalogue/delivery/new-definitions.ts";
-import { keptNamespaceResource, objectResourceName, secretResourceName } from "../catalogue/delivery/object-names.ts";
-import { updatedProvider } from "../catalogue/delivery/provider-updates.ts";
-import { type ReleaseOptions, withResetProfiles } from "../catalogue/delivery/release-options.ts";
-import { isKeptNamespace, namespacesOf } from "../catalogue/plan/namespaces.ts";
-import { entryOf } from "../catalogue/versions/upgrade-rules.ts";
-import { valueAt } from "../config/schema-tree.ts";
-import { annotated } from "../facts/annotated.ts";
-import { type ClusterRelease, groupOf } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
-import { DeployedStack } from "../operations/guards/deployed-stack.ts";
-import { sendReport, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
-import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
-import { type AddonWait, type Options, withWaits } from "./platform-addons/addon-wait.ts";
-import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
+import { whenKnown } from "../operations/hooks/hooks.ts";
+import { AddonResources } from "./platform-addons/addon-resources.ts";
+import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
 import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
-import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
+import { createProvider } from "./platform-addons/provider.ts";
 import { type AddonSummary, addonSummaries, type ComposedArgs, type ComposedOptions } from "./stack-plan.ts";
-import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
 import type { TalosCluster } from "./talos-cluster.ts";
 import { type GivenOptions, wire } from "./wiring.ts";
 
-type Dependency = pulumi.Input<pulumi.Resource>;
+export type { PlatformAddonsArgs };
 
 export interface ComposedAddonsArgs extends ComposedArgs {
+  /** The add-ons wait for it, and are installed with its kubeconfig. */
   cluster: TalosCluster;
-}
-
-/** The complete arguments, which Orrery derives from {@link ComposedAddonsArgs}. */
-export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed" | "movedFrom"> {
-  /** Names of removed add-ons whose volumes can be deleted. @default none */
-  allowDataLoss?: readonly string[];
-  /** State of the stack. @default empty */
-  deployed?: DeployedStack;
-  /** @deprecated Use `deployed`. */
-  destroying?: boolean;
-  /** Values of the add-ons' secrets, by configuration key. */
-  secrets: SecretKeys;
-  /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
-  nodes?: (pulumi.Resource | NodeSummary)[];
-  /** Configurations of all nodes, which Spegel waits for. @default none */
-  configurations?: pulumi.Resource[];
-  /** Conditions for the installation of add-ons. @default none */
-  waits?: readonly AddonWait[];
-  /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
-  ciliumObjects?: readonly KubernetesObject[];
-  /** New versions of charts, by add-on, which the state records before they are installed. @default none */
-  startedCharts?: Readonly<Record<string, string>>;
-  /** New `defaults` and `imageTags` of the release, which the state records before they are deployed. @default none */
-  startedDefaults?: Pick<ClusterRelease, "defaults" | "imageTags">;
-  /** Returns the version of a chart in the last successful `up`. @default unknown */
-  finishedCharts?: (chart: { addon: string }) => string | undefined;
-  /** Options of the deployed Helm releases, by add-on. @default none */
-  releases?: ReadonlyMap<string, ReleaseOptions>;
-  /** Inputs of the deployed Kubernetes resources, by name. @default none */
-  storedInputs?: ReadonlyMap<string, Record<string, unknown>>;
-  /** Outputs from which the next run reads which charts have changed. @default none */
-  chartRecords?: object;
-  /** Data that is restored before its add-ons, and backed up after them. @default none */
-  backups?: BackupStepsArgs;
 }
 
 /**
@@ -87,18 +33,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   readonly kubernetes: pulumi.ProviderResource;
   /** The planned add-ons, in the order of their installation. */
   readonly addons: AddonSummary[];
-  private readonly name: string;
-  private readonly args: PlatformAddonsArgs;
-  private readonly opts: pulumi.CustomResourceOptions;
-  private readonly hooks: DeliveryHooks;
-  private readonly handed: ReadonlyMap<string, EngineObjects>;
-  /** Former names of resources, by their new names. */
-  private readonly moved: ReadonlyMap<string, string>;
-  private readonly namespaces = new Map<string, pulumi.Resource>();
-  /** By namespace and name, because add-ons can share a Secret. */
-  private readonly secrets = new Map<string, Secret>();
-  private readonly applied = new Map<string, pulumi.Resource[]>();
-  private readonly backups?: BackupSteps;
+  private readonly resources: AddonResources;
+  private readonly ciliumVersion: string;
 
   /** @param name `plan.name` */
   constructor(name: string, args: ComposedAddonsArgs, opts?: ComposedOptions);
@@ -107,25 +43,22 @@ export class PlatformAddons extends pulumi.ComponentResource {
   constructor(name: string, given: ComposedAddonsArgs | PlatformAddonsArgs, options?: GivenOptions) {
     const { args, opts, created } = wire<PlatformAddonsArgs>("PlatformAddons", name, given, options);
     super(types.platformAddons, name, {}, opts);
-    this.name = name;
-    this.args = args;
-    this.kubernetes = this.createProvider(created ? opts.dependsOn : afterCharts(args, opts.dependsOn));
+    const dependsOn = created ? opts.dependsOn : afterCharts(args, opts.dependsOn);
+    const provider = createProvider(name, args, { parent: this, dependsOn });
+
+    const resources = new AddonResources(name, args, { parent: this, provider });
+    resources.createNamespaces();
+    // Data is restored before its add-on starts, and its backups are scheduled afterwards.
+    const backups = args.backups && resources.createBackupSteps(args.backups);
+    for (const addon of args.addons) withShortTraces(() => resources.apply(addon, backups));
+    backups?.finish();
+    resources.retainCiliumObjects();
+    setFinalCheck(this, { resources: resources.all, failures: resources.hooks.failures });
+
+    this.kubernetes = provider;
     this.addons = addonSummaries(args.addons);
-    this.opts = { parent: this, provider: this.kubernetes };
-    const { allowDataLoss = [], deployed = new DeployedStack([], args.destroying) } = args;
-    this.moved = movedObjects(name, args.addons, args.storedInputs);
-    // The engine reports no change for a new name.
-    if (this.moved.size > 0) sendReport({ kind: "outdated-records" });
-    this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed, movedFrom: [...this.moved.values()] });
-    this.handed = engineObjectsOf(args.addons, args.facts);
-
-    this.createNamespaces();
-    this.backups = args.backups && this.createBackupSteps(args.backups);
-    for (const addon of args.addons) withShortTraces(() => this.apply(addon));
-    this.backups?.finish();
-    if (!this.applied.has("cilium")) this.retainCiliumObjects();
-    setFinalCheck(this, { resources: [...this.applied.values()].flat(), failures: this.hooks.failures });
-
+    this.resources = resources;
+    this.ciliumVersion = args.facts.release.cilium;
     this.registerOutputs({
       ...(args.startedCharts && { startedCharts: args.startedCharts }),
       ...(args.startedDefaults && { startedDefaults: args.startedDefaults }),
@@ -134,111 +67,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
     created?.(this);
   }
 
-  private createProvider(dependsOn: pulumi.ComponentResourceOptions["dependsOn"]): Provider {
-    const { facts, kubeconfig } = this.args;
-    const args = {
-      kubeconfig: pulumi.secret(kubeconfig),
-      // Identifies the cluster, so that a new kubeconfig updates the provider instead of replacing all resources.
-      clusterIdentifier: `${facts.name}-${facts.addresses.clusterId}`,
-      // Adopts objects that an interrupted run created but did not record.
-      upsertExistingObjects: true,
-      // Fields can have another owner: Argo CD, Crossplane, or the autoscaler of a downstream cluster. Otherwise, their
-      // values could not change.
-      enablePatchForce: true,
-      // Updates Secrets in place. A replacement would delete the Secret while pods use it.
-      enableSecretMutable: true,
-      // The same for ConfigMaps, which engines in the cluster read.
-      enableConfigMapMutable: true,
-      // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. The first deletes everything from the state if
-      // the API is unavailable during a refresh; the second skips changes silently. Unchanged add-ons do not need the
-      // API, so an unavailable one does not block the changes that repair it.
-      // Only the first can be enabled by its variable, which the provider's error names as the way out for a lost cluster.
-      // The second is only set against its variable, because a new input would update every deployed provider.
-      ...(process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE ? { skipUpdateUnreachable: false } : {}),
-    };
-    return new Provider(`${this.name}-kubernetes`, args, { parent: this, dependsOn });
-  }
-
-  private createNamespaces(): void {
-    for (const { name, labels } of namespacesOf(this.args.addons)) {
-      // Deleting a namespace deletes everything in it, including objects from Git.
-      const waits = this.args.waits?.filter(({ namespace }) => namespace === name) ?? [];
-      const opts = { ...this.opts, ...withWaits({ hooks: this.hooks.namespaces }, waits, this.kubernetes) };
-      const resource = `${this.name}-namespace-${name}`;
-      const made = isKeptNamespace(name, this.args.addons)
-        ? this.useNamespace(name, resource)
-        : new Namespace(resource, { metadata: { name, labels } }, { ...opts, aliases: this.aliasesOf(resource) });
-      this.namespaces.set(name, made);
-    }
-  }
-
-  /**
-   * Applies only the name, which changes nothing in an existing namespace.
-   * @param owned name of its resource if the stack has owned it until now
-   */
-  private useNamespace(name: string, owned: string): Namespace {
-    // The engine reports no change for a new name and new options.
-    if (this.args.deployed?.has(owned)) sendReport({ kind: "outdated-records" });
-    const kept = {
-      retainOnDelete: true,
-      ignoreChanges: ["metadata"],
-      aliases: [{ name: this.moved.get(owned) ?? owned }],
-    };
-    const opts = { ...this.opts, ...kept, hooks: this.hooks.keptNamespaces };
-    return new Namespace(keptNamespaceResource(this.name, name), { metadata: { name } }, opts);
-  }
-
-  private createBackupSteps(args: BackupStepsArgs): BackupSteps {
-    return new BackupSteps(this.name, args, {
-      parent: this,
-      clusterUid: (this.namespaces.get(backupAddon) as Namespace | undefined)?.metadata.uid ?? pulumi.output(""),
-      resourcesOf: (addons) => this.resourcesOf(...addons),
-      contentsOf: (namespace) => [
-        ...this.inNamespace(namespace),
-        ...[...this.secrets].flatMap(([place, secret]) => (place.startsWith(`${namespace}/`) ? secret : [])),
-      ],
-    });
-  }
-
-  /** Applies the Secrets, release and objects of an add-on. Its dependencies must be applied first. */
-  private apply(addon: AddonPlan): void {
-    const { nodes = [] } = this.args;
-    const before = addon.after.flatMap((name) => [
-      ...this.resourcesOf(name),
-      ...(name === "cilium" ? nodes.map(resourceOf) : []),
-    ]);
-    const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
-    if (addon.fromGit) {
-      // Pulumi cannot detect when it is ready, and none of the add-ons that Pulumi applies depend on it.
-      this.applied.set(addon.name, before);
-      return;
-    }
-    before.push(...(this.backups?.before(addon.name) ?? []));
-    const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets, ...this.firstSecrets(addon)];
-    const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
-    const chart = this.createChart(addon, [...ready, ...early, ...this.afterNodes(addon)]);
-    const dependsOn = chart.length > 0 ? chart : [...ready, ...early];
-    const objects = this.createObjects(addon, dependsOn);
-    const made = [...early, ...chart, ...objects];
-    // An add-on without resources passes its dependencies on.
-    this.applied.set(addon.name, made.length > 0 ? made : before);
-  }
-
-  /**
-   * Keeps the address pools and BGP settings of a Cilium that another tool takes over. Only an option in the state
-   * prevents a deletion, so this run sets it, and the next one removes them from the state.
-   */
-  private retainCiliumObjects(): void {
-    const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec", "specs"] };
-    for (const object of this.args.ciliumObjects ?? []) {
-      const resource = `${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`;
-      if (![...this.moved.values()].includes(resource)) new KubernetesResource(resource, object, opts);
-    }
-  }
-
   /** Returns the resources of add-ons; empty for those that the cluster does not have. */
   resourcesOf(...addons: string[]): pulumi.Resource[] {
-    return addons.flatMap((addon) => this.applied.get(addon) ?? []);
+    return this.resources.resourcesOf(...addons);
   }
 
   /**
@@ -247,156 +78,6 @@ export class PlatformAddons extends pulumi.ComponentResource {
    */
   async hasCilium(): Promise<boolean> {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);
-    return !chart || (await whenKnown(chart.version)) === this.args.facts.release.cilium;
+    return !chart || (await whenKnown(chart.version)) === this.ciliumVersion;
   }
-
-  /**
-   * Talos deletes Spegel's files when a node gets other mirrors, so its pods must restart after the last node. The state
-   * does not record this order, because the release must outlive a node.
-   */
-  private afterNodes({ name }: AddonPlan): Dependency[] {
-    return name === "spegel" ? [whenRegistered(this.args.configurations ?? []).then(() => this.kubernetes)] : [];
-  }
-
-  private createChart(addon: AddonPlan, dependsOn: Dependency[]) {
-    if (!addon.chart) return [];
-    const handed = this.handed.get(addon.name);
-    return handed ? this.createHanded(addon, handed, dependsOn) : [this.createRelease(addon, addon.chart, dependsOn)];
-  }
-
-  /**
-   * Returns the Secrets from the `manifests` of all add-ons, if this add-on must wait for them. That applies to Argo
-   * CD, Flux, Sveltos and the user's own add-ons, because they can start GitOps, which may need those Secrets.
-   */
-  private firstSecrets({ name, provides }: AddonPlan): Secret[] {
-    if (entryOf(name) && !provides.some((capability) => capability.startsWith("delivery:"))) return [];
-    return this.args.addons.flatMap((addon) =>
-      addon.secrets.filter(({ manifest }) => manifest).map((secret) => this.createSecret(addon, secret)),
-    );
-  }
-
-  private createSecret(addon: AddonPlan, secret: ExpectedSecret): Secret {
-    const { name, namespace } = secret;
-    const place = `${namespace}/${name}`;
-    const shared = this.secrets.get(place);
-    if (shared) return shared;
-    const made = new Secret(secretResourceName(this.name, secret), secretInputs(secret, this.args.secrets), {
-      ...this.opts,
-      dependsOn: this.inNamespace(namespace),
-      hooks: this.hooks.secrets,
-      // Without references to secret keys, the same manifest is an ordinary object of its add-on.
-      ...(secret.manifest && { aliases: [{ name: objectResourceName(this.name, addon, secret.manifest) }] }),
-      // With `existingSecrets`, the key can be in the cluster only. A removed add-on loses it with its namespace.
-      retainOnDelete: secret.encrypts !== undefined,
-    });
-    this.secrets.set(place, made);
-    return made;
-  }
-
-  private chartOptions({ name }: AddonPlan, opts: Options): Options {
-    return withWaits(opts, this.args.waits?.filter(({ charts }) => charts.includes(name)) ?? [], this.kubernetes);
-  }
-
-  private createRelease(addon: AddonPlan, chart: Chart, dependsOn: Dependency[]): Release {
-    return new Release(
-      `${this.name}-${addon.name}`,
-      {
-        name: addon.name,
-        namespace: addon.namespace.name,
-        chart: archivePath(chart),
-        version: chart.version,
-        values: resolveValues(addon.values, this.args.secrets),
-        timeout: addon.timeoutSeconds,
-        ...(addon.awaited ? {} : { skipAwait: true }),
-        // Helm stores each revision in a Secret of up to 1 MB in etcd.
-        maxHistory: 3,
-        // Adopts objects of other deliveries; otherwise Helm refuses to install over them.
-        takeOwnership: true,
-        ...this.args.releases?.get(addon.name)?.inputs,
-      },
-      this.chartOptions(addon, { ...this.opts, dependsOn, hooks: this.hooks.direct }),
-    );
-  }
-
-  /** Creates the engine's objects in order. Dependent add-ons wait for the last one to be ready. */
-  private createHanded(addon: AddonPlan, { objects, waitFor }: EngineObjects, dependsOn: Dependency[]) {
-    const made: pulumi.Resource[] = [];
-    for (const [index, object] of withResetProfiles(objects, this.args.storedInputs).entries()) {
-      const name = `${this.name}-${addon.name}-${object.kind.toLowerCase()}`;
-      const opts = { ...this.opts, dependsOn: [...dependsOn, ...made] };
-      if (index < objects.length - 1) {
-        const hooks = object.kind === "ConfigMap" ? { hooks: this.hooks.values } : {};
-        made.push(new KubernetesResource(name, object, { ...opts, ...hooks }));
-        continue;
-      }
-      const last = annotated(object, {
-        "pulumi.com/timeoutSeconds": String(addon.timeoutSeconds),
-        ...(addon.awaited && waitFor ? { "pulumi.com/waitFor": waitFor } : {}),
-      });
-      made.push(
-        new KubernetesResource(name, last, this.chartOptions(addon, { ...opts, hooks: this.hooks[addon.delivery] })),
-      );
-    }
-    return made;
-  }
-
-  /** Custom resources wait for the definitions among the same objects. */
-  private createObjects(addon: AddonPlan, dependsOn: pulumi.Resource[]): pulumi.Resource[] {
-    const definitions = addon.objects.filter(isDefinition).map((object) => ({
-      group: valueAt(object, ["spec", "group"]),
-      made: this.createObject(addon, object, dependsOn),
-    }));
-    const others = addon.objects
-      .filter((object) => !isDefinition(object))
-      .map((object) => {
-        const own = definitions.filter(({ group }) => group === groupOf(object.apiVersion));
-        return this.createObject(addon, object, [...dependsOn, ...own.map(({ made }) => made)]);
-      });
-    return [...definitions.map(({ made }) => made), ...others];
-  }
-
-  private createObject(addon: AddonPlan, object: KubernetesObject, dependsOn: pulumi.Resource[]): KubernetesResource {
-    const { kind, metadata } = object;
-    const { name, namespace = addon.namespace.name } = metadata;
-    const resource = objectResourceName(this.name, addon, object);
-    const { addons, storedInputs: stored = new Map() } = this.args;
-    // A Secret's resource gets another name when its last reference to a secret key is removed. Without an alias,
-    // Pulumi would then delete the Secret.
-    const secret = secretResourceName(this.name, { name, namespace });
-    const wasFirstSecret =
-      kind === "Secret" &&
-      stored.has(secret) &&
-      !stored.has(resource) &&
-      !addons.some(({ secrets }) => secrets.some((each) => secretResourceName(this.name, each) === secret));
-    const updated = updatedProvider(object, stored.get(resource), this.args.finishedCharts);
-    const made = new KubernetesResource(
-      resource,
-      inputsOfObject(updated ?? object, addon, { cluster: this.name, addons, stored }),
-      {
-        ...this.opts,
-        aliases: wasFirstSecret
-          ? [{ name: secret }]
-          : [...this.aliasesOf(resource), ...formerApiVersion(object, stored.get(resource))],
-        hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource, updated !== undefined),
-        dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
-      },
-    );
-    // Later objects of the add-on can be in this namespace.
-    if (kind === "Namespace") this.namespaces.set(name, made);
-    return made;
-  }
-
-  private aliasesOf(resource: string): pulumi.Alias[] {
-    const name = this.moved.get(resource);
-    return name === undefined ? [] : [{ name }];
-  }
-
-  private inNamespace(name: string): pulumi.Resource[] {
-    const namespace = this.namespaces.get(name);
-    return namespace ? [namespace] : [];
-  }
-}
-
-function isDefinition({ kind }: KubernetesObject): boolean {
-  return kind === "CustomResourceDefinition";
 }

@@ -29,7 +29,7 @@ export function setWiring(plan: StackPlan, wiring: Wiring): void {
 export function wire<Args extends object>(
   kind: ComponentKind,
   name: string,
-  args: ComposedArgs | Args,
+  args: ComposedArgs | NoInfer<Args>,
   opts: GivenOptions = {},
 ): Wired<Args> {
   acceptHooksInMocks();

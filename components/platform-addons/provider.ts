@@ -1,0 +1,32 @@
+import { Provider } from "@pulumi/kubernetes/provider.js";
+import * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddonsArgs } from "./args.ts";
+
+/** Creates the Kubernetes provider of a cluster. */
+export function createProvider(
+  name: string,
+  { facts, kubeconfig }: PlatformAddonsArgs,
+  opts: pulumi.ResourceOptions,
+): Provider {
+  const args = {
+    kubeconfig: pulumi.secret(kubeconfig),
+    // Identifies the cluster, so that a new kubeconfig updates the provider instead of replacing all resources.
+    clusterIdentifier: `${facts.name}-${facts.addresses.clusterId}`,
+    // Adopts objects that an interrupted run created but did not record.
+    upsertExistingObjects: true,
+    // Fields can have another owner: Argo CD, Crossplane, or the autoscaler of a downstream cluster. Otherwise, their
+    // values could not change.
+    enablePatchForce: true,
+    // Updates Secrets in place. A replacement would delete the Secret while pods use it.
+    enableSecretMutable: true,
+    // The same for ConfigMaps, which engines in the cluster read.
+    enableConfigMapMutable: true,
+    // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. The first deletes everything from the state if
+    // the API is unavailable during a refresh; the second skips changes silently. Unchanged add-ons do not need the
+    // API, so an unavailable one does not block the changes that repair it.
+    // Only the first can be enabled by its variable, which the provider's error names as the way out for a lost cluster.
+    // The second is only set against its variable, because a new input would update every deployed provider.
+    ...(process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE ? { skipUpdateUnreachable: false } : {}),
+  };
+  return new Provider(`${name}-kubernetes`, args, opts);
+}
