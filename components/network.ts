@@ -1,20 +1,18 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
 import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
-import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { RouterConfig } from "../config/index.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { clientOf } from "../machines/proxmox/group-access.ts";
 import type { GroupProvider, WithGroups } from "../machines/proxmox/group-providers.ts";
 import { refusalHook } from "../operations/hooks/guard-hooks.ts";
-import { previewHook, whenKnown } from "../operations/hooks/hooks.ts";
+import { whenKnown } from "../operations/hooks/hooks.ts";
 import type { ApiContext } from "./network/api-resources.ts";
 import { foreignGroup, securityGroup } from "./network/firewall.ts";
 import { type RouterConfiguration, type RouterFacts, routerConfiguration, vyosPlan } from "./network/router.ts";
-import { applyCommand, changedLines, removeCommand, routerScript } from "./network/router-script.ts";
+import { configureRouter, type RouterAccess } from "./network/router-command.ts";
 import type { VyosPlan } from "./network/router-vyos.ts";
-import { planSdn, type SdnPlan } from "./network/sdn.ts";
+import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 import type { ComposedArgs, ComposedOptions } from "./stack-plan.ts";
 import { type GivenOptions, wire } from "./wiring.ts";
@@ -43,11 +41,6 @@ export interface NetworkArgs extends WithGroups {
   proxmox?: ApiContext & { controller?: string };
 }
 
-export interface RouterAccess {
-  config: RouterConfig;
-  privateKey: pulumi.Input<string>;
-}
-
 /**
  * Network of a cluster. In mode `sdn`, it creates a VNet with subnets in the shared zone; in the modes `vlan` and
  * `external`, the network already exists. All modes create the security group and the configuration for external
@@ -74,100 +67,19 @@ export class Network extends pulumi.ComponentResource {
   constructor(name: string, given: ComposedArgs | NetworkArgs, options?: GivenOptions) {
     const { args, opts, created } = wire<NetworkArgs>("Network", name, given, options);
     super(types.network, name, {}, opts);
-    const zone = args.shared.sdn?.zone;
-    const sdn = zone ? planSdn(args.addresses, zone) : undefined;
-    const resources = new SdnResources(args.proxmox, [zone ?? [], args.proxmox?.controller ?? []].flat());
-    const applied = sdn ? [this.createSdn(name, sdn, resources)] : [];
+    const facts = routerFactsOf(args);
+
+    const vnet = this.createVnet(name, args);
     const group = args.firewall ? this.createSecurityGroup(name, args) : undefined;
+    const routers = this.configureRouters(name, args, facts);
 
-    const { addresses, nodes, site, hostAddresses = [] } = args;
-    const facts: RouterFacts = { addresses, nodes, zone, site, hostAddresses, router: args.router?.config };
-    const plan = args.router && vyosPlan(facts);
-    const router = args.router && plan ? [this.configureRouter(`${name}-router`, args.router, plan)] : [];
-    const downstream = args.downstreamRouter;
-    this.downstreamReady = downstream
-      ? // One at a time, because both can be the same router, which accepts one commit at a time.
-        [this.configureRouter(`${name}-downstream-router`, downstream, downstream.plan, router)]
-      : [];
-
-    this.ready = [...applied, ...(group?.resources ?? []), ...router];
+    this.ready = [...vnet, ...(group?.resources ?? []), ...routers.own];
+    this.downstreamReady = routers.downstream;
     this.securityGroup = group?.name;
     this.group = group;
     this.routerConfiguration = routerConfiguration(facts);
     this.registerOutputs({});
     created?.(this);
-  }
-
-  /**
-   * SDN changes are pending until they are applied, on all hosts at once. Two appliers do this in the right order: the
-   * last one after all objects were created, the finalizer after all were deleted.
-   */
-  private createSdn(name: string, plan: SdnPlan, resources: SdnResources): pulumi.Resource {
-    const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });
-    const vnet = resources.vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
-    const subnets = plan.subnets.map(({ family, ...subnet }) => {
-      const args = { vnet: plan.vnet.resourceId, ...subnet };
-      // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
-      const opts = { parent: this, dependsOn: vnet, deleteBeforeReplace: true };
-      return new Subnet(`${name}-subnet-${family}`, args, opts);
-    });
-    const {
-      hash,
-      vnet: { resourceId, zone },
-    } = plan;
-    const opts = { parent: this, dependsOn: [vnet, ...subnets] };
-    const applier = resources.applier(`${name}-sdn-applier`, {}, { hash, object: `${name}-vnet` }, opts);
-    return resources.bridge(`${name}-bridge`, { zone, vnet: resourceId, hash }, applier, opts);
-  }
-
-  /**
-   * The provider treats the whole connection as secret. The configuration is not secret, so that its changes are
-   * readable.
-   */
-  private configureRouter(
-    name: string,
-    { config, privateKey }: RouterAccess,
-    plan: VyosPlan,
-    dependsOn: pulumi.Resource[] = [],
-  ): pulumi.Resource {
-    const { host, port, user, hostKey } = config;
-    const args = {
-      connection: pulumi.secret({ host, port, user, hostKey, privateKey, dialErrorLimit: 3 }),
-      create: applyCommand,
-      delete: removeCommand,
-      stdin: routerScript(plan),
-      // SSH servers reject unknown variables.
-      addPreviousOutputInEnv: false,
-    };
-    const hooks: pulumi.ResourceHookBinding = pulumi.runtime.isDryRun()
-      ? { beforeUpdate: [this.describeLines(name, () => command)] }
-      : {};
-    const command: Command = new Command(name, args, {
-      parent: this,
-      // If the router or the VLAN changes, the old configuration is deleted first, because both can have parts in common.
-      // Other changes keep the VLAN: without it, running nodes would have no gateway.
-      replacementTrigger: [config.host, plan.own[0]],
-      deleteBeforeReplace: true,
-      // Existing state contains all paths of the cluster.
-      ignoreChanges: ["triggers"],
-      dependsOn,
-      hooks,
-    });
-    return command;
-  }
-
-  /** Describes which lines of the router's configuration change. The engine only reports a changed script. */
-  private describeLines(name: string, resourceOf: () => pulumi.Resource): pulumi.ResourceHook {
-    return previewHook(
-      `${name}-what-changes`,
-      async ({ oldInputs, newInputs }) => {
-        const [before, after] = [oldInputs, newInputs].map((inputs) => String((inputs as { stdin?: unknown }).stdin));
-        const lines = changedLines(before ?? "", after ?? "");
-        if (lines.length === 0) return { what: "its script, but not its configuration", impact: "none" };
-        return { what: ["lines of its configuration", ...lines].join("\n"), impact: "none" };
-      },
-      resourceOf,
-    );
   }
 
   /**
@@ -182,6 +94,32 @@ export class Network extends pulumi.ComponentResource {
     throw new pulumi.RunError(
       `the security group ${this.securityGroup} already existed with other rules; run \`up\` again to update them`,
     );
+  }
+
+  /**
+   * SDN changes are pending until they are applied, on all hosts at once. Two appliers do this in the right order: the
+   * last one after all objects were created, the finalizer after all were deleted.
+   */
+  private createVnet(name: string, { addresses, shared, proxmox }: NetworkArgs): pulumi.Resource[] {
+    const zone = shared.sdn?.zone;
+    const plan = zone ? planSdn(addresses, zone) : undefined;
+    // Also without a VNet, because the deletion of one in the state needs its hooks.
+    const resources = new SdnResources(proxmox, [zone ?? [], proxmox?.controller ?? []].flat());
+    if (!plan) return [];
+    const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });
+    const vnet = resources.vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
+    const subnets = plan.subnets.map(({ family, ...subnet }) => {
+      const args = { vnet: plan.vnet.resourceId, ...subnet };
+      // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
+      const opts = { parent: this, dependsOn: vnet, deleteBeforeReplace: true };
+      return new Subnet(`${name}-subnet-${family}`, args, opts);
+    });
+    const { hash } = plan;
+    const opts = { parent: this, dependsOn: [vnet, ...subnets] };
+    const applier = resources.applier(`${name}-sdn-applier`, {}, { hash, object: `${name}-vnet` }, opts);
+    return [
+      resources.bridge(`${name}-bridge`, { zone: plan.vnet.zone, vnet: plan.vnet.resourceId, hash }, applier, opts),
+    ];
   }
 
   private createSecurityGroup(name: string, args: NetworkArgs) {
@@ -210,4 +148,25 @@ export class Network extends pulumi.ComponentResource {
     });
     return { name: group.name, rules: group.rules.length, resources };
   }
+
+  /** Returns the resources for the routers of the cluster and of its downstream clusters, if Orrery configures them. */
+  private configureRouters(
+    name: string,
+    { router, downstreamRouter }: NetworkArgs,
+    facts: RouterFacts,
+  ): { own: pulumi.Resource[]; downstream: pulumi.Resource[] } {
+    const plan = router && vyosPlan(facts);
+    const own = router && plan ? [configureRouter(`${name}-router`, router, plan, { parent: this })] : [];
+    if (!downstreamRouter) return { own, downstream: [] };
+    // One at a time, because both can be the same router, which accepts one commit at a time.
+    const opts = { parent: this, dependsOn: own };
+    return {
+      own,
+      downstream: [configureRouter(`${name}-downstream-router`, downstreamRouter, downstreamRouter.plan, opts)],
+    };
+  }
+}
+
+function routerFactsOf({ addresses, nodes, shared, site, hostAddresses = [], router }: NetworkArgs): RouterFacts {
+  return { addresses, nodes, zone: shared.sdn?.zone, site, hostAddresses, router: router?.config };
 }

@@ -87,18 +87,16 @@ export class TalosImage extends pulumi.ComponentResource {
     const { args, opts, created } = wire<TalosImageArgs>("TalosImage", name, given, options);
     super(types.talosImage, name, {}, opts);
     const plan = planImage(args.release, args.proxmox);
+    if (args.use === "use") requirePublished(args, plan);
 
-    const reason = args.use === "use" ? unusableReason(args.releaseName, plan, args.published) : undefined;
-    if (reason !== undefined) throw new pulumi.RunError(reason);
     this.factory = this.connect(name, args.release);
-    const made = args.use === "publish" ? this.publish(name, args, plan) : [];
+    const bootImages = args.use === "publish" ? this.publishBootImage(name, args, plan) : [];
     const installers = this.publishInstallers(name, args);
 
-    const installer = args.published?.installer ?? plan.published.installer;
-    this.image = { ...plan.published, installer };
+    this.image = { ...plan.published, installer: args.published?.installer ?? plan.published.installer };
     this.metalInstallers = installers.of(args.metal);
     this.vmInstallers = installers.of(args.vms);
-    this.ready = pulumi.all([...made, ...installers.made]).apply(() => this.image);
+    this.ready = pulumi.all([...bootImages, ...installers.made]).apply(() => this.image);
     this.registerOutputs({});
     created?.(this);
   }
@@ -111,7 +109,8 @@ export class TalosImage extends pulumi.ComponentResource {
     return { host, provider: new Provider(`${name}-${host}`, { imageFactoryUrl: url.origin }, { parent: this }) };
   }
 
-  private publish(name: string, args: TalosImageArgs, image: ImagePlan): pulumi.Output<string>[] {
+  /** Puts the boot image on the hosts: as a download from the Image Factory, or as an upload of an own build. */
+  private publishBootImage(name: string, args: TalosImageArgs, image: ImagePlan): pulumi.Output<string>[] {
     const source = args.release.image;
     const exists = (location: string) => args.records?.exists(`${name}-${location}`) === true;
     const locations = imageLocations(args.proxmox, args.groups);
@@ -128,6 +127,7 @@ export class TalosImage extends pulumi.ComponentResource {
     return [build.id, ...this.upload(name, `${source.folder}/${plan.fileName}`, plan, build, args)];
   }
 
+  /** Creates the installers of the machines whose extensions or platform differ from those of the release. */
   private publishInstallers(name: string, args: TalosImageArgs) {
     const { release, metal = [], vms = [], records } = args;
     const references: Record<string, pulumi.Input<string>> = {};
@@ -234,4 +234,10 @@ export class TalosImage extends pulumi.ComponentResource {
         .id;
     });
   }
+}
+
+/** @throws pulumi.RunError if the stack `shared` has not published this image */
+function requirePublished({ releaseName, published }: TalosImageArgs, plan: ImagePlan): void {
+  const reason = unusableReason(releaseName, plan, published);
+  if (reason !== undefined) throw new pulumi.RunError(reason);
 }
