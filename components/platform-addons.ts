@@ -4,7 +4,7 @@ import { types } from "../facts/resource-types.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { AddonResources } from "./platform-addons/addon-resources.ts";
-import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
+import type { PlannedAddonsArgs, PlatformAddonsArgs } from "./platform-addons/args.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
 import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
 import { createProvider } from "./platform-addons/provider.ts";
@@ -41,7 +41,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
   /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
   constructor(name: string, args: PlatformAddonsArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedAddonsArgs | PlatformAddonsArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire<PlatformAddonsArgs>("PlatformAddons", name, given, options);
+    const { args, opts, created } = wire("PlatformAddons", name, given, options, withCluster);
     super(types.platformAddons, name, {}, opts);
     const dependsOn = created ? opts.dependsOn : afterCharts(args, opts.dependsOn);
     const provider = createProvider(name, args, { parent: this, dependsOn });
@@ -80,4 +80,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);
     return !chart || (await whenKnown(chart.version)) === this.ciliumVersion;
   }
+}
+
+function withCluster(planned: PlannedAddonsArgs, { cluster }: ComposedAddonsArgs): PlatformAddonsArgs {
+  return { ...planned, kubeconfig: cluster.kubeconfig, configurations: cluster.lifecycle.configurations };
 }

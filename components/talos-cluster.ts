@@ -3,7 +3,7 @@ import { types } from "../facts/resource-types.ts";
 import type { Network } from "./network.ts";
 import { type ClusterVersions, type ComposedArgs, type ComposedOptions, versionsOf } from "./stack-plan.ts";
 import { applyConfigurations } from "./talos-cluster/apply-configurations.ts";
-import { nodesWith, type TalosClusterArgs } from "./talos-cluster/args.ts";
+import { nodesWith, type PlannedClusterArgs, type TalosClusterArgs } from "./talos-cluster/args.ts";
 import { bootstrapEtcd } from "./talos-cluster/bootstrap-etcd.ts";
 import { clusterRecord } from "./talos-cluster/cluster-record.ts";
 import { renderConfigurations } from "./talos-cluster/configurations.ts";
@@ -52,7 +52,7 @@ export class TalosCluster extends TalosClusterCompat {
   /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
   constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedClusterArgs | TalosClusterArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire<TalosClusterArgs>("TalosCluster", name, given, options);
+    const { args, opts, created } = wire("TalosCluster", name, given, options, withImageAndNetwork);
     super(types.talosCluster, name, {}, opts);
     const cluster = { ...withDefaults(args), name, parent: this, state: readDeployed(name, args.facts, args.deployed) };
 
@@ -83,4 +83,15 @@ export class TalosCluster extends TalosClusterCompat {
     this.registerOutputs(clusterRecord(cluster, { talosconfig, forms, bootstrap, lifecycle }));
     created?.(this);
   }
+}
+
+function withImageAndNetwork(planned: PlannedClusterArgs, { image, network }: ComposedClusterArgs): TalosClusterArgs {
+  return {
+    ...planned,
+    image: image.image,
+    metalInstallers: image.metalInstallers,
+    vmInstallers: image.vmInstallers,
+    securityGroup: network.securityGroup,
+    network: [...network.ready, ...planned.network],
+  };
 }

@@ -1,4 +1,7 @@
-/** Gives a component its complete arguments from the stack that has made its plan. */
+/**
+ * A program only sees a summary of the plan. This file gets a component the rest, from the stack that has made the plan:
+ * `stacks/cluster/component-args.ts` has the arguments, and `stacks/cluster/component-wiring.ts` the options.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { acceptHooksInMocks } from "../operations/sdk-patches/mock-monitor.ts";
 import type { ComposedArgs, ComposedOptions, StackPlan } from "./stack-plan.ts";
@@ -14,7 +17,16 @@ export interface Wired<Args, Component = pulumi.Resource> {
   created?(component: Component): void;
 }
 
-export type Wiring = (kind: ComponentKind, name: string, opts: GivenOptions) => Wired<object>;
+/** The other components in the arguments of a component. Node.js runs a program without checking their types. */
+export type Dependencies = Partial<Record<"image" | "network" | "cluster", unknown>>;
+
+/** Returns the arguments from the plan, and the checked dependencies. */
+export type Wiring = (
+  kind: ComponentKind,
+  name: string,
+  given: Dependencies,
+  opts: GivenOptions,
+) => Wired<object> & { dependencies?: Dependencies };
 
 const wirings = new WeakMap<StackPlan, Wiring>();
 
@@ -24,13 +36,15 @@ export function setWiring(plan: StackPlan, wiring: Wiring): void {
 
 /**
  * Returns the complete arguments and options of a component.
+ * @param withDependencies adds the values of other components to the arguments from the plan
  * @throws pulumi.RunError if the component does not fit its plan
  */
-export function wire<Args extends object>(
+export function wire<Args extends object, Planned = Args, Given extends Dependencies = Dependencies>(
   kind: ComponentKind,
   name: string,
   args: ComposedArgs | NoInfer<Args>,
   opts: GivenOptions = {},
+  withDependencies?: (planned: Planned, dependencies: Given) => Args,
 ): Wired<Args> {
   acceptHooksInMocks();
   if (!("plan" in args)) return { args, opts: opts as pulumi.ComponentResourceOptions };
@@ -39,5 +53,6 @@ export function wire<Args extends object>(
   if (!wiring) throw refusal("plan must be the unchanged argument of the function compose; see docs/own-program.md");
   const unknown = Object.keys(args).find((key) => !["plan", "image", "network", "cluster"].includes(key));
   if (unknown) throw refusal(`${unknown} is not an argument; the cluster's settings belong in its stack file`);
-  return wiring(kind, name, opts) as Wired<Args>;
+  const { args: planned, dependencies, ...wired } = wiring(kind, name, args as Dependencies, opts);
+  return { ...wired, args: withDependencies?.(planned as Planned, dependencies as Given) ?? (planned as Args) };
 }

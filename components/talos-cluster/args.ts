@@ -37,6 +37,9 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   beforeChanges?: () => Promise<void>;
 }
 
+/** The arguments that follow from the plan alone. `network` only has the resources in the option `dependsOn`. */
+export type PlannedClusterArgs = Omit<TalosClusterArgs, "image" | "metalInstallers" | "vmInstallers" | "securityGroup">;
+
 /** The arguments with their defaults, and the component that the resources belong to. */
 export interface ClusterContext extends TalosClusterArgs {
   name: string;

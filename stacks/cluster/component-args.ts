@@ -1,4 +1,4 @@
-/** Derives the arguments of each component from the plan and from the components before it. */
+/** Derives the arguments of each component from the plan. */
 
 import { join } from "node:path";
 import type { Input } from "@pulumi/pulumi";
@@ -10,8 +10,10 @@ import type { RolloutArgs } from "../../components/downstream-clusters/control-p
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
 import type { Network, NetworkArgs } from "../../components/network.ts";
-import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
-import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
+import type { PlannedAddonsArgs } from "../../components/platform-addons/args.ts";
+import type { PlatformAddons } from "../../components/platform-addons.ts";
+import type { PlannedClusterArgs } from "../../components/talos-cluster/args.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
@@ -91,7 +93,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   };
 }
 
-export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network): TalosClusterArgs {
+export function talosArgs(plan: CheckedPlan): Omit<PlannedClusterArgs, "network"> {
   const { facts, config, shared, addons, deployed, secrets, folder, deployedStack, emptiedNode } = plan;
   const { allowDataLoss } = config;
   const beforeChanges = async () => {
@@ -103,11 +105,6 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     config,
     shared,
     groups: plan.groups,
-    image: image.image,
-    metalInstallers: image.metalInstallers,
-    vmInstallers: image.vmInstallers,
-    securityGroup: network.securityGroup,
-    network: network.ready,
     addons,
     systems: plannedSystems(plan),
     deployed: withRevertedImages(deployed, facts),
@@ -121,12 +118,11 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
   };
 }
 
-export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
+export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlannedAddonsArgs {
   const { facts, addons, config, deployedStack, folder } = plan;
   return {
     facts,
     addons,
-    kubeconfig: talos.kubeconfig,
     secrets: secretsOfAddons(plan),
     allowDataLoss: config.allowDataLoss,
     allowNetworkPluginChange: config.allowNetworkPluginChange,

@@ -1,10 +1,12 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Network, NetworkArgs } from "../../components/network.ts";
-import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
+import type { PlannedAddonsArgs } from "../../components/platform-addons/args.ts";
+import type { PlatformAddons } from "../../components/platform-addons.ts";
 import { addonSummaries } from "../../components/stack-plan.ts";
+import type { PlannedClusterArgs } from "../../components/talos-cluster/args.ts";
 import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
-import type { ComponentKind, Wired, Wiring } from "../../components/wiring.ts";
+import type { ComponentKind, Dependencies, Wired, Wiring } from "../../components/wiring.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
@@ -15,6 +17,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 import { ciliumOrder } from "./cilium-order.ts";
 import { type Components, imageArgs, networkArgs, platformArgs, talosArgs } from "./component-args.ts";
 import { checkedDependencies, composeError } from "./compose-checks.ts";
+import { componentOfPlan } from "./ignored-arguments.compat.ts";
 import { deleteCopiesAtExit } from "./kubeconfig-copies.ts";
 import { netbootOrder } from "./netboot-order.ts";
 import { OwnDependencies } from "./own-dependencies.ts";
@@ -47,11 +50,21 @@ export class ComponentWiring {
   private readonly cilium: ReturnType<typeof ciliumOrder>;
   private readonly netboot: ReturnType<typeof netbootOrder>;
   private readonly own: OwnDependencies;
-  private readonly steps: Record<ComponentKind, (dependsOn: pulumi.Resource[]) => Wired<object>> = {
+  private readonly steps: Record<
+    ComponentKind,
+    (given: Dependencies, dependsOn: pulumi.Resource[]) => ReturnType<Wiring>
+  > = {
     TalosImage: () => this.image(),
-    Network: (dependsOn) => this.network(dependsOn),
-    TalosCluster: (dependsOn) => this.cluster(dependsOn),
-    PlatformAddons: (dependsOn) => this.platform(dependsOn),
+    Network: (_, dependsOn) => this.network(dependsOn),
+    TalosCluster: (given, dependsOn) => {
+      const image = componentOfPlan("image", given, this.require("TalosImage", "TalosCluster"));
+      const network = componentOfPlan("network", given, this.require("Network", "TalosCluster"));
+      return { ...this.cluster(dependsOn), dependencies: { image, network } };
+    },
+    PlatformAddons: (given, dependsOn) => {
+      const cluster = componentOfPlan("cluster", given, this.require("TalosCluster", "PlatformAddons"));
+      return { ...this.platform(cluster, dependsOn), dependencies: { cluster } };
+    },
   };
 
   constructor(context: Context) {
@@ -61,11 +74,11 @@ export class ComponentWiring {
     this.netboot = netbootOrder(context.stack, context.plan);
   }
 
-  readonly wire: Wiring = (kind, name, opts) => {
+  readonly wire: Wiring = (kind, name, given, opts) => {
     const cluster = this.context.plan.facts.name;
     if (this.made[kind]) throw composeError(`creates ${kind} twice; a stack has one cluster`);
     if (name !== cluster) throw composeError(`gives ${kind} the name "${name}"; use plan.name, which is "${cluster}"`);
-    const wired = this.steps[kind](this.own.withoutSkipped(checkedDependencies(kind, opts)));
+    const wired = this.steps[kind](given, this.own.withoutSkipped(checkedDependencies(kind, opts)));
     return {
       ...wired,
       created: (component) => {
@@ -110,22 +123,21 @@ export class ComponentWiring {
     };
   }
 
-  private cluster(dependsOn: pulumi.Resource[]): Wired<TalosClusterArgs, TalosCluster> {
+  private cluster(dependsOn: pulumi.Resource[]): Wired<PlannedClusterArgs, TalosCluster> {
     const { plan, place } = this.context;
-    const args = talosArgs(plan, this.require("TalosImage", "TalosCluster"), this.require("Network", "TalosCluster"));
+    const args = talosArgs(plan);
     const awaitsEtcd = plan.recovery?.awaitsEtcd;
     // Only the machines wait for the user's `dependsOn`. The whole component cannot, because the guards need the
     // cluster's secrets before any resource changes.
-    const network = [...args.network, ...dependsOn];
+    const network = dependsOn;
     return {
       args: { ...args, ...(awaitsEtcd ? {} : this.beforeNodes()), network, canaries: this.canaries, awaitsEtcd },
       opts: place(types.talosCluster),
     };
   }
 
-  private platform(dependsOn: pulumi.Resource[]): Wired<PlatformAddonsArgs, PlatformAddons> {
+  private platform(talos: TalosCluster, dependsOn: pulumi.Resource[]): Wired<PlannedAddonsArgs, PlatformAddons> {
     const { plan, place } = this.context;
-    const talos = this.require("TalosCluster", "PlatformAddons");
     // Deleting the cluster also deletes everything that runs in it.
     const after = (resources: pulumi.Input<pulumi.Resource>[]): pulumi.ComponentResourceOptions => ({
       ...place(types.platformAddons),
@@ -151,7 +163,6 @@ export class ComponentWiring {
       args: {
         ...platformArgs(plan, talos),
         ...this.cilium.forAddons(talos),
-        configurations: talos.lifecycle.configurations,
         waits: volumeWaits(plan, talos, this.netboot.forNodes.netboot?.nodes),
       },
       opts: after([beforeAddons(plan, talos, this.beforeNodes()), ...own]),

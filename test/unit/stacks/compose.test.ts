@@ -103,6 +103,38 @@ describe("a program that composes the four components, with mocks", () => {
     assert.ok(waiting("second").includes("luna-kubernetes"));
   });
 
+  for (const [title, wrong, expected] of [
+    ["omits the other components", () => undefined, []],
+    [
+      "passes other values for them",
+      () => new pulumi.ComponentResource("test:index:Own", "own"),
+      ["image", "network", "cluster"],
+    ],
+  ]) {
+    it(`gets the same cluster if it ${title}`, async () => {
+      const compose = (plan) => {
+        const other = wrong();
+        new Network(plan.name, { plan });
+        new TalosImage(plan.name, { plan });
+        new TalosCluster(plan.name, { plan, image: other, network: other });
+        new PlatformAddons(plan.name, { plan, cluster: other });
+      };
+      const warnings = [];
+      const resourcesOf = async (each) => {
+        const { resources } = await runMocked(() => program({ folder, compose: each }), {}, "luna");
+        return Object.fromEntries(resources.flatMap((r) => (r.name === "own" ? [] : [[`${r.type} ${r.name}`, r]])));
+      };
+      const { warn } = console;
+      console.warn = (text) => warnings.push(...(/the argument (\w+) is not the component/.exec(text)?.slice(1) ?? []));
+      try {
+        assert.deepEqual(await resourcesOf(compose), await resourcesOf(all));
+      } finally {
+        console.warn = warn;
+      }
+      assert.deepEqual(warnings, expected);
+    });
+  }
+
   it("works inside Cluster, which has typed outputs", async () => {
     await pulumi.runtime.setMocks(new SiteMocks(), "orrery", "mars");
     const compose = (plan) => ({ first: all(plan).addons.map(({ name }) => name) });
