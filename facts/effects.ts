@@ -131,10 +131,10 @@ export interface Meaning {
   /**
    * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
    * `unchecked-nodes` needs a deployment even without changes. With `broken-node`, no wait makes `nodes` ready.
-   * With `refused-plan`, the preview fails after its plan.
+   * With `refused-plan`, the preview fails after its plan. With `pending-backup`, a later `up` must start a backup.
    * @default none
    */
-  reason?: "postponed" | "lost-vm" | "unchecked-nodes" | "broken-node" | "refused-plan";
+  reason?: "postponed" | "lost-vm" | "unchecked-nodes" | "broken-node" | "refused-plan" | "pending-backup";
   /** @default none */
   nodes?: string[];
   /** The warning without the parts that change with time. @default the warning */

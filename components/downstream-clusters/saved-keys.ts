@@ -71,7 +71,8 @@ export class SavedKeys {
       const found = await observe(() => readKeys(config, name));
       const current = (found.isKnown && found.value) || saved;
       const remedy = found.isKnown ? `when its first machine exists, ${again}` : found.reason;
-      if (!current && !(isByTenant && found.isKnown)) warn(`the keys of cluster ${name} have no backup yet; ${remedy}`);
+      if (!current && !(isByTenant && found.isKnown))
+        warn(`the keys of cluster ${name} have no backup yet; ${remedy}`, { reason: "pending-backup" });
       return current;
     });
     const ids = pulumi.all(after.map((resource) => (resource as pulumi.CustomResource).id));

@@ -5,13 +5,14 @@ import { downstreamSecretKey } from "../../catalogue/addons/talos-backup/backup-
 import { deliveryAddons, neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
+import type { WarningLog } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { release } from "../../operations/backup/data/hold.ts";
 import { holdIfDue, holdIfLost, requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
-import { type DataBackups, dataOwner, itemId } from "../../operations/backup/data/record.ts";
+import { type DataBackups, dataOwner, itemId, restoreNotice } from "../../operations/backup/data/record.ts";
 import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
@@ -103,9 +104,9 @@ export function downstreamFailure(
 }
 
 /** Creates a log function whose warnings name a downstream cluster. */
-export function warningLog(downstream: BackupHooksArgs["downstream"]): (text: string) => void {
+export function warningLog(downstream: BackupHooksArgs["downstream"]): WarningLog {
   const warn = hookLog("warn");
-  return (text) => warn(downstream ? `cluster ${downstream.name}: ${text}` : text);
+  return (text, meaning) => warn(downstream ? `cluster ${downstream.name}: ${text}` : text, meaning);
 }
 
 /** It is the first step, so it also ends the backups of removed items: one of them can still be held. */
@@ -138,7 +139,7 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
       context.progress(`waiting for Git to install ${deployments.map(({ name }) => name).join(", ")}`);
     await waitForOperator(item, deployments, context.kubectl);
     const point = await methodOf(item).recover(item, { ...context, addons });
-    if (point) context.warn?.(`${itemId(item)} was restored from its backup of ${point.time}`);
+    if (point) context.warn?.(restoreNotice(item, point.time));
   };
   return {
     purpose: "cannot restore lost data",

@@ -167,12 +167,14 @@ export class BackupSteps {
         );
       });
       if (!found.isKnown) {
-        warn(`cannot list the data to back up: ${found.reason}`);
+        warn(`cannot list the data to back up: ${found.reason}`, { reason: "pending-backup" });
         return knownIn(uid);
       }
       for (const item of missingItems({ items, present: found.value })) {
         const needs = item.kind === "volume" ? "it is bound and VolSync is installed" : "it exists";
-        warn(`${itemId(item)} has no scheduled backups yet; when ${needs}, run ${command}`);
+        warn(`${itemId(item)} has no scheduled backups yet; when ${needs}, run ${command}`, {
+          reason: "pending-backup",
+        });
       }
       return found.value;
     });

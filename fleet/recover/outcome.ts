@@ -1,5 +1,7 @@
 /** The plan and the result of a recovery. `--json` prints the same values. */
+import { isDeepStrictEqual } from "node:util";
 import { orrery } from "../../config/command-name.ts";
+import { isRestoreNotice } from "../../operations/backup/data/record.ts";
 import type { PlatformHealth } from "../../operations/picture/platform/types.ts";
 import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
@@ -61,6 +63,18 @@ function restoredStates(recovery: Recovery): string[] {
 
 export function hasChanges(recovery: Recovery): boolean {
   return restoredStates(recovery).length > 0 || recovery.clusters.some((step) => "lostNodes" in step);
+}
+
+/** Returns whether two plans for a cluster have the same steps. Their backups and warnings can differ. */
+export function hasSameSteps(one: ClusterRecovery, other: ClusterRecovery): boolean {
+  const stepsOf = (plan: ClusterRecovery): unknown[] => [
+    plan.newKeys ?? "build",
+    plan.action,
+    plan.action === "blocked" && plan.reason,
+    "lostNodes" in plan && plan.lostNodes,
+    plan.action === "rebuild" && plan.etcd,
+  ];
+  return isDeepStrictEqual(stepsOf(one), stepsOf(other));
 }
 
 /** @param looksAgain whether the run checks each cluster again, and can then recover one that is blocked now */
@@ -148,8 +162,7 @@ function clusterResult(step: ClusterRecovery): string[] {
   if (error !== undefined) return [`${cluster}: failed: ${error.replaceAll("\n", "\n  ")}`];
   if (step.action === "blocked") return [`${cluster}: not recovered: ${step.reason}`];
   // `up` warns about each restore, because it is unexpected there.
-  const isListed = (text: string): boolean =>
-    restored.some(({ time }) => text.endsWith(` was restored from its backup of ${time}`));
+  const isListed = (text: string): boolean => restored.some(({ time }) => isRestoreNotice(text, time));
   return [
     `${cluster}: ${isComplete === false ? "runs, but not all data has come back" : doneText(step)}`,
     ...restored.map(({ item, time }) => `  restored ${item} from its backup of ${time}`),

@@ -38,7 +38,15 @@ import { dataReportOf, itemsIn } from "./losses.ts";
 import { lostVolumeWarnings } from "./lost-data.ts";
 import { type KeysLook, withNewKeys } from "./new-keys/look.ts";
 import { finishRenewal, takeDown } from "./new-keys/steps.ts";
-import { type ClusterRecovery, clusterLines, hasChanges, planLines, type Recovery, writtenStates } from "./outcome.ts";
+import {
+  type ClusterRecovery,
+  clusterLines,
+  hasChanges,
+  hasSameSteps,
+  planLines,
+  type Recovery,
+  writtenStates,
+} from "./outcome.ts";
 import { rebuild } from "./rebuild.ts";
 import { beginRehearsal, checkRehearsal, forRehearsal, keptKeysWarnings } from "./rehearsal.ts";
 import { seenPlatform } from "./seen-platform.ts";
@@ -239,7 +247,7 @@ async function recoverCluster(
     let look = await lookAgain();
     current = look.recovery;
     if (!look.findings && !look.running) return current;
-    if (clusterLines(current)[0] !== clusterLines(planned)[0]) {
+    if (!hasSameSteps(current, planned)) {
       for (const line of clusterLines(current)) terminal.log(line);
       if (!(await confirm())) throw new Error("its plan was not confirmed");
     }

@@ -8,7 +8,7 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clusterFiles } from "../picture/cluster-files.ts";
-import { reportGit } from "../run/git-status.ts";
+import { compareWithGit } from "../run/git-status.ts";
 import { waitForAddons, waitForClusters } from "../run/git-waits.ts";
 import { awaitsGit } from "../run/last-up.ts";
 import type { StackRun } from "../run/stack-run.ts";
@@ -32,8 +32,9 @@ export async function finishFromGit(
     return;
   }
   await tolerate(run, () => waitForData(run, stack));
-  // Steps that have finished do not repeat their warnings.
-  const ofSteps = run.warnings.filter((text) => !isAboutPendingBackup(text));
+  // Steps that have finished do not repeat their warnings. The next deployment starts the pending backups.
+  const pending = run.warningsWith("pending-backup").map(({ text }) => text);
+  const ofSteps = run.warnings.filter((text) => !pending.includes(text));
   Object.assign(stack.purpose, first.purpose);
   run.earlierChanges = run.changes;
   await deploy(stack);
@@ -41,18 +42,14 @@ export async function finishFromGit(
   run.outcome.warnings.push(...ofSteps.filter((text) => !run.warnings.includes(text)));
 }
 
-function isAboutPendingBackup(warning: string): boolean {
-  return /no (scheduled backups|backup) yet;|cannot list the data to back up/.test(warning);
-}
-
 /** Warns if Git lacks files, for which a wait would be in vain. A rehearsal must not advise a push. */
 async function isGitBehind(run: StackRun): Promise<boolean> {
   const { outcome } = run;
-  const warning = isRehearsal() ? undefined : await reportGit(run);
-  if (outcome.git?.outdated.length) return true;
-  // A new computer can lack the credentials for Git, which only the cluster needs.
-  outcome.warnings = outcome.warnings.filter((text) => text !== warning);
-  return false;
+  const warning = isRehearsal() ? undefined : await compareWithGit(run);
+  // No warning if Git cannot be read: a new computer can lack the credentials, which only the cluster needs.
+  if (!outcome.git?.outdated.length) return false;
+  if (warning) outcome.warnings.push(warning);
+  return true;
 }
 
 /** One broken add-on must not keep the data of the others from being backed up. `recover` reports the causes at its end. */

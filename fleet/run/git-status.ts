@@ -50,8 +50,15 @@ export async function outdatedFiles(run: StackRun, clone: Clone): Promise<string
   return [...changesIn(clone.folder, part).keys()];
 }
 
-/** Adds to the outcome which files Git lacks, and returns the warning. */
+/** Adds to the outcome which files Git lacks, and the warning, which it also returns. */
 export async function reportGit(run: StackRun): Promise<string | undefined> {
+  const warning = await compareWithGit(run);
+  if (warning) run.outcome.warnings.push(warning);
+  return warning;
+}
+
+/** Sets `outcome.git`. Returns a warning if Git lacks files, or cannot be read. */
+export async function compareWithGit(run: StackRun): Promise<string | undefined> {
   const { plan, outcome, stack } = run;
   if (!plan || !dependsOnGit(plan)) return undefined;
   const seen = await observe(async () => {
@@ -67,9 +74,7 @@ export async function reportGit(run: StackRun): Promise<string | undefined> {
   if (seen.isKnown) outcome.git = seen.value;
   const files = outcome.git?.outdated ?? [];
   if (seen.isKnown && files.length === 0) return undefined;
-  const warning = seen.isKnown
+  return seen.isKnown
     ? `Git is behind the stack file (${shortened(files)}); to render and push, run ${orrery(`up ${stack} --push`)}`
     : `Git was not compared with the stack file: ${seen.reason}`;
-  outcome.warnings.push(warning);
-  return warning;
 }

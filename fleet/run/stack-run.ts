@@ -162,7 +162,12 @@ export class StackRun {
 
   /** Warnings about work that a later run must do. */
   get postponed(): Warning[] {
-    return this.trackers.flatMap((tracker) => tracker.warningsWith("postponed"));
+    return this.warningsWith("postponed");
+  }
+
+  /** Returns the warnings of all phases that have a reason. */
+  warningsWith(reason: Warning["reason"]): Warning[] {
+    return this.trackers.flatMap((tracker) => tracker.warningsWith(reason));
   }
 
   get warnings(): string[] {

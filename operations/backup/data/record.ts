@@ -101,3 +101,17 @@ export function isPlaceOf(place: BackupItem, item: BackupItem): boolean {
 export function commandToRestore(cluster: string, item: BackupItem, at: string): string {
   return orrery(`restore ${cluster} ${item.kind === "openbao" ? "--openbao" : `--${itemId(item)}`} --at ${at}`);
 }
+
+/** Returns the warning of an `up` that has restored an item. */
+export function restoreNotice(item: BackupItem, time: string): string {
+  return itemId(item) + restoreNoticeEnd(time);
+}
+
+/** Recognizes a {@link restoreNotice} among the warnings of a result, which are texts. */
+export function isRestoreNotice(warning: string, time: string): boolean {
+  return warning.endsWith(restoreNoticeEnd(time));
+}
+
+function restoreNoticeEnd(time: string): string {
+  return ` was restored from its backup of ${time}`;
+}

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { planLines, resultLines } from "../../../../fleet/recover/outcome.ts";
+import { hasSameSteps, planLines, resultLines } from "../../../../fleet/recover/outcome.ts";
 
 describe("the plan of recover", () => {
   it("only says that a cluster cannot be recovered if the run does not check it again", () => {
@@ -15,6 +15,15 @@ describe("the plan of recover", () => {
       planLines(plan, true).at(-1),
       "cluster luna: check it again in a later step; at the moment, a does not answer",
     );
+  });
+
+  it("has changed if a cluster needs other steps, but not if only its warnings differ", () => {
+    const luna = { cluster: "luna", action: "rebuild", lostNodes: ["a"], etcd: "latest", warnings: [] };
+    assert.ok(hasSameSteps(luna, { ...luna, newKeys: "build", warnings: ["b does not answer"] }));
+    for (const change of [{ action: "deploy" }, { lostNodes: ["a", "b"] }, { etcd: "none" }, { newKeys: "drop" }])
+      assert.ok(!hasSameSteps(luna, { ...luna, ...change }), JSON.stringify(change));
+    const blocked = { cluster: "luna", action: "blocked", reason: "a does not answer", warnings: [] };
+    assert.ok(!hasSameSteps(blocked, { ...blocked, reason: "b does not answer" }));
   });
 });
 
