@@ -37,6 +37,7 @@ The Pulumi program does not run. Only with --wait or --strict does the exit code
     checkTimeout(call.options.timeout);
     checkEngineOptions(call);
   },
+  // The function `status` in ../run/status.ts lists the steps for each stack.
   async run(call) {
     const request = fleetRequest("status", call);
     const project = projectFolder(request);

@@ -16,7 +16,7 @@ import {
 import { adviceText } from "../../operations/etcd/advice.ts";
 import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { stateOf } from "../../operations/health/node-states.ts";
-import { observe } from "../../operations/picture/observation.ts";
+import { type Observation, observe } from "../../operations/picture/observation.ts";
 import { backupStatus } from "../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../backup/data-status.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
@@ -26,6 +26,7 @@ import type { ClusterSummary } from "../summary/stack-summary.ts";
 import type { StackRun } from "./stack-run.ts";
 
 type Entry = ClusterSummary["downstream"][number];
+type Inside = Pick<Entry, "nodes" | "etcd" | "problems">;
 
 /** @param store of the management cluster */
 export async function addDownstreamNodes(
@@ -59,23 +60,12 @@ export async function addDownstreamNodes(
       hasData ? dataStatus(machines?.total ? readData(management, name) : undefined, listed, dataTimeMs()) : undefined,
     ]);
     if (data) entry.data = data;
-    if (inside?.isKnown) Object.assign(entry, inside.value);
-    // Only for a named cluster, because a user can lack a route to the downstream network.
-    if (!named.includes(name)) entry.problems = [];
-    else if (inside?.isKnown === false) entry.problems = [inside.reason];
+    addInside(entry, inside, named.includes(name));
     // Without a schedule, no snapshot is overdue.
     if (backup) entry.backup = backups?.hasJob ? backup : { ...backup, problem: undefined };
     entry.paused = pauseOf(objects?.get(name));
     if (entry.paused) entry.problems = [...(entry.problems ?? []), "Cluster API is paused"];
-    const texts = [
-      entry.etcd?.advice && adviceText(entry.etcd.advice),
-      entry.backup?.problem,
-      ...(data?.items ?? []).map(({ problem }) => problem),
-    ];
-    return [
-      ...(entry.paused ? [describePause(stack, name, entry.paused)] : []),
-      ...texts.flatMap((text) => (text ? `downstream cluster ${name}: ${text}` : [])),
-    ];
+    return warningsOf(stack, entry);
   };
   const readings = summary.downstream.map((entry) =>
     aboutStack({ name: fullName({ stack, cluster: entry.name }), hasArguments: false }, () => read(entry)),
@@ -87,12 +77,31 @@ export async function addDownstreamNodes(
   }
 }
 
+/** @param isNamed only a named cluster has problems, because a user can lack a route to the downstream network */
+function addInside(entry: Entry, inside: Observation<Inside> | undefined, isNamed: boolean): void {
+  if (inside?.isKnown) Object.assign(entry, inside.value);
+  if (!isNamed) entry.problems = [];
+  else if (inside?.isKnown === false) entry.problems = [inside.reason];
+}
+
+function warningsOf(stack: string, { name, paused, etcd, backup, data }: Entry): string[] {
+  const texts = [
+    etcd?.advice && adviceText(etcd.advice),
+    backup?.problem,
+    ...(data?.items ?? []).map(({ problem }) => problem),
+  ];
+  return [
+    ...(paused ? [describePause(stack, name, paused)] : []),
+    ...texts.flatMap((text) => (text ? `downstream cluster ${name}: ${text}` : [])),
+  ];
+}
+
 async function readData({ kubectl }: Management, name: string): Promise<Coverage[]> {
   const kubeconfig = await readCredentials(kubectl, name, "kubeconfig");
   return withPrivateFolder(async ({ write }) => coverageAt(await write("kubeconfig", kubeconfig)));
 }
 
-async function readInside(management: Management, name: string): Promise<Pick<Entry, "nodes" | "etcd" | "problems">> {
+async function readInside(management: Management, name: string): Promise<Inside> {
   const cluster = await readDownstreamCluster(management, name);
   const [seen, etcd] = await Promise.all([observe(() => readDownstreamNodes(cluster)), readEtcdSummary(cluster)]);
   const nodes: NonNullable<Entry["nodes"]> = seen.isKnown
