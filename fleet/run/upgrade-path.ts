@@ -1,4 +1,13 @@
-import { isCiliumTestedWith, kubernetesRange, latestPatch, minorNumber, minorOf } from "../../config/compatibility.ts";
+import {
+  compareVersions,
+  isCiliumTestedWith,
+  kubernetesRange,
+  latestPatch,
+  minorNumber,
+  minorOf,
+} from "../../config/compatibility.ts";
+import type { Release } from "../../config/shared.ts";
+import type { Versions } from "../../facts/facts.ts";
 import { type ClusterVersions, upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 
 export type ReleaseVersions = Required<ClusterVersions>;
@@ -26,6 +35,25 @@ export function upgradePath(from: ReleaseVersions, to: ReleaseVersions): Release
   }
   // A patch upgrade needs no intermediate step.
   return steps.length > 0 ? steps : [to];
+}
+
+type Start = Versions & { cilium?: string };
+
+/**
+ * Returns the steps that remain. They begin with the versions that the nodes run, unless a step was interrupted. That
+ * step is repeated, because it can have upgraded all nodes, but not the add-ons.
+ * @param started versions of the interrupted step, if the state records one
+ */
+export function remainingPath(stored: Start, running: Start, target: Release, started?: Versions): ReleaseVersions[] {
+  const from = ({ talos, kubernetes, cilium = target.cilium }: Start) =>
+    upgradePath({ talos, kubernetes, cilium }, target);
+  const isInStep = (["talos", "kubernetes"] as const).every((part) => {
+    const [before, now] = [minorNumber(stored[part]), minorNumber(running[part])];
+    if (started) return minorNumber(started[part]) - before <= 1 && now <= minorNumber(started[part]);
+    // A killed run may not have recorded its step.
+    return now >= before && compareVersions(running[part], (from(stored)[0] ?? target)[part]) <= 0;
+  });
+  return from(isInStep ? stored : running);
 }
 
 function nextStep(current: ReleaseVersions, to: ReleaseVersions): ReleaseVersions | undefined {
