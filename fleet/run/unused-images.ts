@@ -7,8 +7,9 @@ import type { StackRun } from "./stack-run.ts";
 export async function unusedImageNotices(run: StackRun, outputs: object, prune: string): Promise<string[]> {
   const { retiredReleases = {} } = outputs as { retiredReleases?: object };
   const retired = Object.keys(retiredReleases);
-  if (retired.length === 0) return [];
   const { engine, selection } = run.fleet;
+  // A site without hosts stores no boot images, although its state lists the former releases.
+  if (retired.length === 0 || Object.keys(selection.files.shared.proxmox.hosts).length === 0) return [];
   const opened = clusterStacksIn(engine.folders.project).map((stack) => engine.open(stack));
   const stacks = await Promise.all(opened).catch(() => undefined);
   // A stack that cannot be read can use any image.
