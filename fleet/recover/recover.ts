@@ -22,7 +22,7 @@ import { type Engine, EngineStack } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { runSteps } from "../picture/schedule.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { backendName, versionsOf } from "../recovery-file/backend-states.ts";
 import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
 import { readRecord, recordFile, writeRecord } from "../recovery-file/records.ts";
@@ -96,26 +96,38 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     );
   }
   const folders = foldersOf(project, request.lab);
-  for (const each of clusters.filter(isFine)) {
-    // An interrupted run can have finished this cluster.
-    const planned = readRecord(folders, each.cluster, "recovered");
-    if (planned) Object.assign(each, await confirmRestored(session, each.cluster, planned));
-    if (each.isComplete === false) each.record = recordFile(folders, each.cluster, "recovered");
-  }
+  for (const each of clusters.filter(isFine)) await checkRestoredData(session, folders, each);
   const ok = clusters.every(isFine);
-  for (const { cluster, newKeys, warnings } of ok ? clusters : []) {
-    writeRecord(folders, cluster, "recovered");
-    if (newKeys) warnings.push(...(await finishRenewal(session, cluster)));
-  }
-  for (const each of clusters) {
-    const isDeployed = each.error === undefined && ("lostNodes" in each || (ok && each.newKeys));
-    if (isDeployed) each.platform = await aboutStack({ name: each.cluster }, () => seenPlatform(session, each.cluster));
-    else if (each.action === "none" && each.error === undefined)
-      each.warnings.push(
-        ...(await aboutStack({ name: each.cluster }, () => lostVolumeWarnings(session, each.cluster))),
-      );
-  }
+  for (const each of ok ? clusters : []) await closeRecovery(session, folders, each);
+  for (const each of clusters) await aboutStack({ name: each.cluster }, () => addHealth(session, each, ok));
   return { ...recovery, ok, clusters };
+}
+
+/** Compares the data of a cluster with the plan in its record, because an interrupted run can have finished the cluster. */
+async function checkRestoredData(session: Session, folders: Folders, result: ClusterRecovery): Promise<void> {
+  const planned = readRecord(folders, result.cluster, "recovered");
+  if (planned) Object.assign(result, await confirmRestored(session, result.cluster, planned));
+  if (result.isComplete === false) result.record = recordFile(folders, result.cluster, "recovered");
+}
+
+/** Deletes the record that keeps the recovery of a cluster open, and finishes the renewal of its keys. */
+async function closeRecovery(
+  session: Session,
+  folders: Folders,
+  { cluster, newKeys, warnings }: ClusterRecovery,
+): Promise<void> {
+  writeRecord(folders, cluster, "recovered");
+  if (newKeys) warnings.push(...(await finishRenewal(session, cluster)));
+}
+
+/**
+ * Adds the health of a cluster that was deployed, or the lost volumes of one that was not changed.
+ * @param ok whether all clusters are recovered
+ */
+async function addHealth(session: Session, result: ClusterRecovery, ok: boolean): Promise<void> {
+  if (result.error !== undefined) return;
+  if ("lostNodes" in result || (ok && result.newKeys)) result.platform = await seenPlatform(session, result.cluster);
+  else if (result.action === "none") result.warnings.push(...(await lostVolumeWarnings(session, result.cluster)));
 }
 
 function isFine({ action, error, isComplete }: ClusterRecovery): boolean {
@@ -145,7 +157,7 @@ function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: Keys
 
 async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
   const { request, files } = session;
-  const { project, root } = engine.folders;
+  const { project } = engine.folders;
   const damages = await damagesIn(engine);
   const copies = newerCopies(damages, file);
   const own = { ...(await existingStates(engine, file, damages)), ...copies };
@@ -159,12 +171,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
   const stateOf = (name: string) => (written.includes(name) ? file.stacks[name]?.state : own[name]) ?? {};
   for (const [name] of saved) await requireCurrent({ name, engine, opened: stateOf(name) }, true);
 
-  const warnings = saved.flatMap(([name, { stackFile }]) => fileWarning(project, name, stackFile) ?? []);
-  // The secrets of the lab are never in the stack files.
-  if (!request.lab)
-    warnings.push(...saved.flatMap(([name, { stackFile }]) => secretsWarning(project, name, stackFile) ?? []));
-  if (warnings.length > 0)
-    warnings.push(`recover uses the site's stack files, and saves the deployed ones in ${join(root, "recovered")}`);
+  const warnings = stackFileWarnings(engine, file, request.lab);
   if (states.some(({ action }) => action === "newer")) {
     const after = Object.fromEntries(saved.map(([name]) => [name, stateOf(name)]));
     const { reason, staleStack, isUnchecked } = (await file.conflictWith?.(versionsOf(after))) ?? {};
@@ -208,6 +215,18 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
   }
   const about = { file: file.location, time: file.time, backend };
   return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
+}
+
+/** Warns of stack files of the site that differ from the deployed ones. */
+function stackFileWarnings({ folders: { project, root } }: Engine, file: OpenedFile, isLab: boolean): string[] {
+  const saved = Object.entries(file.stacks);
+  const warnings = saved.flatMap(([name, { stackFile }]) => fileWarning(project, name, stackFile) ?? []);
+  // The secrets of the lab are never in the stack files.
+  if (!isLab)
+    warnings.push(...saved.flatMap(([name, { stackFile }]) => secretsWarning(project, name, stackFile) ?? []));
+  if (warnings.length > 0)
+    warnings.push(`recover uses the site's stack files, and saves the deployed ones in ${join(root, "recovered")}`);
+  return warnings;
 }
 
 /** Other clusters can need the secrets in an OpenBAO, or a server from which their machines boot. */
