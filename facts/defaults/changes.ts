@@ -29,7 +29,7 @@ export const defaultChanges = {
     text: "PlatformService also works if imageTags selects a provider-helm before 1.4",
   },
   tenantIds: {
-    since: "next",
+    since: "v1.6",
     addons: ["crossplane"],
     text: "a tenant cannot request the ID of another cluster in the stack file",
   },
