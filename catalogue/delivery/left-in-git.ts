@@ -154,7 +154,9 @@ export function deletionProblem(
 }
 
 function remedy(cluster: string, file: string | undefined, engine: string, options = ""): string {
-  return `delete ${file ?? "it"} from the repository (${stackFileCommand(`render ${hintedStack(cluster)} --to <folder>${options}`)}, then commit and push), and retry after ${engine} has synchronized`;
+  const stack = hintedStack(cluster);
+  // `up --push` cannot write to the repository of the user's own Argo CD or Flux.
+  return `delete ${file ?? "it"} from the repository with ${stackFileCommand(`up ${stack} --push`)}. Or run ${stackFileCommand(`render ${stack} --to <folder>${options}`)}, commit and push, and retry after ${engine} has synchronized`;
 }
 
 function fileOf(cluster: string, addons: readonly AddonPlan[], delivery: string, name: string): string {

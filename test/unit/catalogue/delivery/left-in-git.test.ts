@@ -37,7 +37,7 @@ const kustomization = (...ids: string[]): KubernetesObject => ({
 const child = { group: "argoproj.io", version: "v1alpha1", kind: "Application", namespace: "argocd", name: "reloader" };
 const release = "flux-system_reloader_helm.toolkit.fluxcd.io_HelmRelease";
 const remedy = (file: string, engine: string) =>
-  `delete ${file} from the repository (\`npm run fleet -- render sol --to <folder>\`, then commit and push), and retry after ${engine} has synchronized`;
+  `delete ${file} from the repository with \`npm run fleet -- up sol --push\`. Or run \`npm run fleet -- render sol --to <folder>\`, commit and push, and retry after ${engine} has synchronized`;
 
 describe("objects of an add-on in Git", () => {
   const byArgo = readersIn("argocd", [application([{ ...child, status: "Synced" }])]);
