@@ -107,7 +107,7 @@ async function removedEnginesProblem(
   const lost = objects.filter((object) => deletesDelivered(object) && readerWith(object, readers));
   if (lost.length === 0) return undefined;
   const names = lost.map(({ metadata }) => metadata.name).sort();
-  return `cannot remove ${engines.map((engine) => engineNames[engine]).join(" and ")} or its repository, because only Git manages ${names.join(", ")}, which would be deleted: restore both and set settings.repository.takesOver to false, render, commit and run up; then remove it. In your own Applications, delete the finalizers`;
+  return `cannot remove ${engines.map((engine) => engineNames[engine]).join(" and ")} or its repository, because only Git manages ${names.join(", ")}, which would be deleted: restore both and set settings.repository.takesOver to false, and run ${stackFileCommand(`up ${hintedStack()} --push`)}; then remove it. In your own Applications, delete the finalizers`;
 }
 
 /** Returns why an add-on cannot be installed now, because another delivery installs it from Git. */
@@ -127,7 +127,7 @@ export function installProblem(
     const place = `${object.kind} ${placeOf(object)}`;
     const has = `${name} is still in Git as the ${place}, which the ${reader.name} applies`;
     if (addons.some(({ provides }) => provides.includes(`git:${delivery}`))) {
-      return `${has}. Deleting its file would delete the add-on, which only Git manages: first set settings.repository.takesOver of ${delivery} to false, render, commit and run up; then set delivery to ${addon.delivery}`;
+      return `${has}. Deleting its file would delete the add-on, which only Git manages: first set settings.repository.takesOver of ${delivery} to false, and run ${stackFileCommand(`up ${hintedStack(cluster)} --push`)}; then set delivery to ${addon.delivery}`;
     }
     return `${has}, so ${engine} would install it as well: ${remedy(cluster, fileOf(cluster, addons, delivery, name), engine)}`;
   }

@@ -38,7 +38,7 @@ export function deliveryProblem(leaving: Files, addons: readonly AddonPlan[]): s
     .filter((object) => wanted.has(object.metadata.name) && deletesDelivered(object))
     .map(({ metadata }) => metadata.name);
   if (lost.length === 0) return undefined;
-  return `cannot change the delivery of ${lost.join(", ")}, because only Git manages it and would uninstall it; first set repository.takesOver of the engine to false, render, commit and run up`;
+  return `cannot change the delivery of ${lost.join(", ")}, because only Git manages it and would uninstall it; first set repository.takesOver of the engine to false, and run ${stackFileCommand(`up ${hintedStack()} --push`)}`;
 }
 
 /**

@@ -129,7 +129,7 @@ describe("objects of an add-on in Git", () => {
     const argocd = { settings: { repository: { ...repository, takesOver: true } } };
     assert.equal(
       installProblem("sol", plans("direct", { argocd }), "reloader", byArgo),
-      "reloader is still in Git as the Application argocd/reloader, which the Application argocd/apps applies. Deleting its file would delete the add-on, which only Git manages: first set settings.repository.takesOver of argocd to false, render, commit and run up; then set delivery to direct",
+      "reloader is still in Git as the Application argocd/reloader, which the Application argocd/apps applies. Deleting its file would delete the add-on, which only Git manages: first set settings.repository.takesOver of argocd to false, and run `npm run fleet -- up sol --push`; then set delivery to direct",
     );
   });
 
@@ -255,7 +255,7 @@ describe("objects of an add-on in Git", () => {
           else
             await assert.rejects(run, {
               message:
-                "cannot remove Flux or its repository, because only Git manages reloader, which would be deleted: restore both and set settings.repository.takesOver to false, render, commit and run up; then remove it. In your own Applications, delete the finalizers",
+                "cannot remove Flux or its repository, because only Git manages reloader, which would be deleted: restore both and set settings.repository.takesOver to false, and run `npm run fleet -- up <stack> --push`; then remove it. In your own Applications, delete the finalizers",
             });
         }
       });
