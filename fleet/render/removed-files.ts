@@ -139,7 +139,7 @@ export function movedAddonProblem(before: Files, addons: readonly AddonPlan[]): 
   for (const { name, namespace } of addons) {
     const old = rendered.get(name) ?? namespace.name;
     if (old === namespace.name || !catalogue().some((entry) => entry.name === name && entry.movable)) continue;
-    return `cannot move ${name} from the namespace ${old} to ${namespace.name}, because its volumes would stay behind; disable it, render and commit, then enable it with the new namespace`;
+    return `cannot move ${name} from the namespace ${old} to ${namespace.name}, because its volumes would stay behind; disable it, run ${stackFileCommand(`up ${hintedStack()} --push`)}, then enable it with the new namespace`;
   }
   return undefined;
 }
