@@ -76,7 +76,7 @@ export function takeBackProblem(
   if (!worst) return undefined;
   const { engine, name: place } = worst.reader;
   const others = inDanger.length > 1 ? ` and ${inDanger.length - 1} more` : "";
-  return `the ${worst.object.kind} ${placeOf(worst.object)}${others}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run ${stackFileCommand(`render ${hintedStack(name)} --to <folder>`)}, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
+  return `the ${worst.object.kind} ${placeOf(worst.object)}${others}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run ${stackFileCommand(`up ${hintedStack(name)} --push`)}. Or run ${stackFileCommand(`render ${hintedStack(name)} --to <folder>`)}, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
 }
 
 function isCluster({ kind }: KubernetesObject): boolean {
