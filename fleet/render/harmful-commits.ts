@@ -3,6 +3,8 @@ import { deployedDownstream } from "../../components/downstream-clusters/deploye
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { uncheckedDeletionProblems } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { Effect } from "../../facts/effects.ts";
@@ -48,7 +50,7 @@ export function harmfulCommitProblems(
     ...problemIf(config.rollout.canaries?.length && bringsRelease(facts, before, after), {
       path: "rollout.canaries",
       message: `pauses the release "${facts.releaseName}", but these files would upgrade downstream clusters to it`,
-      hint: "remove it, run `up` to finish the upgrade, and then run `render`",
+      hint: `remove it, and run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which finishes the upgrade before it pushes`,
     }),
     ...(hasExampleKey(after) && !hasExampleKey(before) ? exampleKeyProblems(plan) : []),
   ];
