@@ -4,7 +4,10 @@
  * Source: github.com/cloudnative-pg/plugin-barman-cloud, v0.13.0: web/docs/migration.md, api/v1/objectstore_types.go,
  * internal/cnpgi/operator/lifecycle.go (the sidecar prefers the variables of the database to its own).
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { stackFileCommand } from "../../../../config/command-name.ts";
+import { hintedStack } from "../../../../config/hint-context.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
@@ -41,8 +44,6 @@ const sidecarResources = { requests: { cpu: "10m", memory: "64Mi" }, limits: { c
 /** Time for Argo CD, Flux or Sveltos to install the plugin, in seconds. */
 const installSeconds = 600;
 
-const gitHint = "with delivery by Git, push the files of `render`";
-
 /** Returns the archiver that Orrery has set; undefined if there is none. */
 export function archiverOf(live: Database): Archiver | undefined {
   if (otherPlugins(live).length < (live.spec.plugins?.length ?? 0)) return "plugin";
@@ -60,14 +61,16 @@ export async function availableArchiver(context: DataContext): Promise<Archiver>
       return [];
     } catch (error) {
       if (!failedWith(error, "missing-type")) throw error;
-      if (!isWaiting) context.progress(`waiting for the Barman Cloud plugin; ${gitHint}`);
+      // The hint cannot name `up --push`, because the waiting `up` locks the stack.
+      if (!isWaiting)
+        context.progress("waiting for the Barman Cloud plugin; with delivery by Git, push the files of `render`");
       isWaiting = true;
       return [storeType];
     }
   }, installSeconds);
   if (missing.length === 0) return "plugin";
   (context.warn ?? context.progress)(
-    `using the built-in Barman, because its plugin is not installed yet; ${gitHint}, and then run \`backup\``,
+    `using the built-in Barman, because its plugin is not installed yet; with delivery by Git, run ${stackFileCommand(`up ${hintedStack()} --push`)}, and then \`backup\``,
   );
   return "barmanObjectStore";
 }
