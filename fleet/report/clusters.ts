@@ -1,9 +1,11 @@
+import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine } from "../../operations/picture/platform/causes.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type ItemStatus, itemText } from "../backup/data-status.ts";
 import { etcdText } from "../summary/etcd-text.ts";
 import { addonDetails, causesOf } from "../summary/platform-text.ts";
+import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
@@ -43,7 +45,7 @@ function overview({ name, health, nodes, summary, details }: ClusterView, nowMs:
   if (soak?.waiting) cells[3] = [cells[3], html`<small>waits for ${soak.after}</small>`];
   const squares = nodes.map((node) => html`<i class="${levelOf(node)}${isControlPlane(node) && " cp"}"></i>`);
   return html`<span class="name"><b>${name}</b><small>${summary?.purpose ?? details?.planned.purpose}</small></span>
-    <span>${badge(health.level, health.text)}</span>
+    <span>${badge(health.level, health.text)}${summary && lacksBackup(summary) && html`<small>${badge("warn", "No backup")}</small>`}</span>
     <span class="squares" role="img" aria-label="${count(nodes.length, "node")}">${squares}</span>
     ${cells.map((cell, index) => html`<span><em>${headings[index + 3]} </em>${cell ?? nothing}</span>`)}`;
 }
@@ -65,7 +67,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ["Applications", summary ? causesOf(summary, "applications").map(causeLine) : []],
     ["Certificates", expiries],
     ["etcd", summary?.etcd ? [etcdText(summary.etcd)] : []],
-    ["Backup of etcd", summary?.backup ? [backupText(summary.backup)] : []],
+    ["Backup of etcd", summary ? [etcdBackup(summary)] : []],
     ["Backups of data", summary?.data?.problem ? [summary.data.problem] : []],
     ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],
     ["Owner", [summary?.owner, ...(summary?.contacts ?? [])].filter(Boolean)],
@@ -81,6 +83,16 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ${data.length > 0 && html`<h3>Data</h3>${table("data", ["Name", "Kind", "Last backup"], data)}`}
     ${addons.length > 0 && html`<h3>Add-ons</h3><ul class="addons">${addons}</ul>`}
   </div>`;
+}
+
+/** Returns whether no snapshot of etcd was found or is scheduled. `status` skips a bucket with `existingSecrets`. */
+function lacksBackup({ backup, addons }: ClusterSummary): boolean {
+  return backup ? !backup.newest : !addons.some(({ name }) => name === backupAddon);
+}
+
+function etcdBackup(summary: ClusterSummary): Content {
+  if (summary.backup) return backupText(summary.backup);
+  return lacksBackup(summary) ? badge("warn", "none scheduled; see docs/backups.md") : "not checked";
 }
 
 function dataRow(item: ItemStatus): Html {

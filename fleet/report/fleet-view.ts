@@ -52,7 +52,7 @@ export interface FleetView {
   hosts: HostStatus[];
   /** Guests that are not nodes. */
   others: GuestStatus[];
-  /** Notes about the stack `shared` and Proxmox VE. */
+  /** Notes about the stack `shared`, Proxmox VE and the recovery file. */
   notes: Note[];
 }
 
@@ -60,7 +60,10 @@ export const planned = "planned";
 export const isControlPlane = ({ role }: NodeView): boolean => role === "controlplane";
 export const isDeployed = ({ state }: NodeView): boolean => state !== planned;
 
-export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number): FleetView {
+export function viewOf(
+  { stacks, recoveryFile }: Pick<FleetOutcome, "stacks" | "recoveryFile">,
+  nowMs: number,
+): FleetView {
   const shared = stacks.find(({ stack }) => stack === sharedStack);
   const { hosts = [], guests = [], problem } = shared?.dataCenter ?? {};
   const isOff = ({ host, isOff }: { host?: string; isOff?: true }) =>
@@ -92,6 +95,8 @@ export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number):
   const unlisted = new Set(nodes.flatMap(({ host }) => (hosts.some(({ name }) => name === host) ? [] : (host ?? []))));
   const notes = shared ? notesOf(shared) : [];
   if (problem) notes.push({ level: "warn", text: `the state and capacity of the hosts were not read: ${problem}` });
+  for (const { message, fix } of [recoveryFile?.problem ?? [], recoveryFile?.exposures ?? []].flat())
+    notes.push({ level: "warn", text: `${message}; ${fix}` });
   return {
     ...{ nowMs, clusters, downstream, notes },
     hosts: [...hosts, ...[...unlisted].sort().map((name) => ({ name, state: "unknown" as const, addresses: [] }))],

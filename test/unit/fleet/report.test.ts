@@ -85,6 +85,31 @@ describe("the page of the report", () => {
     assert.match(renderPage(status, now), /Backup of etcd.*12 min old, in s3:\/\/b\/etcd\/luna\//);
   });
 
+  it("marks a cluster without a backup, but not one whose bucket was not checked", () => {
+    const shown = (change) => {
+      const status = statusOf(1);
+      Object.assign(clusterIn(status, "luna").summary, change);
+      const page = renderPage(status, now);
+      return [page.includes("No backup"), /Backup of etcd<\/dt><dd>(?:<[^>]+>)?([^<]+)/.exec(page)?.[1]];
+    };
+    const location = "s3://b/etcd/luna/";
+    assert.deepEqual(shown({ addons: [] }), [true, "none scheduled; see docs/backups.md"]);
+    assert.deepEqual(shown({ backup: { location } }), [true, `none found, in ${location}`]);
+    assert.deepEqual(shown({ backup: { location, newest: { ageSeconds: 60 } } }), [false, `1 min old, in ${location}`]);
+    assert.deepEqual(shown({ addons: [{ name: "talos-backup", delivery: "direct" }] }), [false, "not checked"]);
+  });
+
+  it("has the warnings of status about the recovery file", () => {
+    const problem = { message: "the recovery file is missing", fix: "set backup" };
+    const exposures = [{ message: "a key can read it", fix: "replace the key" }];
+    const status = { ...statusOf(1), recoveryFile: { state: "missing" as const, problem, exposures } };
+    assert.deepEqual(findings(status), [
+      "shared the recovery file is missing; set backup",
+      "shared a key can read it; replace the key",
+    ]);
+    assert.match(renderPage(status, now), /Needs attention.*the recovery file is missing/s);
+  });
+
   it("distinguishes clusters that do not answer, are not deployed, and cannot be read", () => {
     const status = statusOf(3);
     for (const node of clusterIn(status, "luna").summary.nodes) node.state = "unknown";
