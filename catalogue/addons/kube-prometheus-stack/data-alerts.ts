@@ -163,18 +163,24 @@ export function withDataAlerts(
   external: readonly string[],
 ): AddonPlan[] {
   const provided = [...external, ...addons.flatMap(({ provides }) => provides)];
-  const sources = [...(backups ? backupSources : []), ...storageSources];
-  const used = sources.filter(({ groupVersionKind: { group } }) => provided.includes(`crd:${group}`));
+  const used = sourcesFor(backups).filter(({ groupVersionKind: { group } }) => provided.includes(`crd:${group}`));
   if (!backups && used.length === 0) return addons;
-  // Other clusters can report their metrics to this one, so it gets the rules of all sources.
-  const rules = [
-    ...sources.flatMap((each) => each.rules),
-    ...(backups?.items.flatMap((item) => rulesOf(item, cluster, backups)) ?? []),
-  ];
-  const data = { groups: [{ name: "data", rules }] };
+  const data = { groups: [{ name: "data", rules: dataRules(cluster, backups) }] };
   return withContent(addons, "kube-prometheus-stack", ({ values }) => ({
     values: withMetrics(mergeValues({ additionalPrometheusRulesMap: { data, ...listedRules(values) } }, values), used),
   }));
+}
+
+/** Returns the rules of all sources, because other clusters can report their metrics to this one. */
+export function dataRules(cluster: string, backups: DataBackups | undefined): Values[] {
+  return [
+    ...sourcesFor(backups).flatMap((each) => each.rules),
+    ...(backups?.items.flatMap((item) => rulesOf(item, cluster, backups)) ?? []),
+  ];
+}
+
+function sourcesFor(backups: DataBackups | undefined): Source[] {
+  return [...(backups ? backupSources : []), ...storageSources];
 }
 
 /** Returns the stack file's list of rules as a map, because the chart ignores the list if the map is set. */

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { commandsPage } from "../../../fleet/commands-page.ts";
 import { commandTable } from "../../../fleet/dispatch/command-table.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
+import { alertsPage } from "../../../tools/docs/alerts-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
 import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
 import { withTestLevels } from "../../../tools/docs/test-levels.ts";
@@ -41,6 +42,21 @@ describe("docs/conditions.md", () => {
       [...commandTable.keys()].filter((name) => !rules.includes(`\`${name}\``)),
       [],
     );
+  });
+});
+
+describe("docs/alerts.md", () => {
+  it("matches the rules", () => {
+    const written = readFileSync(join(root, "docs/alerts.md"), "utf8");
+    assert.equal(written, alertsPage(), "run `npm run docs` and commit docs/alerts.md");
+  });
+
+  it("has every alert that the sources define", () => {
+    const sources = globSync("{catalogue,components,stacks}/**/*.ts", { cwd: root });
+    const defined = sources.flatMap(
+      (file) => readFileSync(join(root, file), "utf8").match(/(?<=(\balert: |\brule\(\s*)")[A-Z]\w+/g) ?? [],
+    );
+    assert.deepEqual(new Set(alertsPage().match(/(?<=^\| `)[A-Z]\w+/gm)), new Set(defined));
   });
 });
 

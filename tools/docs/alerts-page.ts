@@ -1,0 +1,97 @@
+import { dataRules } from "../../catalogue/addons/kube-prometheus-stack/data-alerts.ts";
+import { missingClusterAlert } from "../../catalogue/addons/kube-prometheus-stack/metrics-receiver.ts";
+import { backupAddon, backupSettings } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { missingRule } from "../../catalogue/addons/talos-backup/snapshot-job.ts";
+import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { BackupItem } from "../../operations/backup/data/types.ts";
+
+interface Rule {
+  alert: string;
+  for?: string;
+  labels: { severity: string };
+  annotations: { summary: string };
+}
+
+const kubectl = "npx orrery exec --stack luna kubectl";
+
+/** What to do about each alert, by the heading of its table. */
+const remedies: Record<string, Record<string, string>> = {
+  "Failed and missing backups": {
+    EtcdBackupMissing: `Run \`npx orrery backup luna\`, which takes a snapshot. For the cause, read the log of the last job in the namespace \`${backupAddon}\`. For a downstream cluster, the label \`cronjob\` names the job`,
+    DataBackupMissing:
+      "It also fires for a database and for OpenBAO; the labels `kind`, `namespace` and `name` identify the data. Run `npx orrery backup luna`, which also renews the schedule. If the data no longer exists, remove it from `backup` in the stack file, and run `up`",
+    VolumeBackupFailed: `Read the job's log in the output of \`${kubectl} describe replicationsources -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for volumes](backup-details.md#volumes)`,
+    DatabaseBackupFailed: `Read the error with \`${kubectl} get backups.postgresql.cnpg.io -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for databases](backup-details.md#databases)`,
+    DatabaseArchivingFailed:
+      "Check that the cluster reaches the bucket, and that its access key is valid. The database stops when its volume is full, so [enlarge the volume](disks.md#enlarge-a-volume) if the outage lasts",
+    OpenBaoBackupFailed:
+      "Check that OpenBAO is unsealed, and run `npx orrery backup luna`. It prints a command if the job [needs a token](backup-details.md#openbao)",
+  },
+  Storage: {
+    CephDegraded: `Read the warning with \`${kubectl} describe cephclusters -n rook-ceph\`. Bring back a node that is down, or [purge its OSDs](volumes.md#ceph). Warnings about the types of keys do not fire it`,
+    CephFailed: "Run `npx orrery status luna`, which names the error. See [Ceph's monitors and OSDs](volumes.md#ceph)",
+    LonghornVolumeDegraded:
+      "Bring back a node that is down, or add space. With [too few nodes](volumes.md#too-few-nodes), lower the number of copies",
+    LonghornVolumeFaulted:
+      "Bring back a node with a replica. If all of them are lost, [restore the volume](backups.md#restore-a-volume-or-a-database)",
+  },
+  Clusters: {
+    ClusterNotReporting:
+      "The label `cluster` names it. Run `npx orrery status` for it. If it is healthy, check [its URL and password](shared-services.md#collect-the-metrics-of-several-clusters). For a deleted cluster, the alert ends after a day",
+  },
+};
+
+/** Returns the first rule of each alert, with the default schedules. */
+function rules(): Rule[] {
+  const items = (["volume", "openbao"] as const).map(
+    (kind): BackupItem => ({ kind, namespace: "<namespace>", name: "<name>" }),
+  );
+  const all = [
+    missingRule(backupAddon, backupSettings.parse(talosBackup.example)),
+    ...dataRules("luna", { items, schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 49 }),
+    valueAt(missingClusterAlert, ["cluster-reports", "groups", 0, "rules"]),
+  ].flat() as Rule[];
+  return all.filter(({ alert }, index) => all.findIndex((other) => other.alert === alert) === index);
+}
+
+/** Returns the page `docs/alerts.md`. @throws Error if an alert has no remedy, or a remedy no alert */
+export function alertsPage(): string {
+  const all = rules();
+  const unexplained = all.find(({ alert }) => !Object.values(remedies).some((table) => alert in table));
+  if (unexplained) throw new Error(`add a remedy for the alert ${unexplained.alert} to tools/docs/alerts-page.ts`);
+  const row = ([name, remedy]: [string, string]): string => {
+    const rule = all.find(({ alert }) => alert === name);
+    if (!rule) throw new Error(`no rule has the alert ${name}; remove it from tools/docs/alerts-page.ts`);
+    const message = rule.annotations.summary.replaceAll("<", "&lt;");
+    return `| \`${name}\` | ${rule.labels.severity} | ${rule.for ?? "none"} | ${message} | ${remedy} |`;
+  };
+  const sections = Object.entries(remedies).map(([heading, table]) =>
+    [
+      `## ${heading}\n`,
+      "| alert | severity | delay | message | what to do |",
+      "| --- | --- | --- | --- | --- |",
+      ...Object.entries(table).map(row),
+    ].join("\n"),
+  );
+  return `<!-- Generated by \`npm run docs\` from the rules in catalogue/addons; edit tools/docs/alerts-page.ts. -->
+
+# Alerts
+
+Orrery adds these alerts to those of the add-on [\`kube-prometheus-stack\`](add-ons.md#kube-prometheus-stack). To get them, [set up a receiver](shared-services.md#send-alerts).
+A cluster that is down sends no alert, so also use [an outside monitor](backups.md#get-notified-when-backups-stop).
+
+An alert fires when its condition has lasted for its *delay*. The hours in the messages are those of the default schedules: a backup is missing after twice its interval, plus an hour.
+
+${sections.join("\n\n")}
+
+## Which cluster has which alerts
+
+| alerts | cluster |
+| --- | --- |
+| \`EtcdBackupMissing\` | one with the add-on \`${backupAddon}\`, which [the setting \`backup\`](backups.md) enables. A management cluster also has it for its downstream clusters |
+| the other alerts for backups | one with the setting \`backup\` |
+| those for storage | one with Rook or Longhorn, also if another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
+| \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-the-metrics-of-several-clusters) |
+`;
+}
