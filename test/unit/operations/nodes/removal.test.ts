@@ -121,6 +121,17 @@ describe("removal of nodes", () => {
     assert.equal((await preview("solwk01")).kind, "allowed");
   });
 
+  it("reports an override in a preview only if a trusted driver permits the removal", async () => {
+    const preview = () => removal({ trustedVolumeDrivers: ["*"] }).verdict("solwk02");
+    assert.deepEqual(await preview(), { kind: "allowed" });
+    tools.answer("cluster", "get persistentvolumes --all-namespaces --output json", fails("forbidden"));
+    assert.deepEqual(await preview(), {
+      kind: "overridden",
+      setting: "rollout.trustedVolumeDrivers",
+      text: "solwk02 is removed without a check of the volumes that `rollout.trustedVolumeDrivers` covers",
+    });
+  });
+
   it("evicts a worker's pods and deletes it from Kubernetes", async () => {
     await removal().leave(leavingWorker);
     assert.deepEqual(tools.calls(changes), [

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
-import { joiningProblems, onlyKeptWarnings } from "../../../../stacks/checks/joining-control-planes.ts";
+import type { Deployed } from "../../../../facts/facts.ts";
+import { checkJoiningControlPlanes, joiningProblems, onlyKeptWarnings } from "../../../../stacks/checks/joining-control-planes.ts";
 import { importForeign, sharedWith } from "../../../support/foreign.ts";
+import { toolReplies } from "../../../support/guards.ts";
 
 describe("a control plane that joins an imported cluster", () => {
   const older = {
@@ -37,4 +39,32 @@ describe("a control plane that joins an imported cluster", () => {
       assert.deepEqual(onlyKeptWarnings(plan({ kept, machine })), []);
     });
   }
+
+  describe("with other settings than the running one", () => {
+    const replies = toolReplies();
+
+    it("is allowed before the bootstrap, with Orrery's Cilium, and with allowNetworkPluginChange", async () => {
+      const spec = {
+        endpoint: "https://192.168.7.11:6443",
+        patches: [older],
+        nodes: [{ name: "one", address: "192.168.7.11/24" }],
+      };
+      const { plan, nodes } = await importForeign(spec, sharedWith({ talos: "v1.13.9" }));
+      replies.set(/get machineconfig/, { spec: nodes[0]?.configuration });
+      const lacking = plan({ kept: undefined, machine: {} });
+      const deployed: Deployed = {
+        nodes: new Map([["two", { role: "controlplane", address: "192.168.7.12" }]]),
+        clusterNames: ["old"],
+        hasSecrets: true,
+        isBootstrapped: true,
+        talosconfig: () => "talosconfig",
+      };
+      const verdict = async (changed: Partial<typeof lacking.config>, state = deployed) =>
+        (await checkJoiningControlPlanes("old", { ...lacking, config: { ...lacking.config, ...changed } }, state)).kind;
+      assert.equal(await verdict({}), "refused");
+      assert.equal(await verdict({}, { ...deployed, isBootstrapped: undefined }), "allowed");
+      assert.equal(await verdict({ provided: [] }), "allowed");
+      assert.equal(await verdict({ allowNetworkPluginChange: true }), "allowed");
+    });
+  });
 });
