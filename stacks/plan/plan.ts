@@ -8,7 +8,6 @@ import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
 import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../catalogue/versions/chart-version.ts";
 import { oldestDownstream } from "../../catalogue/versions/providers.ts";
-import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
   type ClusterConfig,
@@ -20,12 +19,10 @@ import {
   stackFileName,
   unknownName,
 } from "../../config/index.ts";
-import { ConfigError, describe, type Problem, problemIf } from "../../config/problems.ts";
+import { ConfigError, describe, type Problem } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
-import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
+import type { ClusterFacts } from "../../facts/facts.ts";
 import type { GuardName } from "../../facts/guards.ts";
-import type { MaybeObserved } from "../../facts/observed.ts";
-import { contains, parseRange } from "../../facts/ranges.ts";
 import { types } from "../../facts/resource-types.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
@@ -36,9 +33,8 @@ import { registryPatches } from "../../machines/config/patches.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
-import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import { type DataBackups, withRcloneImage } from "../../operations/backup/data/record.ts";
-import { type KeptDefaults, keptDefaults } from "../charts/kept-defaults.ts";
+import { keptDefaults } from "../charts/kept-defaults.ts";
 import { newlyNamedCharts } from "../charts/stored-charts.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
 import { contractProblems } from "../checks/cluster-api-range.ts";
@@ -52,7 +48,7 @@ import { networkPluginProblems, uninstalledPluginProblems } from "../checks/netw
 import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
 import { SettingsGuards } from "../checks/settings-verdict.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
-import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
+import { takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
 import { planBackups } from "./backups/backups.ts";
 import { planWithBarman } from "./backups/barman-plugin.ts";
@@ -61,20 +57,24 @@ import { withPing } from "./backups/ping.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
-import { type Delivered, deliveredIn, withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
+import { deliveredIn, withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { planDnsDomain } from "./dns-domain.ts";
 import { capacityWarnings } from "./downstream/capacity.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { deployedForms } from "./downstream/talos-form.compat.ts";
+import { type Existing, withPublished } from "./draft.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planNodeImages } from "./images/node-images.ts";
+import { canaryProblems, placeProblems, rangeProblems, releaseProblems } from "./machines.ts";
 import { netbootProblems, withNetbootMachines } from "./netboot.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { withoutRangeEffects } from "./network/range-causes.ts";
 import { routerProblems } from "./network/router-access.ts";
 import { routerAsnProblems } from "./network/router-asn.ts";
 import type { Site } from "./site.ts";
+
+export type { Existing };
 
 export interface ClusterPlan {
   facts: ClusterFacts;
@@ -93,34 +93,6 @@ export interface ClusterPlan {
   nameWarnings?: string[];
   /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
   tolerated?: Problem[];
-}
-
-/** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
-export interface Existing extends WithGroups {
-  /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
-  published?: SharedFacts;
-  /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
-  isHeld?: boolean;
-  heldCharts?: ClusterFacts["heldCharts"];
-  /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
-  kept?: KeptDefaults;
-  /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
-  keepsBuiltInBarman?: boolean;
-  /** Installers with digests for downstream clusters. @default those that were published */
-  installers?: readonly string[];
-  /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
-  guests?: Guest[];
-  /** A destroy creates no VM, so other guests can have the IDs of VMs that it has already deleted. @default false */
-  destroying?: boolean;
-  deployed?: MaybeObserved;
-  /** The same as in `deployed`, for a plan without a state. */
-  downstreamAccess?: Deployed["downstreamAccess"];
-  /** The objects in the repository, for a plan without a state. @default those in `deployed` */
-  delivered?: Delivered;
-  /** Talos versions whose downstream machines have their own form. @default those in `deployed` */
-  forms?: () => string[];
-  /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
-  target?: "cluster" | "repository";
 }
 
 /**
@@ -383,57 +355,6 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   };
 }
 
-/**
- * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
- */
-function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
-  return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
-}
-
-function canaryProblems({ rollout: { canaries = [] } }: ClusterConfig, nodes: NodePlan[]): Problem[] {
-  const names = nodes.map(({ name }) => name);
-  return canaries.flatMap((name, index) => unknownName(`rollout.canaries[${index}]`, name, "node", names));
-}
-
 function hasMachineTemplates({ downstream }: ClusterConfig): boolean {
   return Object.values(downstream?.clusters ?? {}).some(({ infrastructure }) => infrastructure === "proxmox");
-}
-
-function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?: SharedFacts): Problem[] {
-  const inFile = unknownName("release", config.release, "release", Object.keys(shared.releases));
-  if (inFile.length > 0) return inFile;
-  return problemIf(published && !(config.release in published.releases), {
-    path: "release",
-    value: config.release,
-    message: "is not published yet",
-    hint: `deploy the shared stack first: ${deployCommand("shared")}`,
-  });
-}
-
-/** Without a node for ordinary pods, the platform would never become ready. */
-function placeProblems({ machine }: ClusterConfig, nodes: NodePlan[]): Problem[] {
-  return problemIf(machine.scheduleOnControlPlanes === false && nodes.every(({ role }) => role !== "worker"), {
-    path: "machine.scheduleOnControlPlanes",
-    value: false,
-    message: "leaves no node for pods, because there are no workers",
-    allowed: "true",
-  });
-}
-
-function rangeProblems(nodes: NodePlan[], { nodeSubnets, loadBalancerRanges }: ClusterFacts["addresses"]): Problem[] {
-  return nodes.flatMap(({ name, suffix, addresses }): Problem[] => {
-    if (addresses.length < nodeSubnets.length) {
-      const cidrs = nodeSubnets.map(({ cidr }) => cidr).join(" and ");
-      return [{ path: "network.nodeSubnets", value: suffix, message: `${name} has no address in each of ${cidrs}` }];
-    }
-    return addresses.flatMap((address) => {
-      const taken = loadBalancerRanges.find((cidr) => contains(parseRange(cidr), parseRange(address)));
-      return problemIf(taken, {
-        path: "network.loadBalancerRanges",
-        value: taken,
-        message: `contains the address ${address} of node ${name}`,
-        allowed: "addresses that no node uses",
-      });
-    });
-  });
 }

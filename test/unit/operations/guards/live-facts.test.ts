@@ -13,7 +13,10 @@ describe("a machine whose hostname is not the name of its node", () => {
   it("is misnamed only if it is a control plane on Proxmox VE that has joined", () => {
     assert.equal(isMisnamedMachine(controlPlane), true);
     assert.equal(isMisnamedMachine({ ...controlPlane, metadata: { name: "worker" } }), false);
-    assert.equal(isMisnamedMachine({ ...controlPlane, spec: { infrastructureRef: { kind: "HarvesterMachine" } } }), false);
+    assert.equal(
+      isMisnamedMachine({ ...controlPlane, spec: { infrastructureRef: { kind: "HarvesterMachine" } } }),
+      false,
+    );
     assert.equal(isMisnamedMachine({ ...controlPlane, status: { addresses } }), false);
   });
 });

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../facts/facts.ts";
-import { checkJoiningControlPlanes, joiningProblems, onlyKeptWarnings } from "../../../../stacks/checks/joining-control-planes.ts";
+import {
+  checkJoiningControlPlanes,
+  joiningProblems,
+  onlyKeptWarnings,
+} from "../../../../stacks/checks/joining-control-planes.ts";
 import { importForeign, sharedWith } from "../../../support/foreign.ts";
 import { toolReplies } from "../../../support/guards.ts";
 

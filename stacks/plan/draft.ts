@@ -1,0 +1,44 @@
+/** The inputs that all steps of a plan share, and the problems that the steps have found. */
+
+import type { SharedConfig } from "../../config/index.ts";
+import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
+import type { MaybeObserved } from "../../facts/observed.ts";
+import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
+import type { KeptDefaults } from "../charts/kept-defaults.ts";
+import type { Guest } from "../checks/vm-id-conflicts.ts";
+import type { Delivered } from "./dns/annotation-prefix.compat.ts";
+
+/** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
+export interface Existing extends WithGroups {
+  /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
+  published?: SharedFacts;
+  /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
+  isHeld?: boolean;
+  heldCharts?: ClusterFacts["heldCharts"];
+  /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
+  kept?: KeptDefaults;
+  /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
+  keepsBuiltInBarman?: boolean;
+  /** Installers with digests for downstream clusters. @default those that were published */
+  installers?: readonly string[];
+  /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
+  guests?: Guest[];
+  /** A destroy creates no VM, so other guests can have the IDs of VMs that it has already deleted. @default false */
+  destroying?: boolean;
+  deployed?: MaybeObserved;
+  /** The same as in `deployed`, for a plan without a state. */
+  downstreamAccess?: Deployed["downstreamAccess"];
+  /** The objects in the repository, for a plan without a state. @default those in `deployed` */
+  delivered?: Delivered;
+  /** Talos versions whose downstream machines have their own form. @default those in `deployed` */
+  forms?: () => string[];
+  /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
+  target?: "cluster" | "repository";
+}
+
+/**
+ * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
+ */
+export function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
+  return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
+}
