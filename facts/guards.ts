@@ -39,7 +39,7 @@ const inWholeUpdates = (entry: GuardEntry): GuardEntry => ({ ...entry, onlyWhole
 
 /** The names are part of the JSON output. */
 export const guardGroups = {
-  /** They compare the stack file with the state, in stacks/plan/plan.ts. */
+  /** They compare the stack file with the state, in the steps of stacks/plan/plan.ts. */
   settings: {
     "fixed-settings": ends(strict, "another name, ID, network or role for deployed machines"),
     versions: ends(strict, "a downgrade, or an upgrade that skips a minor version"),

@@ -1,12 +1,19 @@
 /** The inputs that all steps of a plan share, and the problems that the steps have found. */
 
-import type { SharedConfig } from "../../config/index.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { Problem } from "../../config/problems.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
 import type { MaybeObserved } from "../../facts/observed.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf } from "../../facts/urn.ts";
+import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import type { KeptDefaults } from "../charts/kept-defaults.ts";
+import { SettingsGuards } from "../checks/settings-verdict.ts";
 import type { Guest } from "../checks/vm-id-conflicts.ts";
-import type { Delivered } from "./dns/annotation-prefix.compat.ts";
+import { withBackupAddons } from "./backups/settings.ts";
+import { type Delivered, deliveredIn } from "./dns/annotation-prefix.compat.ts";
+import type { Site } from "./site.ts";
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
 export interface Existing extends WithGroups {
@@ -36,9 +43,42 @@ export interface Existing extends WithGroups {
   target?: "cluster" | "repository";
 }
 
+export interface Draft {
+  stack: string;
+  site: Site;
+  existing: Existing;
+  /** The stack file, with the settings that follow from its patches and backups. */
+  config: ClusterConfig;
+  /** As deployed. `site.shared` is the file. */
+  shared: SharedConfig;
+  /** `existing.deployed`, except during an import: the state does not show yet which settings the cluster already has. */
+  known: MaybeObserved | undefined;
+  /** The objects that are deployed, or in the repository. */
+  delivered: ReturnType<typeof deliveredIn>;
+  /** Each step adds its own. The user sees them in this order. */
+  problems: Problem[];
+  guards: SettingsGuards;
+}
+
+export function draftOf(stack: string, written: ClusterConfig, site: Site, existing: Existing): Draft {
+  const { published, deployed, delivered = deliveredIn(deployed) } = existing;
+  const isImporting = deployed?.urns?.some((urn) => fullTypeOf(urn) === types.unfinishedImport);
+  return {
+    stack,
+    site,
+    existing,
+    config: withBackupAddons(withPatchedScheduling(written, stack), site.shared),
+    shared: published ? withPublished(site.shared, published) : site.shared,
+    known: isImporting ? undefined : deployed,
+    delivered,
+    problems: [],
+    guards: new SettingsGuards(stack),
+  };
+}
+
 /**
  * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
  */
-export function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
+function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
   return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
 }

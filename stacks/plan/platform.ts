@@ -1,0 +1,106 @@
+/** The steps of a plan for what runs in a cluster: add-ons, their backups, and downstream clusters. */
+
+import { type AddonPlan, planAddons } from "../../catalogue/plan/addon-plan.ts";
+import { withCephSizes } from "../../catalogue/plan/ceph-sizes.ts";
+import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
+import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
+import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
+import { registryPatches } from "../../machines/config/patches.ts";
+import type { PatchContext } from "../../machines/config/types.ts";
+import { type DataBackups, withRcloneImage } from "../../operations/backup/data/record.ts";
+import { contractProblems } from "../checks/cluster-api-range.ts";
+import { uninstalledPluginProblems } from "../checks/network-plugin.ts";
+import { oneGroupProblems } from "../checks/separate-hosts.ts";
+import { planBackups } from "./backups/backups.ts";
+import { planWithBarman } from "./backups/barman-plugin.ts";
+import { planItems } from "./backups/items.ts";
+import { withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
+import { capacityWarnings } from "./downstream/capacity.ts";
+import { type Downstream, planDownstream } from "./downstream/downstream.ts";
+import { deployedForms } from "./downstream/talos-form.compat.ts";
+import type { Draft } from "./draft.ts";
+import { withNetbootMachines } from "./netboot.ts";
+
+interface Platform {
+  /** In the order of their installation. */
+  addons: AddonPlan[];
+  backups: DataBackups | undefined;
+}
+
+/** Selects the add-ons and the backups of their data. The images and configurations of the nodes depend on them. */
+export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
+  const { config, shared, guards, problems } = draft;
+  const { deployed, target, keepsBuiltInBarman } = draft.existing;
+  const { addons: chosen, problems: addonProblems } = planWithBarman(
+    config,
+    (each) => planAddons(each, facts, undefined, target),
+    (addons) => (keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups),
+  );
+  const { backups: saved, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
+  const backups = saved && withRcloneImage(saved, facts);
+  const addons = withHostSpread(withCephSizes(ordered, config, facts, deployed), config, facts, deployed);
+  const names = addons.map(({ name }) => name);
+  // The plan lacks invalid add-ons.
+  const isComplete = addonProblems.length === 0;
+  problems.push(...(isComplete ? backupProblems : addonProblems));
+  problems.push(...oneGroupProblems(config, shared.proxmox, facts.nodes, names));
+  if (deployed) problems.push(...guards.by("addon-data", dataProblems(deployed, addons)));
+  if (deployed && isComplete)
+    problems.push(...guards.by("network-plugin", uninstalledPluginProblems(deployed, config, addons)));
+  return { addons, backups };
+}
+
+/**
+ * Adds the values that depend on the finished nodes or on what is deployed: the prefix of annotations for DNS, the
+ * mirrors of Spegel, and the machines that Tinkerbell boots.
+ * @param planOther plans another stack, whose machines can boot from this cluster
+ */
+export function completeAddons(
+  { stack, site, config, delivered }: Draft,
+  context: PatchContext,
+  addons: AddonPlan[],
+  planOther: Parameters<typeof withNetbootMachines>[3],
+): AddonPlan[] {
+  const { facts } = context;
+  const prefixed = withDeployedPrefix(addons, config, delivered);
+  const mirrored = withSpegelMirrors(prefixed, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
+  return withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planOther);
+}
+
+/** Plans the clusters that this one manages. @returns undefined if it has none */
+export function planManagedClusters(
+  draft: Draft,
+  { facts, addons, backups }: Platform & { facts: ClusterFacts },
+  nodes: NodePlan[],
+): Downstream | undefined {
+  const { stack, site, config, shared, existing, delivered } = draft;
+  const { deployed, published, installers, guests } = existing;
+  const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
+  const { downstream, problems: downstreamProblems } = planDownstream({
+    config,
+    shared,
+    facts,
+    taken: { names: others.map(([name, other]) => other.name ?? name), ids: others.map(([, { id }]) => id) },
+    hasOlderTemplates: others.some(([, other]) => other.id < config.id && hasMachineTemplates(other)),
+    addons,
+    backups,
+    addonNames: addons.map(({ name }) => name),
+    provided: addons.flatMap(({ provides }) => provides),
+    ...(deployed?.downstream ? { running: deployed.downstream } : {}),
+    observed: deployed,
+    delivered,
+    forms: existing.forms ?? (() => deployedForms(deployed)),
+    access: deployed?.downstreamAccess ?? existing.downstreamAccess,
+    installers:
+      installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
+  });
+  draft.problems.push(...contractProblems(addons), ...downstreamProblems);
+  downstream?.warnings.push(...capacityWarnings(stack, { ...site, guests }, nodes));
+  return downstream;
+}
+
+function hasMachineTemplates({ downstream }: ClusterConfig): boolean {
+  return Object.values(downstream?.clusters ?? {}).some(({ infrastructure }) => infrastructure === "proxmox");
+}
