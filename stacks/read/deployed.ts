@@ -1,7 +1,14 @@
+/** Reads from the state of a stack what is deployed. Pure functions. */
+
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
-import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
+import {
+  isOfCluster,
+  nodesIn,
+  resourcesIn,
+  type StoredResource,
+} from "../../components/talos-cluster/deployed-cluster.ts";
 import { deployedCanaries } from "../../facts/canaries.ts";
 import { endpointIn, withEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
@@ -27,108 +34,151 @@ export function scriptsIn(state: State): Record<string, string> {
   return Object.fromEntries(commands.map(([urn, { outputs }]) => [nameOf(urn), String(outputs.create)]));
 }
 
+/** The parts of a state that describe its cluster. */
+interface Records {
+  all: StoredResource[];
+  /** Resources of the `TalosCluster`. */
+  own: StoredResource[];
+  /** Outputs of the stack. They only change with a successful `up`. */
+  stack: Record<string, unknown>;
+  /** Outputs of the `TalosCluster`, which a failed `up` can also have changed. */
+  cluster: Record<string, unknown> | undefined;
+  /** Outputs of the cluster's secrets. */
+  keys: Record<string, unknown> | undefined;
+}
+
 export function deployedIn(state: State): Deployed {
   const all = resourcesIn(state);
   const own = all.filter(isOfCluster);
-  const ofType = (wanted: string) => own.filter(({ type }) => type === wanted);
-  const lastOutputs = (type: string) => ofType(type).at(-1)?.outputs;
-  const stack = clusterOutputsIn(state);
-  const cluster = lastOutputs(types.talosCluster);
-  const keys = lastOutputs(types.secrets);
-  const commands = ofType(types.localCommand).map(({ outputs }) => outputs);
-  const variable = (key: string) =>
-    commands.map(({ environment }) => (environment as Record<string, string> | undefined)?.[key]).find(Boolean);
-  const bootstrap = ofType(types.localCommand).find(({ name }) => !name.endsWith("-repairs"));
-  const access = lastOutputs(types.kubeconfig);
+  const [cluster, keys] = [lastOutputs(own, types.talosCluster), lastOutputs(own, types.secrets)];
+  const records: Records = { all, own, stack: clusterOutputsIn(state), cluster, keys };
+  const nodes = recordedNodes(records);
+  const bootstrap = recordedBootstrap(records);
+  // Nodes without a configuration do not run a release yet.
+  const hasRelease = bootstrap.isBootstrapped ?? [...nodes.values()].some(({ address }) => address !== undefined);
+  const optional: Partial<Deployed> = {
+    ...bootstrap,
+    ...recordedRelease(records, hasRelease),
+    ...recordedAccess(records),
+    ...recordedAddons(records),
+    ...recordedDownstream(records),
+    ciliumObjects: ciliumObjectsIn(state),
+    resources: all.length > 0 ? () => all : undefined,
+    outputs: "nodes" in records.stack ? () => records.stack : undefined,
+  };
+  return {
+    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
+    nodes,
+    clusterNames: [...new Set(ofType(own, types.talosCluster).map(({ name }) => name))],
+    hasSecrets: keys !== undefined,
+    urns: Object.keys(state),
+  };
+}
 
+type ListedNode = Pick<NodePlan, "name" | "role"> & { vmId?: number; host?: string; offline?: true };
+
+/** The resources decide which nodes exist. The outputs of the stack, and then those of the cluster, add details. */
+function recordedNodes({ own, stack, cluster }: Records): Map<string, DeployedNode> {
   const nodes = nodesIn(own);
-  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & {
-    vmId?: number;
-    host?: string;
-    offline?: true;
-  })[];
-  for (const { name, role, vmId, host, offline } of planned) {
-    const node = nodes.get(name);
-    const moved = host && node?.host && host !== node.host ? { plannedHost: host } : {};
-    const dropped = vmId && host && node?.vmId === undefined ? { formerVm: { vmId, host } } : {};
-    if (node)
-      nodes.set(name, {
-        ...node,
-        role,
-        isMetal: vmId === undefined,
-        ...moved,
-        ...dropped,
-        ...(offline && { wasOffline: offline }),
-      });
+  for (const listed of (stack.nodes ?? []) as ListedNode[]) {
+    const node = nodes.get(listed.name);
+    if (node) nodes.set(listed.name, withListed(node, listed));
   }
-
   for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {
     const node = nodes.get(name);
     if (node) nodes.set(name, { ...node, ...record });
   }
+  return nodes;
+}
 
-  const { release: started, talosconfig } = (cluster ?? {}) as {
-    release?: NonNullable<Deployed["release"]> & { schematic?: string };
-    talosconfig?: unknown;
+function withListed(node: DeployedNode, { role, vmId, host, offline }: ListedNode): DeployedNode {
+  const moved = host && node.host && host !== node.host ? { plannedHost: host } : {};
+  const dropped = vmId && host && node.vmId === undefined ? { formerVm: { vmId, host } } : {};
+  return { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped, ...(offline && { wasOffline: offline }) };
+}
+
+/** Returns how the cluster was created, and how it was repaired since. */
+function recordedBootstrap({ all, own, stack, cluster, keys }: Records): Partial<Deployed> {
+  const commands = ofType(own, types.localCommand);
+  const variable = (key: string): string | undefined =>
+    commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
+  return {
+    firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
+    isBootstrapped: commands.some(({ name }) => !name.endsWith("-repairs")) || undefined,
+    isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
+    isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
+    reverts: Number(variable(revertsKey) ?? 0) || undefined,
+    lastRepair: variable(repairedKey),
   };
-  // Nodes without a configuration do not run a release yet. The outputs of the stack only change with a successful `up`.
-  const hasRelease = bootstrap !== undefined || [...nodes.values()].some(({ address }) => address !== undefined);
+}
+
+/** The release that the last `up` has begun to deploy. */
+type StartedRelease = NonNullable<Deployed["release"]> & { schematic?: string };
+
+/** Returns the release that the nodes run, and the progress of an upgrade. */
+function recordedRelease({ stack, cluster }: Records, hasRelease: boolean): Partial<Deployed> {
+  const started = cluster?.release as StartedRelease | undefined;
   const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
-  const { schematic } = started ?? {};
-  const isUpgrading =
-    started?.talos !== release?.talos ||
-    started?.kubernetes !== release?.kubernetes ||
-    (schematic !== undefined && schematic !== (release?.published?.schematic ?? schematic));
   const canaries = deployedCanaries(cluster?.canaries as Deployed["canaries"], stack.canaries as Deployed["canaries"]);
   // As after a reverted upgrade, nodes can run another system than their configurations name.
   const unsettled = canaries?.isUnfinished && release && { talos: release.talos, kubernetes: release.kubernetes };
-  const downstream = deployedDownstream(all.map(({ outputs }) => outputs));
-  const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
-  const charts = platform.map(releaseIn);
-  const reverts = Number(variable(revertsKey) ?? 0);
+  return {
+    release,
+    upgradingTo: unfinishedUpgrade(release, started) ?? unsettled,
+    canaries,
+    isReleasePaused: stack.releasePaused === true || undefined,
+    upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
+  };
+}
+
+function unfinishedUpgrade(release: Deployed["release"], started?: StartedRelease): Deployed["upgradingTo"] {
+  if (!started || !release) return undefined;
+  const { talos, kubernetes, schematic } = started;
+  const hasOtherImage = schematic !== undefined && schematic !== (release.published?.schematic ?? schematic);
+  const isUpgrading = talos !== release.talos || kubernetes !== release.kubernetes || hasOtherImage;
+  return isUpgrading ? { talos, kubernetes, ...(schematic ? { schematic } : {}) } : undefined;
+}
+
+/** Returns the endpoint and the credentials. */
+function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deployed> {
+  const access = lastOutputs(own, types.kubeconfig);
+  const talosconfig = cluster?.talosconfig;
   // Pods can have tokens although the first `up` has failed.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
   const storedKubeconfig = (): string =>
     withEndpoint(String(access?.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined);
-  const optional: Partial<Deployed> = {
-    firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
-    isBootstrapped: bootstrap && true,
-    isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
-    isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
-    hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
-    hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
-    cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
-    ciliumObjects: ciliumObjectsIn(state),
-    reverts: reverts || undefined,
-    lastRepair: variable(repairedKey),
-    release,
+  return {
     endpoint,
     tokenIssuer: cluster?.tokenIssuer as string | undefined,
-    downstream: downstream.size > 0 ? downstream : undefined,
-    downstreamAccess: deployedAccess(all.map(({ outputs }) => outputs)),
-    upgradingTo:
-      started && release && isUpgrading
-        ? { talos: started.talos, kubernetes: started.kubernetes, ...(schematic ? { schematic } : {}) }
-        : unsettled,
-    canaries,
-    isReleasePaused: stack.releasePaused === true || undefined,
-    upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
-    chartOf: charts.length > 0 ? (addon) => chartIn(charts, addon) : undefined,
-    resources: all.length > 0 ? () => all : undefined,
-    outputs: "nodes" in stack ? () => stack : undefined,
-    namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
     talosconfig: typeof talosconfig === "string" ? () => validCredentials(talosconfig, "talos", keys) : undefined,
     kubeconfig: access && (() => validCredentials(storedKubeconfig(), "kubernetes", keys)),
+    hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
   };
-  const clusterNames = [...new Set(ofType(types.talosCluster).map(({ name }) => name))];
-  const known = Object.entries(optional).filter(([, value]) => value !== undefined);
+}
+
+function recordedAddons({ all, stack }: Records): Partial<Deployed> {
+  const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
+  const charts = platform.map(releaseIn);
   return {
-    ...Object.fromEntries(known),
-    nodes,
-    clusterNames,
-    hasSecrets: keys !== undefined,
-    urns: Object.keys(state),
+    hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
+    cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
+    chartOf: charts.length > 0 ? (addon) => chartIn(charts, addon) : undefined,
+    namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
   };
+}
+
+function recordedDownstream({ all }: Records): Partial<Deployed> {
+  const objects = all.map(({ outputs }) => outputs);
+  const downstream = deployedDownstream(objects);
+  return { downstream: downstream.size > 0 ? downstream : undefined, downstreamAccess: deployedAccess(objects) };
+}
+
+function ofType(resources: StoredResource[], wanted: string): StoredResource[] {
+  return resources.filter(({ type }) => type === wanted);
+}
+
+function lastOutputs(resources: StoredResource[], type: string): Record<string, unknown> | undefined {
+  return ofType(resources, type).at(-1)?.outputs;
 }
 
 /** An import that could not read a release has stored it with empty values. They are unknown, and not absent. */
