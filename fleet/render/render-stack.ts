@@ -32,7 +32,8 @@ import { announcedInFiles } from "./harmful-commits.ts";
 import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { renderedDefaults } from "./rendered-defaults.ts";
-import type { Held, States } from "./staged-render.ts";
+import type { States } from "./site-states.ts";
+import type { Held } from "./staged-render.ts";
 import { changesIn, manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
 
 export interface Rendered extends Written {
@@ -91,8 +92,9 @@ export async function planStaged(request: RenderRequest, project: string, given?
     !formsIn(Object.values(first.earlier).flatMap(objectsIn));
   const canWait = first.config.after !== undefined || Boolean(first.config.rollout.canaries?.length);
   if (!canWait && !needsForms) return { plan: recorded(first), warnings };
-  // Imported on demand, because it loads the engine.
-  const { readForms, stageRender, statesOf, unstagedInFiles } = await import("./staged-render.ts");
+  // Imported on demand, because they load the engine.
+  const { readForms, statesOf } = await import("./site-states.ts");
+  const { stageRender, unstagedInFiles } = await import("./staged-render.ts");
   const states = given ?? statesOf(request, project);
   const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
   warnings.push(...doubts);

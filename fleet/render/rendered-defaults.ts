@@ -10,7 +10,7 @@ import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { closestDefaults } from "./closest-defaults.compat.ts";
 import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
-import type { States } from "./staged-render.ts";
+import type { States } from "./site-states.ts";
 
 export interface RenderedDefaults {
   kept: KeptDefaults;

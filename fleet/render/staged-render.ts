@@ -3,11 +3,9 @@
 import { releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { Defaults } from "../../config/defaults.ts";
-import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { defaultsOf, includesDefaults } from "../../facts/defaults/defaults.ts";
-import type { Deployed, SharedFacts } from "../../facts/facts.ts";
-import { type Observation, observe } from "../../operations/picture/observation.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
 import { deployedDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { type ChartsPlan, chartKey, type PlannedChart, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
@@ -17,17 +15,12 @@ import { storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.
 import { isSameRelease, withCurrentRelease } from "../../stacks/checks/release-record.ts";
 import { holdRelease } from "../../stacks/checks/staging.ts";
 import { unstagedWarnings } from "../../stacks/checks/unstaged-downstream.ts";
-import { deployedForms } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
-import type { RenderRequest } from "../command-line/arguments.ts";
-import { prepare } from "../context/prepare.ts";
-import { withEngine } from "../context/with-engine.ts";
-import type { Engine } from "../engine/engine.ts";
-import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { closestDefaults } from "./closest-defaults.compat.ts";
 import { renderedCharts } from "./harmful-commits.ts";
 import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
+import type { States } from "./site-states.ts";
 import { manifestsOf } from "./write.ts";
 
 /** Names the versions that a commit gives to downstream clusters without staging. */
@@ -36,11 +29,6 @@ export function unstagedInFiles(plan: ChartsPlan & { earlier: Record<string, str
   const running = deployedDownstream(Object.values(plan.earlier).flatMap(objectsIn));
   return unstagedWarnings(plan, running, renderedCharts(plan.earlier), false);
 }
-
-type StateReader = (stack: string) => Promise<Deployed>;
-
-/** Runs `work` with the states of a site. */
-export type States = <T>(work: (read: StateReader) => Promise<T>) => Promise<Observation<T>>;
 
 export interface Held extends StagedCharts {
   /**
@@ -166,28 +154,4 @@ function versionsOf(charts: readonly PlannedChart[], versionOf: VersionOf): Reco
 function tagsIn({ facts }: ChartsPlan, files: unknown): Record<string, string> {
   const words = new Set(JSON.stringify(files).match(/[\w.-]+(@sha256:\w+)?/g));
   return Object.fromEntries(Object.entries(facts.release.imageTags ?? {}).filter(([, tag]) => words.has(tag)));
-}
-
-/** Reads the Talos versions whose downstream machines keep the form of an earlier Orrery. */
-export async function readForms(stack: string, states: States): Promise<{ forms?: string[]; doubts?: string[] }> {
-  const seen = await states(async (read) => deployedForms(await read(stack)));
-  if (seen.isKnown) return { forms: seen.value };
-  const risk =
-    "if Orrery 1.2 or 1.3 has created its downstream machines, these files replace them; to keep them, set downstream.talosForm to release, and run `render` again";
-  return { doubts: [`cannot read the state of ${stack} (${seen.reason}): ${risk}`] };
-}
-
-export function statesOf({ folder, lab = false }: RenderRequest, project: string): States {
-  return (work) =>
-    observe(async () => {
-      if (!lab) await prepare({ folder, lab }, undefined, false);
-      return withEngine({ folder, lab }, { files: readStackFiles(project) }, (engine) => work(readerOf(engine)));
-    });
-}
-
-export function readerOf(engine: Engine): StateReader {
-  return async (name) => {
-    const opened = await engine.open(name);
-    return opened ? (await ClusterPicture.read(opened)).deployed : deployedIn({});
-  };
 }

@@ -8,7 +8,7 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import type { StagedPlan } from "../render/render-stack.ts";
 import { type Clone, remoteOf, withClone } from "../render/repository.ts";
-import type { States } from "../render/staged-render.ts";
+import type { States } from "../render/site-states.ts";
 import { changesIn } from "../render/write.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -24,7 +24,7 @@ export async function planClone(
 ): Promise<StagedPlan & { request: RenderRequest }> {
   // Imported on demand, because they load the Pulumi SDK.
   const { planStaged } = await import("../render/render-stack.ts");
-  const { readerOf } = await import("../render/staged-render.ts");
+  const { readerOf } = await import("../render/site-states.ts");
   const { engine, selection } = fleet;
   // Take the installers from the outputs of `shared`. In CI, another job has built them, and their digests are not
   // committed yet.

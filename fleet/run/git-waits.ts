@@ -16,7 +16,7 @@ import type { EngineStack } from "../engine/engine.ts";
 import { addonOfFile } from "../render/push-order.ts";
 import type { RenderPlan } from "../render/render-stack.ts";
 import type { Clone } from "../render/repository.ts";
-import { readerOf } from "../render/staged-render.ts";
+import { readerOf } from "../render/site-states.ts";
 import { stateOf } from "../summary/downstream-states.ts";
 import { secretsOf } from "./platform.ts";
 import type { StackRun } from "./stack-run.ts";

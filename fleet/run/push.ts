@@ -15,7 +15,7 @@ import { changesSource, missingFilesProblem, sharedFolderProblem } from "../rend
 import { checkCharts, type RenderPlan, renderStack } from "../render/render-stack.ts";
 import type { Clone, FileChanges } from "../render/repository.ts";
 import { pullWarning, trialWarning } from "../render/single-repository.ts";
-import { readerOf } from "../render/staged-render.ts";
+import { readerOf } from "../render/site-states.ts";
 import { keptFilesVerdict } from "../render/taken-back.ts";
 import { changesIn, renderedAgain } from "../render/write.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";

@@ -9,14 +9,14 @@ import type { RenderRequest } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
 import { filesToKeep } from "../render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "../render/render-stack.ts";
-import type { States } from "../render/staged-render.ts";
+import type { States } from "../render/site-states.ts";
 import { changesIn, noLongerRendered } from "../render/write.ts";
 
 /** Without access to the state, only the earlier files are compared, and a warning says so. */
 export async function renderCommand(request: RenderRequest, project: string): Promise<Rendered> {
   // Imported on demand, because it loads the engine.
   const states: States | undefined = hasState(request, project)
-    ? async (work) => (await import("../render/staged-render.ts")).statesOf(request, project)(work)
+    ? async (work) => (await import("../render/site-states.ts")).statesOf(request, project)(work)
     : undefined;
   const { plan, warnings } = await planStaged(request, project, states);
   if (changesIn(request.to, plan.part).size === 0) return renderChecked(request, project, plan, warnings);
@@ -60,7 +60,7 @@ async function askCluster(
   const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
-  const { statesOf } = await import("../render/staged-render.ts");
+  const { statesOf } = await import("../render/site-states.ts");
   const { lastingRefusals, prunedDataVerdicts, unappliedFiles } = await import("../render/live-guards.ts");
   const { runFleet } = await import("./run.ts");
   const { openTerminal } = await import("../progress/terminal.ts");

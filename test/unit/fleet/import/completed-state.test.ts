@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { types } from "../../../../facts/resource-types.ts";
-import { completed } from "../../../../fleet/import/build-state.ts";
+import { completed } from "../../../../fleet/import/completed-state.ts";
 import { outputsIn } from "../../../../fleet/state/format.ts";
 
 describe("the state after an import", () => {
