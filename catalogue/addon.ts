@@ -72,7 +72,10 @@ export interface KubernetesRange {
 }
 
 /** All add-ons of one cluster. */
-export type PlannedAddons = readonly Pick<AddonPlan, "name" | "chart" | "values" | "objects" | "warnings">[];
+export type PlannedAddons = readonly Pick<
+  AddonPlan,
+  "name" | "chart" | "values" | "objects" | "warnings" | "usesBuiltInBarman"
+>[];
 
 /** Versions of a chart that do not work with what Orrery deploys. */
 export interface BreakingVersions {
@@ -311,6 +314,10 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   workloads: Workload[];
   /** @default none */
   warnings?: string[];
+  /** True if backups of databases depend on the Barman that is built into CloudNativePG. @default false */
+  usesBuiltInBarman?: true;
+  /** The warning that it keeps its deployed annotation prefix, which `render` prints too. @default it has the usual one */
+  keptPrefixWarning?: string;
   /** With paths below `orrery:cluster`. @default none */
   hazards?: Problem[];
   /** Whether dependent add-ons wait until it is ready. */

@@ -9,9 +9,6 @@ const operator = {
   matchLabels: { "app.kubernetes.io/name": "cloudnative-pg" },
 };
 
-/** Beginning of the add-on's warning in a cluster whose backups need the built-in Barman. */
-export const builtInBarman = "backups of databases use the built-in Barman, which CloudNativePG 1.31 removes";
-
 export default defineAddon({
   description: "operator for PostgreSQL clusters",
   tested: "pods",
@@ -37,7 +34,7 @@ export default defineAddon({
       versions: ">=0.30",
       effect: "backups of databases that use the built-in Barman end",
       hint: "first move them to the add-on cloudnative-pg-barman, with the chart 0.29",
-      when: (addons) => addons.some(({ warnings = [] }) => warnings.some((text) => text.startsWith(builtInBarman))),
+      when: (addons) => addons.some(({ usesBuiltInBarman }) => usesBuiltInBarman),
     },
   ],
   namespace: { name: operator.namespace, podSecurity: "restricted" },

@@ -1,7 +1,7 @@
 /** The command `backup`: etcd, the data, and the recovery file. A part that fails does not stop the others. */
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
-import { lossOf, readLostCauses } from "../../operations/backup/data/lost-causes.ts";
+import { lossOf, readLosses } from "../../operations/backup/data/lost-causes.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
@@ -58,11 +58,11 @@ function backUpData(found: ClusterCommand, errors: string[], acceptsData = false
   return withDataContext(found, async (context) => {
     const done: string[] = [];
     const cluster = hintedStack(context.cluster);
-    const lost = await readLostCauses(found.cluster, context.kubectl, { cluster, items: context.items });
+    const lost = await readLosses(found.cluster, context.kubectl, { cluster, items: context.items });
     for (const item of context.items) {
       try {
         // The job of a backup would wait for a volume that it cannot mount.
-        const loss = lossOf(item, lost, cluster);
+        const loss = lossOf(item, lost);
         if (loss) throw new Error(`${loss.reason}; ${loss.next}`);
         if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
           if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));

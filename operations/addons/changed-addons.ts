@@ -5,7 +5,7 @@
  */
 import { throwIfStopped } from "../../machines/tools/run-tool.ts";
 import { pause, pollClock } from "../../machines/wait.ts";
-import type { Cause, PlatformHealth } from "../picture/platform/types.ts";
+import { type Cause, onDownNode, type PlatformHealth } from "../picture/platform/types.ts";
 import { progressText } from "./wait-causes.ts";
 
 /** Time for a starting pod to show a fault, and for an updated add-on to recover from one. */
@@ -62,9 +62,9 @@ export async function lastingFailures(
 function withoutConsequences(causes: readonly Cause[], hasOfflineNodes: boolean): Cause[] {
   const lacksNode = hasOfflineNodes || causes.some(({ object }) => object.startsWith("Node "));
   const withoutPods = causes.flatMap(({ object, addons }) => (workload.test(object) ? addons : []));
-  return causes.filter(({ object, reason, addons }) => {
+  return causes.filter(({ object, reason, addons, [onDownNode]: isOnDownNode }) => {
     if (!workload.test(object)) return !addons.every((name) => withoutPods.includes(name));
-    if (/^its node |^Unschedulable.*were unschedulable/.test(reason)) return false;
+    if (isOnDownNode || /^Unschedulable.*were unschedulable/.test(reason)) return false;
     return !(lacksNode && reason.startsWith("Unschedulable"));
   });
 }

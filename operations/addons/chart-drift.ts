@@ -46,7 +46,7 @@ export async function driftOfRelease(
   const { kubeconfig, namespace } = place;
   const wanted = objectsIn(manifest).filter(isCompared);
   if (wanted.length === 0) return { drifted: [], unchecked: [] };
-  const { rejected, transitions, unchecked } = await compareObjects(kubeconfig, { namespace, wanted, secrets });
+  const { rejected, transitions, doubtAbout } = await compareObjects(kubeconfig, { namespace, wanted, secrets });
   const complete = wanted.map((each) => normalized(each, namespace));
   const mask = maskOf([...secrets, ...secretsIn(complete)]);
   const maskName = maskOf(secrets);
@@ -77,7 +77,7 @@ export async function driftOfRelease(
     const { fields, reverted } = editsOf(live, result, isScaled && (await isAutoscaled(place, live)));
     if (fields.length === 0) continue;
     // If the dry run has failed, the values are not normalized, so `1000m` and `1` would look like a difference.
-    const doubt = unchecked.find((text) => [",", " "].some((end) => text.includes(` ${titleOf(result)}${end}`)));
+    const doubt = doubtAbout(result);
     if (doubt) {
       doubts.add(doubt);
       continue;

@@ -54,6 +54,8 @@ export interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | 
   /** Objects that are wrong in themselves. */
   rejected: Rejection[];
   denied: Denial[];
+  /** Returns the entry of `unchecked` for a result whose dry run has failed. */
+  doubtAbout: (result: KubernetesObject) => string | undefined;
   warnings: string[];
   mask: Mask;
   /** Returns whether the cluster still has the objects that were compared. */
@@ -200,10 +202,10 @@ function failuresOf(
   steps: readonly Step[],
   mask: Mask,
   shown: (object: KubernetesObject) => ChartObject,
-): Pick<Comparison, "rejected" | "denied" | "unchecked"> {
+): Pick<Comparison, "rejected" | "denied" | "unchecked" | "doubtAbout"> {
   const denials: Omit<Denial, "doubt">[] = [];
   const rejected: Rejection[] = [];
-  const doubts = new Map<string, string[]>();
+  const doubts = new Map<string, KubernetesObject[]>();
   for (const { live, result, error } of steps) {
     if (!error) continue;
     const reason = mask(reasonIn(error));
@@ -215,15 +217,22 @@ function failuresOf(
       rejected.push({ object: shown(result), reason, isImmutable });
       continue;
     }
-    doubts.set(reason, [...(doubts.get(reason) ?? []), mask(titleOf(result))]);
+    doubts.set(reason, [...(doubts.get(reason) ?? []), result]);
     // The admission of a pod also depends on its service account, and on the configuration of the control planes.
     if (!judgment.test(error) || passing.test(error) || result.kind === "Pod") continue;
     const reads = /allocate|denied|quota/.test(error) ? "anything" : "rules";
     denials.push({ object: shown(result), reason, isImmutable: false, reads });
   }
-  const doubtOf = (reason: string): string => `the dry run of ${doubts.get(reason)?.join(", ")} failed: ${reason}`;
+  const doubtOf = (reason: string): string => {
+    const titles = doubts.get(reason)?.map((each) => mask(titleOf(each)));
+    return `the dry run of ${titles?.join(", ")} failed: ${reason}`;
+  };
+  const doubtAbout = (result: KubernetesObject): string | undefined => {
+    const [reason] = [...doubts].find(([, results]) => results.includes(result)) ?? [];
+    return reason === undefined ? undefined : doubtOf(reason);
+  };
   const denied = denials.map((each) => ({ ...each, doubt: doubtOf(each.reason) }));
-  return { rejected, denied, unchecked: [...doubts.keys()].map(doubtOf) };
+  return { rejected, denied, unchecked: [...doubts.keys()].map(doubtOf), doubtAbout };
 }
 
 /** Omits the values that the API server quotes, which can be whole pod templates with their secrets. */

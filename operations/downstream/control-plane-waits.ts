@@ -15,6 +15,8 @@ export interface Wait extends Departure {
   cluster: string;
   /** Whether an earlier `up` has begun the replacement. */
   isUnfinished: boolean;
+  /** Whether they get another Kubernetes version, which new workers must wait for. */
+  changesVersion: boolean;
 }
 
 /** @param listed clusters of the stack file. Any other belongs to Orrery only if it has a `TenantCluster`. */
@@ -28,19 +30,20 @@ export async function readWaits(kubectl: Kubectl, listed: readonly string[]): Pr
     if (metadata.deletionTimestamp || !(isUnfinished || waitsForUp(spec))) return [];
     const machines = (await readControlPlanes(kubectl, owner)).filter((each) => !each.deleting && !each.matches(spec));
     const { version = spec.version } = status ?? {};
-    const cause = version === spec.version ? "change of their settings" : `Kubernetes ${version} -> ${spec.version}`;
+    const changesVersion = version !== spec.version;
+    const cause = changesVersion ? `Kubernetes ${version} -> ${spec.version}` : "change of their settings";
     const waits =
       isUnfinished ||
       (machines.length > 0 && (await isOwn(cluster)) && !pauseOf((await readClusters(kubectl)).get(cluster)));
-    return waits ? [{ cluster, machines, cause, isUnfinished }] : [];
+    return waits ? [{ cluster, machines, cause, isUnfinished, changesVersion }] : [];
   };
   const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
   return (await Promise.all(owners.map(waitOf))).flat();
 }
 
 /** @param stack of the management cluster */
-export function describeWait(stack: string, { cluster, cause, isUnfinished }: Wait): string {
-  const workers = cause.startsWith("Kubernetes") ? ", and the cluster gets no new workers until then" : "";
+export function describeWait(stack: string, { cluster, cause, isUnfinished, changesVersion }: Wait): string {
+  const workers = changesVersion ? ", and the cluster gets no new workers until then" : "";
   const state = isUnfinished
     ? "has not finished, and their provider is paused"
     : `waits for \`up\` (${cause})${workers}`;

@@ -65,10 +65,14 @@ export function downstreamCluster({ talos, kubectl }: Management, name: string, 
   return { name, talos, nodes, talosconfig: reader("talosconfig"), storedKubeconfig: reader("kubeconfig") };
 }
 
+/** The management cluster has no Secret with the credentials of a downstream cluster, for example because it is new. */
+export class NoCredentialsError extends Error {}
+
+/** @throws NoCredentialsError */
 export async function readCredentials(management: Kubectl, cluster: string, file: CredentialFile): Promise<string> {
   const secret = await readObject<DataObject>(management, "secret", `${cluster}-${file}`, "--namespace", cluster);
   const text = secret?.data?.[file === "kubeconfig" ? "value" : file];
-  if (!text) throw new Error(`the downstream cluster ${cluster} has no ${file}`);
+  if (!text) throw new NoCredentialsError(`the downstream cluster ${cluster} has no ${file}`);
   return Buffer.from(text, "base64").toString();
 }
 

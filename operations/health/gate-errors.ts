@@ -8,7 +8,7 @@ import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateOptions, Passage } from "./passages.ts";
-import { isStorageReason } from "./recovery-storage.ts";
+import { MissingCopiesError } from "./recovery-storage.ts";
 
 /** A drain that disruption budgets have stopped. The settings that skip checks of the gate do not help. */
 export class BlockedDrainError extends ToolError {}
@@ -23,9 +23,10 @@ export function refusal(
   if (error instanceof LockedError || error instanceof AlarmError || error instanceof LastingError)
     return new Error(`${name} ${result}: ${error.message}`);
   const isOnly = controlPlanesOf(cluster.nodes).every((node) => node.name === name);
-  const skip = isStorageReason(messageOf(error))
-    ? `to continue with fewer copies, set ${rolloutSetting("storageChecks: false")}`
-    : `if this change fixes ${isOnly ? "the cluster" : "the other nodes"}, set ${rolloutSetting("requireReady: false")}; ${offlineHint}`;
+  const skip =
+    error instanceof MissingCopiesError
+      ? `to continue with fewer copies, set ${rolloutSetting("storageChecks: false")}`
+      : `if this change fixes ${isOnly ? "the cluster" : "the other nodes"}, set ${rolloutSetting("requireReady: false")}; ${offlineHint}`;
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
       `fix the cause, then run \`${retry}\` again${error instanceof BlockedDrainError ? "" : `; ${skip}`}`,

@@ -1,9 +1,10 @@
-import { requireWithin, type Unmet, waitUntil } from "../../machines/wait.ts";
+import { tryUntil, type Unmet, waitUntil } from "../../machines/wait.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { reporting, unmetBy } from "../clients/progress.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
+import { MissingCopiesError } from "./recovery-storage.ts";
 import { Tolerance, type ToleranceResult } from "./tolerance.ts";
 import { ofNodes, waitingFor, withCauses } from "./wait-causes.ts";
 
@@ -67,20 +68,25 @@ export class Passages {
     const { cluster, requireReady, healthTimeoutSeconds, progress } = this.options;
     let etcd = asked;
     let verdict: ToleranceResult = { reasons: [] };
+    let isOfStorage = false;
     const isRepair = this.broken.has(node.name);
     const others = cluster.nodes.filter(({ name }) => name !== node.name);
     const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {
       const changing = new Set([...wave, ...this.passing.keys(), ...(isRepair ? this.broken : [])]);
       const change = { node, interrupts, etcd, changing, cutsPower: this.passing.get(node.name)?.cutsPower };
       etcd = undefined;
+      isOfStorage = false;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);
       if (verdict.alarm) return [];
-      return [...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])];
+      const unhealthy = requireReady ? await this.unhealthyReasons(tools) : [];
+      isOfStorage = verdict.isOfStorage ?? false;
+      return [...verdict.reasons, ...unhealthy];
     });
     const check = reporting(`waiting to change ${node.name}`, progress, poll);
     // A node that has not recovered from its own change by now will not do so during another timeout.
-    await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
+    const unmet = await tryUntil(check, this.hasFailed() ? 0 : healthTimeoutSeconds);
+    if (unmet.length > 0) throw new (isOfStorage ? MissingCopiesError : Error)(unmet.join("; "));
     if (verdict.alarm) throw verdict.alarm;
     return verdict;
   }

@@ -17,10 +17,8 @@ type Short = Shortage & { holding: Holding };
 /** A volume whose replicas are all offline is faulted until one returns, and no reboot harms it. */
 const away: Shortage = { places: [], blocksReboots: false, before: "", after: "" };
 
-/** Returns whether a text begins with a reason of {@link StorageRecovery}. */
-export function isStorageReason(text: string): boolean {
-  return /^(Ceph cluster|Rook has not|Longhorn volume) /.test(text);
-}
+/** A wait that has ended because Ceph or Longhorn has not recovered. */
+export class MissingCopiesError extends Error {}
 
 export class StorageRecovery {
   private readonly offline: readonly string[];

@@ -43,13 +43,17 @@ export class Recovery {
    * @throws Error if Kubernetes does not answer; LastingError if the storage cannot recover
    */
   async reasons(kubectl: Kubectl): Promise<Unmet[]> {
+    return (await this.check(kubectl)).reasons;
+  }
+
+  /** Like {@link reasons}, and also returns whether the first ones are about Ceph or Longhorn. */
+  async check(kubectl: Kubectl): Promise<{ reasons: Unmet[]; isOfStorage: boolean }> {
     const { healthChecks = [], storageChecks = false } = this.options;
     const own = healthChecks.map((check, index) => ownReasons(check, `rollout.healthChecks[${index}]`, kubectl));
-    const reasons = waitReasons(
-      "replicas",
-      (await Promise.all([storageChecks ? this.storageReasons(kubectl) : [], ...own])).flat(),
-    );
-    return reasons.length > named ? [...reasons.slice(0, named), `${reasons.length - named} more`] : reasons;
+    const [ofStorage, ...ofChecks] = await Promise.all([storageChecks ? this.storageReasons(kubectl) : [], ...own]);
+    const all = waitReasons("replicas", [...ofStorage, ...ofChecks.flat()]);
+    const reasons = all.length > named ? [...all.slice(0, named), `${all.length - named} more`] : all;
+    return { reasons, isOfStorage: ofStorage.length > 0 };
   }
 
   private async storageReasons(kubectl: Kubectl): Promise<Unmet[]> {

@@ -19,6 +19,8 @@ const silentSeconds = 30;
 export interface ToleranceResult {
   /** Why the cluster cannot lose the node now; empty if it can. */
   reasons: Unmet[];
+  /** Whether the first reason is that Ceph or Longhorn has not recovered. @default false */
+  isOfStorage?: boolean;
   /** Nodes in Kubernetes; empty if no pod can move. @default not read */
   nodes?: KubernetesNode[];
   /** @default not read */
@@ -91,7 +93,7 @@ export class Tolerance {
       Promise.all([api.nodes(), node.role === "controlplane" ? api.mirrorPods() : undefined]),
     );
     const kubelets = this.kubeletReasons(others, talosctl);
-    const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
+    const recovery = interrupts ? kubectl().then((api) => this.recovery.check(api.kubectl)) : undefined;
     const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
     // The only control plane hangs. Its etcd has no quorum to lose, unless it answers and names other members.
     if (kubernetes.status === "rejected" && isOnly && cutsPower && (await staysSilent(kubectl)))
@@ -113,10 +115,12 @@ export class Tolerance {
     const expected = cluster.hasNewEndpoint && !interrupts ? controlPlanes : cluster.nodes;
     const unready = readinessReasons(expected, nodes, changing);
     // Replicas on a node that is down cannot recover before it is repaired.
-    const recovering = isReady ? await recovery : [];
+    const recovering = isReady ? await recovery : undefined;
     const readiness = waitReasons("readiness", [...unready, ...stopped, ...crashing.map(({ reason }) => reason)]);
-    const reasons = [await quorum, readiness, recovering];
-    return { reasons: reasons.flat(), nodes, pods };
+    const ofNodes = [...(await quorum), ...readiness];
+    if (!recovering) return { reasons: ofNodes, nodes, pods };
+    const isOfStorage = ofNodes.length === 0 && recovering.isOfStorage;
+    return { reasons: [...ofNodes, ...recovering.reasons], isOfStorage, nodes, pods };
   }
 
   /** Asks Talos first, so that a single failed request or a missing route starts no wait. */

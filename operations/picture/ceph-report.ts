@@ -71,8 +71,10 @@ export function newReportHint(cluster: CephCluster): string {
 /** Returns a reason for each of these clusters that Rook has not checked again. */
 export async function unchangedReports(kubectl: Kubectl, earlier: readonly CephCluster[]): Promise<Unmet[]> {
   const current = await listType<CephCluster>(kubectl, "cephclusters.ceph.rook.io");
-  const reasons = earlier.map(uncheckedReason);
-  return current.filter((cluster) => reasons.includes(uncheckedReason(cluster))).map(awaitedReport);
+  const reportOf = ({ metadata, status }: CephCluster): string =>
+    [metadata.namespace, metadata.name, status?.ceph?.lastChecked].join();
+  const known = earlier.map(reportOf);
+  return current.filter((cluster) => known.includes(reportOf(cluster))).map(awaitedReport);
 }
 
 /** Waiting for the next report is normal, so only an error has the hint. */

@@ -12,7 +12,7 @@ import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { maskOf } from "../../operations/charts/secrecy.ts";
-import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
+import { downstreamKubeconfig, NoCredentialsError } from "../../operations/downstream/running-cluster.ts";
 import { reportChartChanges } from "../../operations/hooks/chart-report.ts";
 import { hookLog, sendReport } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/picture/deployed-nodes.ts";
@@ -204,8 +204,7 @@ export class ReleaseGuard {
     const isStored = this.deployed.downstream?.has(name);
     if (!isStored && this.plan.config.downstream?.delivery !== "git") return undefined;
     return downstreamKubeconfig(clusterInState(this.deployed, this.plan.facts.name), name, timeoutSeconds).catch(
-      (error: unknown) =>
-        !isStored && /has no kubeconfig$/.test(messageOf(error)) ? undefined : Promise.reject(error),
+      (error: unknown) => (!isStored && error instanceof NoCredentialsError ? undefined : Promise.reject(error)),
     );
   }
 }

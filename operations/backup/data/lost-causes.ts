@@ -10,7 +10,7 @@ import { type LostClaims, readLostClaims } from "../../picture/lost-claims.ts";
 import { foreignText } from "../../picture/platform/foreign-text.ts";
 import type { Cause } from "../../picture/platform/types.ts";
 import { databaseOf, isTemporary } from "./coverage.ts";
-import { commandToRestore, isPlaceOf } from "./record.ts";
+import { commandToRestore, isPlaceOf, itemId } from "./record.ts";
 import type { BackupItem } from "./types.ts";
 
 export interface Backups {
@@ -22,12 +22,23 @@ export interface Backups {
 
 const guide = "docs/lost-nodes.md#restore-the-data";
 
+export interface Loss {
+  cause: Cause;
+  /** The item whose restore is the remedy. @default the remedy is another one */
+  restore?: BackupItem;
+}
+
 /** Never throws: after a failed request, a cause is unknown. */
-export function readLostCauses(cluster: RunningCluster, kubectl: Kubectl, backups: Backups): Promise<Cause[]> {
+export function readLosses(cluster: RunningCluster, kubectl: Kubectl, backups: Backups): Promise<Loss[]> {
   return readLostClaims(cluster, kubectl).then(
-    (seen) => lostCauses(seen, backups),
-    (error: unknown) => [unread("Kubernetes", messageOf(error))],
+    (seen) => lossesIn(seen, backups),
+    (error: unknown) => [{ cause: unread("Kubernetes", messageOf(error)) }],
   );
+}
+
+/** Like {@link readLosses}, for a report. */
+export async function readLostCauses(cluster: RunningCluster, kubectl: Kubectl, backups: Backups): Promise<Cause[]> {
+  return (await readLosses(cluster, kubectl, backups)).map(({ cause }) => cause);
 }
 
 /** Like {@link readLostCauses}, with a short timeout for each request. @param kubeconfig text of the file */
@@ -38,31 +49,28 @@ export function readLostCausesWith(cluster: RunningCluster, kubeconfig: string, 
 }
 
 /** Returns the cause that only a restore of an item ends; undefined if the item has its data. */
-export function lossOf(item: BackupItem, causes: readonly Cause[], cluster: string): Cause | undefined {
-  return causes.find(({ next }) => next === restoreStep(cluster, item));
+export function lossOf(item: BackupItem, losses: readonly Loss[]): Cause | undefined {
+  return losses.find(({ restore }) => restore && itemId(restore) === itemId(item))?.cause;
 }
 
-function restoreStep(cluster: string, item: BackupItem): string {
-  return `run \`${commandToRestore(cluster, item, "latest")}\``;
-}
-
-function lostCauses({ lost, others, unread: silent }: LostClaims, backups: Backups): Cause[] {
-  const causes = lost
+function lossesIn({ lost, others, unread: silent }: LostClaims, backups: Backups): Loss[] {
+  const losses = lost
     .filter(({ claim }) => !isTemporary(claim))
-    .map(
-      ({ claim, nodes, hasLeft }): Cause => ({
-        object: `PersistentVolumeClaim ${claim.metadata.namespace}/${claim.metadata.name}`,
-        reason: `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : "and the files are gone"}`,
-        next: remedyFor(claim, others, backups),
-        state: "failed",
-        addons: [],
-      }),
-    );
-  return [...causes, ...[...silent].map(([node, reason]) => unread(`Node ${node}`, reason))];
+    .map(({ claim, nodes, hasLeft }): Loss => {
+      const { next, restore } = remedyFor(claim, others, backups);
+      const object = `PersistentVolumeClaim ${claim.metadata.namespace}/${claim.metadata.name}`;
+      const reason = `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : "and the files are gone"}`;
+      return { cause: { object, reason, next, state: "failed", addons: [] }, restore };
+    });
+  return [...losses, ...[...silent].map(([node, reason]) => ({ cause: unread(`Node ${node}`, reason) }))];
 }
 
 /** A restore would take the instances that have survived back in time, so they come first. */
-function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items = [] }: Backups): string {
+function remedyFor(
+  claim: ClaimObject,
+  others: ClaimObject[],
+  { cluster, items = [] }: Backups,
+): Pick<Cause, "next"> & Pick<Loss, "restore"> {
   const { namespace, name } = claim.metadata;
   const ownerOf = (each: ClaimObject): BackupItem => {
     const database = databaseOf(each);
@@ -79,9 +87,13 @@ function remedyFor(claim: ClaimObject, others: ClaimObject[], { cluster, items =
     .map(ownerOf)
     .some((each) => each.kind === owner.kind && each.name === owner.name);
   if (hasSurvivor)
-    return `restore nothing, because another instance of ${owner.name} has a volume: run ${remove}, and delete its pod; see ${guide}`;
-  if (items.includes(owner)) return restoreStep(cluster, owner);
-  return `the setting backup does not cover it: run ${remove}, delete its pods, and restore your own backup; see ${guide}`;
+    return {
+      next: `restore nothing, because another instance of ${owner.name} has a volume: run ${remove}, and delete its pod; see ${guide}`,
+    };
+  if (items.includes(owner)) return { next: `run \`${commandToRestore(cluster, owner, "latest")}\``, restore: owner };
+  return {
+    next: `the setting backup does not cover it: run ${remove}, delete its pods, and restore your own backup; see ${guide}`,
+  };
 }
 
 function unread(object: string, failure: string): Cause {

@@ -4,14 +4,15 @@ import { lostDnsFinding } from "./cluster-dns.ts";
 import { absenceFindings, memberFindings, nodeFindings, type PlatformFault, unpushed } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
 import { membersOf, versionOf } from "./members.ts";
-import type {
-  AddonState,
-  Cause,
-  ExpectedAddon,
-  ExpectedPlatform,
-  PlatformHealth,
-  SeenObject,
-  SeenPlatform,
+import {
+  type AddonState,
+  type Cause,
+  type ExpectedAddon,
+  type ExpectedPlatform,
+  onDownNode,
+  type PlatformHealth,
+  type SeenObject,
+  type SeenPlatform,
 } from "./types.ts";
 
 /** @param secrets values that no text of the result may contain */
@@ -92,8 +93,8 @@ function isBaseFault({ addon, state }: PlatformFault): boolean {
 }
 
 /** Returns whether a pod's fault is caused by a node. Newer schedulers only report "taint(s)", without the names. */
-function isOfNode({ reason }: PlatformFault): boolean {
-  return /^its node |^Evicted|^Unschedulable.*untolerated taint( \{node\.kubernetes\.io\/|\(s\)$)/.test(reason);
+function isOfNode({ reason, [onDownNode]: isOnDownNode }: PlatformFault): boolean {
+  return isOnDownNode || /^Evicted|^Unschedulable.*untolerated taint( \{node\.kubernetes\.io\/|\(s\)$)/.test(reason);
 }
 
 function isUnpushed({ layer, reason }: PlatformFault): boolean {
@@ -110,7 +111,10 @@ function merged(findings: readonly PlatformFault[]): Cause[] {
     layer === "node" || state === "pending" ? reason : `${reason} ${next}`,
   );
   return [...groups.values()].map((group) => {
-    const [{ object, reason, next, state, log = [] }, ...rest] = group as [PlatformFault, ...PlatformFault[]];
+    const [{ object, reason, next, state, log = [], [onDownNode]: isOnDownNode }, ...rest] = group as [
+      PlatformFault,
+      ...PlatformFault[],
+    ];
     const addons = [...new Set(group.flatMap(({ addon }) => addon?.name ?? []))];
     const others = rest.map((each) => each.object);
     return {
@@ -121,6 +125,7 @@ function merged(findings: readonly PlatformFault[]): Cause[] {
       addons,
       ...(others.length > 0 && { others }),
       ...(log.length > 0 && { log }),
+      ...(isOnDownNode && { [onDownNode]: true }),
     };
   });
 }

@@ -5,6 +5,8 @@ import type { SeenObject } from "./types.ts";
 export interface Unready {
   state: "failed" | "pending";
   reason: string;
+  /** Whether the reason is that the node of its pod is not ready. @default false */
+  isOnDownNode?: boolean;
 }
 
 export const failed = (reason: string): Unready => ({ state: "failed", reason });

@@ -17,14 +17,15 @@ import {
   undeliveredOf,
   unreadyOf,
 } from "./readiness.ts";
-import type {
-  Cause,
-  Evidence,
-  ExpectedAddon,
-  ExpectedPlatform,
-  ObjectName,
-  SeenObject,
-  SeenPlatform,
+import {
+  type Cause,
+  type Evidence,
+  type ExpectedAddon,
+  type ExpectedPlatform,
+  type ObjectName,
+  onDownNode,
+  type SeenObject,
+  type SeenPlatform,
 } from "./types.ts";
 
 export interface PlatformFault extends Omit<Cause, "addons"> {
@@ -75,6 +76,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
     log: evidence.log?.split("\n"),
     isApplication: !isPlatform || (layer === "git" && !isOwnFolder && isAboutContent(object, reason)),
     isFirst: remedy !== undefined,
+    [onDownNode]: problem.isOnDownNode,
     isOutage: main && isSame(main, object) && podCounts(object).ready === 0,
     node: evidence.pod && `Node ${evidence.pod.spec.nodeName}`,
   };
@@ -103,7 +105,8 @@ function problemOf(
   const [node] = nodes;
   // Prefer the pod's own error to that of its node, because a failing network plugin is what makes a node not ready.
   const hasOwnError = found?.state === "failed" && !/^(Node|Network)NotReady/.test(found.reason);
-  if (node && !hasOwnError && downNodes(objects).has(node)) return { ...own, reason: `its node ${node} is not ready` };
+  if (node && !hasOwnError && downNodes(objects).has(node))
+    return { ...own, reason: `its node ${node} is not ready`, isOnDownNode: true };
   const problem = found && own.state === "failed" ? failed(found.reason) : (found ?? own);
   return object.kind === "Job" && problem.state === "pending" && !isInstalling ? undefined : problem;
 }

@@ -150,6 +150,9 @@ export interface SeenPlatform {
   nowMs: number;
 }
 
+/** A symbol, so that JSON omits the field. */
+export const onDownNode: unique symbol = Symbol("onDownNode");
+
 export interface Cause {
   /** `Deployment cert-manager/cert-manager` */
   object: string;
@@ -166,6 +169,8 @@ export interface Cause {
   others?: string[];
   /** Last lines of a crashed container. @default none */
   log?: string[];
+  /** Whether the reason is that the node of its pod is not ready. @default false */
+  [onDownNode]?: boolean;
 }
 
 export interface AddonState {

@@ -4,7 +4,6 @@
  * can get stuck in the switchover that gives a running database the plugin), internal/webhook/v1/cluster_webhook.go.
  */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { builtInBarman } from "../../../catalogue/addons/cloudnative-pg.ts";
 import { type BackupSettings, backupAddon } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { pluginCapability } from "../../../catalogue/plan/restore-order.ts";
 import { minorNumber } from "../../../config/compatibility.ts";
@@ -94,10 +93,10 @@ export function withBarmanWarning(
   const hint = bucket?.databases
     ? `use the setting backup instead of the setting databases of ${backupAddon}`
     : `enable the add-ons cert-manager and ${pluginAddon}, or add ${pluginCapability} to provided if you install the plugin`;
-  const warning = `${builtInBarman}; ${hint}`;
+  const warning = `backups of databases use the built-in Barman, which CloudNativePG 1.31 removes; ${hint}`;
   const owner = operator ?? named(addons, backupAddon);
   return addons.map((addon) =>
-    addon === owner ? { ...addon, warnings: [...(addon.warnings ?? []), warning] } : addon,
+    addon === owner ? { ...addon, warnings: [...(addon.warnings ?? []), warning], usesBuiltInBarman: true } : addon,
   );
 }
 

@@ -16,7 +16,6 @@ import { isPartOf } from "../../../facts/urn.ts";
 import { objectsOfAddon } from "../../charts/delivered-addons.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
-const keeps = `keeps the annotation prefix ${newPrefix}`;
 
 /** Returns the objects and Helm releases of the last `up`, or of the last `render`. */
 export type Delivered = () => readonly Partial<KubernetesObject>[];
@@ -49,9 +48,9 @@ export function withDeployedPrefix(
       return withContent(all, name, ({ values: { annotationPrefix: _, ...values } }) => ({ values }));
     if (!hasNewPrefix(delivered(), name, downstream?.name)) return all;
     const setting = `${downstream?.pathOfAddon(name) ?? `addons.${name}`}.settings.annotationPrefix`;
-    const warning = `${keeps}, so it ignores the host names of the other add-ons; add your annotations with the prefix ${usualPrefix}, then set ${setting} to it`;
+    const warning = `keeps the annotation prefix ${newPrefix}, so it ignores the host names of the other add-ons; add your annotations with the prefix ${usualPrefix}, then set ${setting} to it`;
     return withContent(all, name, ({ values }) => ({ values: { ...values, annotationPrefix: newPrefix } })).map(
-      (each) => (each.name === name ? { ...each, warnings: [...warnings, warning] } : each),
+      (each) => (each.name === name ? { ...each, warnings: [...warnings, warning], keptPrefixWarning: warning } : each),
     );
   }, addons);
 }
@@ -74,10 +73,8 @@ export function keptPrefixWarnings(
   downstream: Readonly<Record<string, readonly AddonPlan[]>> = {},
 ): string[] {
   return [[undefined, addons] as const, ...Object.entries(downstream)].flatMap(([cluster, all]) =>
-    all.flatMap(({ name, warnings = [] }) =>
-      warnings.flatMap((text) =>
-        text.startsWith(keeps) ? `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}` : [],
-      ),
+    all.flatMap(({ name, keptPrefixWarning: text }) =>
+      text ? `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}` : [],
     ),
   );
 }
