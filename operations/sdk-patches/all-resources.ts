@@ -1,3 +1,8 @@
+/**
+ * Pulumi has no public list of the resources that a program has constructed, so this file walks the private
+ * `__childResources`.
+ * Delete this file when the SDK lists these resources, and marks the components that a provider implements.
+ */
 import * as pulumi from "@pulumi/pulumi";
 
 interface Known {

@@ -1,3 +1,8 @@
+/**
+ * Pulumi does not notify a hook that its engine has ended, so this file exposes the SDK's connection, whose state
+ * shows it.
+ * Delete this file when the SDK gives hooks a signal that aborts with the engine.
+ */
 import type { Client } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
 

@@ -1,3 +1,8 @@
+/**
+ * Pulumi has no public way to ask whether a program has `transforms`, so this file searches the SDK's private
+ * callbacks.
+ * Delete this file when the SDK reports them, or gives a program the inputs of a resource after its transforms.
+ */
 import { currentRun } from "./run-store.ts";
 
 /**

@@ -1,4 +1,10 @@
-/** Reports a failed call of the program, such as a function of a provider, once and without a stack trace. */
+/**
+ * Reports a failed call of the program, such as a function of a provider, once and without a stack trace.
+ * Pulumi has no public way to set how a rejected output is reported. It prints a stack trace, and repeats the error
+ * for the outputs that depend on it.
+ * Delete this file when the SDK reports such a failure once, as a message.
+ * Upstream: https://github.com/pulumi/pulumi/issues/8236
+ */
 import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
 

@@ -1,4 +1,10 @@
-/** Options that a resource copies from its parent when it is constructed. */
+/**
+ * Options that a resource copies from its parent when it is constructed.
+ * Pulumi has no public way to read them, and a stack transformation does not reach the children of a component that
+ * was constructed before it.
+ * Delete this file when a resource exposes `protect`, and stack transformations apply to all resources that are
+ * constructed after them.
+ */
 import * as pulumi from "@pulumi/pulumi";
 
 interface Inherited {

@@ -1,3 +1,8 @@
+/**
+ * The Automation API has no public options for the server that runs inline programs, so its patches are applied to the
+ * whole process.
+ * Delete this file together with language-server.ts and rejections.ts.
+ */
 import { watchPrograms } from "./language-server.ts";
 import { separateRejections } from "./rejections.ts";
 import { checkSdk } from "./supported-sdk.ts";

@@ -1,6 +1,8 @@
 /**
  * The files of Pulumi's SDK that a language host needs: the generated protocol, and the runner. If an SDK moves them, no
  * program starts, so `checkSdk` need not cover them. This is plain JavaScript, because the host runs with the user's Node.js.
+ * Pulumi has no public library for writing a language host in JavaScript.
+ * Delete this file when the SDK has one, or together with tools/language-host.
  */
 import { createRequire } from "node:module";
 

@@ -1,3 +1,9 @@
+/**
+ * The Automation API has no public way to configure its connections to the engine, or to check that an inline program
+ * has run to its end. This file wraps the private `LanguageServer`.
+ * Delete this file when that server fails a run after a gRPC error, retries its first connection, and closes its
+ * connections.
+ */
 import { createRequire } from "node:module";
 import type * as Grpc from "@grpc/grpc-js";
 import { messageOf } from "../../facts/message.ts";

@@ -1,6 +1,8 @@
 /**
  * Fails a preview after the engine has planned all steps. A program that throws would hide the deletions, because the
  * engine only plans them for a program that succeeds. But it waits for the program's end, and also fails for a late error.
+ * Pulumi has no public way to fail a preview that still shows its deletions.
+ * Delete this file when it has one, for example if a logged error fails every program only after the plan.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`resmon.Cancel`);
  * sdk/nodejs/automation/server.ts (`hasErrors`); sdk/nodejs/cmd/run/index.ts (`beforeExitHandler`).
  */

@@ -1,4 +1,10 @@
-/** Pulumi's mocks replace the engine with a `MockMonitor`. Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/runtime/mocks.ts. */
+/**
+ * Pulumi's mocks replace the engine with a `MockMonitor`.
+ * Pulumi has no public way to ask whether mocks are set, and its mocks cannot register hooks.
+ * Delete this file when the SDK can do both.
+ * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/runtime/mocks.ts.
+ * Upstream, for the hooks in .NET: https://github.com/pulumi/pulumi/issues/20874
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 

@@ -1,6 +1,8 @@
 /**
  * The process that the language host starts for plain `pulumi`. If an SDK changes these details, only the messages after
  * Ctrl-C are worse, so the program does not refuse it.
+ * Pulumi has no public way to ask whether a program has its own process, and the exit code is private to its runner.
+ * Delete this file when the SDK offers both.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/cmd/run/index.ts.
  */
 

@@ -1,6 +1,8 @@
 /**
  * The SDK sends log messages one at a time, each with the client that it had when the message was logged. It closes that
  * client whenever the engine ends a call. A message that was still waiting then fails, and so does every later message.
+ * Pulumi has no public way to send the waiting messages before that.
+ * Delete this file when the SDK selects the client at the time that it sends a message.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/log/index.ts (`lastLog`), sdk/nodejs/runtime/settings.ts
  * (`disconnectSync`).
  */

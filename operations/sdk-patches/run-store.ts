@@ -1,3 +1,9 @@
+/**
+ * Pulumi has no public access to the data of a run: whether its connection was lost, its open calls, and its
+ * callbacks. This file reads the SDK's global variables.
+ * Delete this file when no other file of this folder imports it.
+ */
+
 /** Internal data of the SDK for one run of a program, which its types do not include. */
 export interface RunStore {
   /** Set when a call to the engine fails because of the connection. */

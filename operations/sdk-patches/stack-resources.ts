@@ -1,6 +1,8 @@
 /**
  * Reads a state through a function that is built into the engine, but that no SDK offers. It belongs to the Pulumi CLI,
  * so only a call shows whether it still exists.
+ * The public `StackReference` only returns the outputs of a stack, and the guards need its resources.
+ * Delete this file when the SDK lets a program read the resources in its state.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`.
  */
 import * as pulumi from "@pulumi/pulumi";

@@ -1,3 +1,9 @@
+/**
+ * Pulumi has no public way to learn that a call to the engine was lost, or to wait until all registrations have
+ * succeeded. This file watches the private `terminated`, and calls the private `waitForRPCs`.
+ * Delete this file when the SDK fails such a program before the engine starts to delete, and also one whose resources
+ * wait for each other.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
