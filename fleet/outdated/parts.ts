@@ -7,9 +7,8 @@ import { plannedProviders } from "../../catalogue/versions/providers.ts";
 import { entryOf, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { compareVersions } from "../../config/compatibility.ts";
-import { valueAt } from "../../config/schema-tree.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
-import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { chartKey, plannedCharts, writtenVersions } from "../../stacks/charts/planned-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
@@ -78,16 +77,11 @@ function partsOfCluster(
     stack: sharedStack,
     paths: paths.map((path) => ["releases", facts.releaseName, ...path]),
   });
-  const parents = downstream ? [["downstream", "clusters", downstream], ["downstream"]] : [[]];
 
   function placeOf(name: string): Place {
     const group = versionGroup(name);
-    for (const parent of parents) {
-      const paths = group
-        .map((each) => [...parent, "addons", each, "chart", "version"])
-        .filter((path) => valueAt(config, path));
-      if (paths.length > 0) return { stack, paths };
-    }
+    const written = writtenVersions(config, group, downstream);
+    if (written) return { stack, paths: written.paths };
     const key = releaseKeys.get(name);
     if (key) return inRelease([key]);
     const named = group.filter((each) => release.charts?.[each]);

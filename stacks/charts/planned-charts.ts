@@ -86,17 +86,35 @@ export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, 
     : `${releasePath} to ${version} in ${stackFileName(sharedStack)}`;
 }
 
+/**
+ * Returns where a stack file sets the chart versions of add-ons; undefined if it sets none. The settings of a downstream
+ * cluster take precedence over those for all downstream clusters.
+ * @returns the keys above `addons`, and the whole path of each version there
+ */
+export function writtenVersions(
+  config: ClusterConfig,
+  addons: readonly string[],
+  cluster?: string,
+): { parent: string[]; paths: string[][] } | undefined {
+  const parents = cluster ? [["downstream", "clusters", cluster], ["downstream"]] : [[]];
+  for (const parent of parents) {
+    const paths = addons
+      .map((each) => [...parent, "addons", each, "chart", "version"])
+      .filter((path) => valueAt(config, path));
+    if (paths.length > 0) return { parent, paths };
+  }
+  return undefined;
+}
+
 /** Omits charts from the site's folders, which only have one version. */
 export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan): PlannedChart[] {
   const ofDownstream = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }) => {
     const own = config.downstream?.clusters[cluster]?.addons ?? {};
     const common = config.downstream?.addons ?? {};
-    const hasVersion = (list: object, addon: string): unknown => valueAt(list, [addon, "chart", "version"]);
     const place: Place = {
       facts: downstream?.addonFacts[cluster] ?? facts,
       configured: mergeAddons(common, own),
-      keysOf: (addon) =>
-        hasVersion(common, addon) && !hasVersion(own, addon) ? ["downstream"] : ["downstream", "clusters", cluster],
+      keysOf: (addon) => writtenVersions(config, [addon], cluster)?.parent ?? ["downstream", "clusters", cluster],
     };
     const scalers = autoscaler
       ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler), objects: [] }]
