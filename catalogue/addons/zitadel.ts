@@ -12,6 +12,7 @@ import { budgetValues, replicasOf, spreadOverNodes } from "../placement.ts";
 import { postgresCluster } from "../postgres.ts";
 import { gatewayNeeds, gatewayReference, parentOf } from "../routes.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
+import { imagePaths } from "../versions/image-values.ts";
 
 const settings = z.strictObject({
   /** Host name for users and applications, which use it as issuer. @default auth.<domain of the cluster> */
@@ -111,8 +112,8 @@ function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settin
  * The server and the login must have one version, so the stack file's own image for either disables both.
  */
 function imageValues(tag: string, facts: ClusterFacts, overrides: Values = {}): Values {
-  const isOwn = [overrides, overrides.login].some((each) =>
-    ["repository", "tag"].some((part) => valueAt(each, ["image", part])),
+  const isOwn = imagePaths.zitadel.some((path) =>
+    ["repository", "tag"].some((part) => valueAt(overrides, [...path, part])),
   );
   const isRaised = hasChange(facts, "zitadelImage") && inRange(chartVersionOf(name, chart, facts), "9 - 10.5.0");
   const applies = !isOwn && (isRaised || facts.release.imageTags?.zitadel !== undefined);

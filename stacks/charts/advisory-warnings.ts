@@ -2,6 +2,7 @@
 
 import { hasAddonFile } from "../../catalogue/plan/addon-folder.ts";
 import { type Advisory, advisories, faultsOf, fixOf } from "../../catalogue/versions/advisories.ts";
+import { imagePaths } from "../../catalogue/versions/image-values.ts";
 import { kubernetesOf, neededDefaults } from "../../catalogue/versions/limits.ts";
 import { entryOf, refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
 import { orrery } from "../../config/command-name.ts";
@@ -140,15 +141,9 @@ function imageFaults(
   return [{ kind: "image", name, cluster, version, text: textOf(found), hint }];
 }
 
-/** Values of the charts whose images ignore `imageTags` as soon as a stack file sets any part of them. */
-const imageValues: Readonly<Record<string, readonly string[][]>> = {
-  openbao: [["server", "image"]],
-  zitadel: [["image"], ["login", "image"]],
-};
-
 /** @param chart of the add-on that has the name of the image */
 function tagEdit(release: string, image: string, tag: string, chart: PlannedChart | undefined): string {
-  const paths = imageValues[image] ?? [];
+  const paths: readonly (readonly string[])[] = imagePaths[image as keyof typeof imagePaths] ?? [];
   const isOwn = (path: readonly string[]): boolean =>
     ["registry", "repository"].some((part) => valueAt(chart?.values, [...path, part])) ||
     (paths.some((each) => valueAt(chart?.values, [...each, "tag"])) && !valueAt(chart?.values, [...path, "tag"]));

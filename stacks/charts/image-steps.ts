@@ -1,6 +1,7 @@
 /** Compares the images of servers whose older minor versions may not read the data of newer ones. Pure functions. */
 
 import { openbaoOfChart, zitadelOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
+import { tagPath } from "../../catalogue/versions/image-values.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
 import { locate, type Problem, pathOf, sharedKey, stackFileName } from "../../config/index.ts";
@@ -21,9 +22,9 @@ interface Server {
 }
 
 const servers: readonly Server[] = [
-  { name: "openbao", value: ["server", "image", "tag"], ofChart: openbaoOfChart },
+  { name: "openbao", value: tagPath("openbao"), ofChart: openbaoOfChart },
   { name: "seaweedfs" },
-  { name: "zitadel", value: ["image", "tag"], ofChart: zitadelOfChart },
+  { name: "zitadel", value: tagPath("zitadel"), ofChart: zitadelOfChart },
 ];
 
 export interface ImageStep extends ChartId {

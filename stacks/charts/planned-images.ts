@@ -1,6 +1,8 @@
 /** Lists the images of Orrery's own choice that a plan contains. Pure functions. */
+
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { openbaoOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
+import { tagPath } from "../../catalogue/versions/image-values.ts";
 import { type ImageName, imageNames } from "../../config/defaults.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { imageParts } from "../../facts/defaults/images.ts";
@@ -27,7 +29,7 @@ export function plannedImages({ facts, addons, downstream }: ChartsPlan): Planne
 
 function imagesIn(facts: ClusterFacts, addons: readonly AddonPlan[], others?: unknown): PlannedImage[] {
   const text = JSON.stringify([addons.map((each) => [each.values, each.objectsBefore, each.objects]), others]);
-  const server = addons.find(({ name, values }) => name === "openbao" && !valueAt(values, ["server", "image", "tag"]));
+  const server = addons.find(({ name, values }) => name === "openbao" && !valueAt(values, tagPath("openbao")));
   const ofChart = server && openbaoOfChart[server.version];
   return imageNames.flatMap((name): PlannedImage | [] => {
     if (name === "openbao" && ofChart) return { name, tag: ofChart, facts, isOfChart: true };

@@ -1,0 +1,13 @@
+/**
+ * Where the values of a chart set the image that `imageTags` names. The first path is that of the server. The add-on
+ * ignores `imageTags` as soon as a stack file sets its own image at one of them.
+ */
+export const imagePaths = {
+  openbao: [["server", "image"]],
+  zitadel: [["image"], ["login", "image"]],
+} as const;
+
+/** Returns the path of the server's tag in the values of its chart. */
+export function tagPath(addon: keyof typeof imagePaths): string[] {
+  return [...imagePaths[addon][0], "tag"];
+}
