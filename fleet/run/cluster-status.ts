@@ -24,7 +24,7 @@ import { addRemaining } from "./remaining.ts";
 import type { StackRun } from "./stack-run.ts";
 import { reportTenantIds } from "./tenant-ids.ts";
 
-/** What `status` has read before it asks the cluster. */
+/** Data that `status` has read before it asks the cluster. */
 interface DeployedCluster {
   run: StackRun;
   picture: ClusterPicture;
