@@ -1,5 +1,5 @@
 /**
- * Where the values of a chart set the image that `imageTags` names. The first path is that of the server. The add-on
+ * Paths in the values of a chart that set the image that `imageTags` names. The first path is that of the server. The add-on
  * ignores `imageTags` as soon as a stack file sets its own image at one of them.
  */
 export const imagePaths = {

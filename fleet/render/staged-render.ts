@@ -28,7 +28,7 @@ import { objectsIn } from "./removed-files.ts";
 import type { StateReader, States } from "./site-states.ts";
 import { manifestsOf } from "./write.ts";
 
-/** What the files get instead of the planned versions. */
+/** The versions that the files get instead of the planned ones. */
 export interface Held extends StagedCharts {
   /**
    * While a new release is postponed: the versions that the cluster runs now, under the new release's name.
