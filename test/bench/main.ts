@@ -13,7 +13,7 @@ import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 import { measureRecovery } from "./recovery.ts";
-import { aimsTable, chartLines, comparisonTable, type Line, linesOf, upgradeLine } from "./report.ts";
+import { aimsTable, comparisonTable, helmLine, type Line, linesOf, upgradeLine } from "./report.ts";
 import { writeScenario } from "./scenario.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 import { measureStatus, type StatusCosts } from "./status.ts";
@@ -30,7 +30,7 @@ Options
   --downstream          only previews with 1 and 10 downstream clusters; writes no page
   --upgrade             only the upgrades of up to 30 nodes; writes no page
   --status              only status, with few and with 5,000 pods; writes no page
-  --charts <kubeconfig> only previews of charts, in a cluster as for test:real; writes no page
+  --charts <kubeconfig> only the calls of Helm, in a cluster as for test:real; writes no page
   --baseline <tarball>  also compares common commands with those of this package
   --compare             only that comparison; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
@@ -73,9 +73,9 @@ if (values.help) {
   console.error("error: --compare needs --baseline <tarball>");
   process.exitCode = 2;
 } else if (values.charts) {
-  const { measureCharts } = await import("./charts.ts");
+  const { countHelmCalls } = await import("./charts.ts");
   const kubeconfig = resolve(process.env.INIT_CWD ?? "", values.charts);
-  console.log(aimsTable(chartLines(await measureCharts(kubeconfig, number(values.runs)))));
+  console.log(aimsTable([helmLine(await countHelmCalls(kubeconfig))]));
 } else {
   await run();
 }

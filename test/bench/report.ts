@@ -1,4 +1,3 @@
-import type { ChartCosts } from "./charts.ts";
 import type { Comparison } from "./comparison.ts";
 import type { DownstreamPreview } from "./downstream.ts";
 import type { Cost, Measurement } from "./measure.ts";
@@ -70,22 +69,9 @@ export function upgradeLine({ nodesPerCluster, upgrade }: Pick<Measurement, "nod
   return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
 }
 
-export function chartLines({ unchangedCalls, addedMs, byHandMs }: ChartCosts): Line[] {
-  return [
-    {
-      what: "calls of Helm in a `preview` with unchanged charts",
-      aim: "0",
-      measured: String(unchangedCalls),
-      isMet: unchangedCalls === 0,
-    },
-    ratioLine(
-      "time that a changed chart adds to a `preview`",
-      1.5,
-      "`helm template` and `kubectl diff`",
-      [addedMs, byHandMs],
-      duration,
-    ),
-  ];
+export function helmLine(calls: number): Line {
+  const what = "calls of Helm in a `preview` with unchanged charts";
+  return { what, aim: "0", measured: String(calls), isMet: calls === 0 };
 }
 
 function statusLines({ few, many, pods }: StatusCosts): Line[] {

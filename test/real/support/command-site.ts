@@ -115,17 +115,16 @@ export class CommandSite extends TestSite {
   }
 
   /** Runs the real `kubectl`, `helm` or `git`, as a user does by hand. */
-  async tool(line: string, input = "", code = 0): Promise<string> {
+  async tool(line: string): Promise<string> {
     const [name = "", ...args] = line.split(" ");
     const program = name === "helm" ? (process.env.ORRERY_HELM ?? name) : name;
-    return (await this.program(program, args, { input, code, env: { KUBECONFIG: this.env.ORRERY_LAB_KUBECONFIG } }))
-      .stdout;
+    return (await this.program(program, args, { env: { KUBECONFIG: this.env.ORRERY_LAB_KUBECONFIG } })).stdout;
   }
 
-  private async program(file: string, args: string[], { code = 0, input = "", env = {} }): Promise<Output> {
+  private async program(file: string, args: string[], { code = 0, env = {} }): Promise<Output> {
     const child = spawn(file, args, { cwd: this.folder, env: { ...this.env, ...env } });
     const output = { stdout: "", text: "" };
-    child.stdin.on("error", () => {}).end(input);
+    child.stdin.on("error", () => {}).end();
     child.stdout.on("data", (text) => (output.stdout += text));
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8").on("data", (text) => {
