@@ -18,11 +18,13 @@ const stack = "c001";
 /** In this order, on one site. */
 const steps: Record<string, (site: Scenario) => Promise<CommandTime>> = {
   "first `up`": (site) => runFleet(site, "up", []),
+  "`up`, unchanged": (site) => runFleet(site, "up", []),
   "`preview`, unchanged": (site) => runFleet(site, "preview", []),
   "`preview`, changed": (site) => withChange(site, stack, () => runFleet(site, "preview", [])),
   "`pulumi preview` through `exec`": (site) =>
     runCommand(site, ["exec", "--lab", "pulumi", "preview", "--expect-no-changes", "--stack", stack]),
   "`status`": runStatus,
+  "`outdated`": (site) => runCommand(site, ["outdated", "--lab"]),
   "`up` with an upgrade of Talos": (site) => {
     changeImage(site);
     return runFleet(site, "up", []);
