@@ -5,6 +5,7 @@
 
 import { Document, isCollection, isScalar, parseDocument, type ScalarTag, type ToStringOptions, visit } from "yaml";
 import { leavesOf } from "./leaves.ts";
+import { withRecentResults } from "./recent-results.ts";
 import { parseYaml } from "./yaml-errors.ts";
 
 /** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
@@ -25,6 +26,12 @@ export function restoredYaml(text: string): string {
 export function parseStackYaml(text: string): ReturnType<typeof parseYaml> {
   return parseYaml(restoredYaml(text), { merge: true });
 }
+
+/**
+ * Like {@link parseStackYaml}, for callers that do not change the result. A command reads all files in each of its phases,
+ * so this keeps three texts for each of 255 stacks: the file, the file without secrets, and the working copy.
+ */
+export const stackContent: typeof parseStackYaml = withRecentResults(parseStackYaml, 3 * 255);
 
 /** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
 export function withIndentedQuotes(text: string): string {

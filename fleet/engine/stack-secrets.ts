@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Problem, type SharedConfig, stackFileName } from "../../config/index.ts";
-import { parseStackYaml } from "../../config/stack-yaml.ts";
+import { stackContent } from "../../config/stack-yaml.ts";
 import { credentialKeys, endpointKey, isTokenKey, type Variables } from "../../machines/proxmox/credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
@@ -13,7 +13,7 @@ import { configKeys } from "./work-copy.ts";
 
 /** Returns whether a stack file imports environments of Pulumi ESC, which can provide any key. */
 export function usesEsc(text: string): boolean {
-  return Boolean(parseStackYaml(text)?.environment);
+  return Boolean(stackContent(text)?.environment);
 }
 
 /** Returns whether the configuration of a stack can have settings for the connection to Proxmox VE. */
@@ -32,7 +32,7 @@ export function keysFromShared(folder: string, plan: ClusterPlan): string[] {
 
 /** @param folder with the stack files */
 export function secretProblems(stack: string, text: string, plan: ClusterPlan, folder: string): Problem[] {
-  const exposed = exposedSecrets(expectedSecrets(plan), stack, parseStackYaml(text)?.config ?? {});
+  const exposed = exposedSecrets(expectedSecrets(plan), stack, stackContent(text)?.config ?? {});
   if (usesEsc(text)) return exposed;
   const keys = configKeys(text).map((key) => key.replace(/^orrery:/, ""));
   return [

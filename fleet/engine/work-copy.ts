@@ -15,8 +15,7 @@ import {
 import { dirname, join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { chartFoldersIn, patchFilesIn, stackFileName, stackFilesIn } from "../../config/load.ts";
-import { withRecentResults } from "../../config/recent-results.ts";
-import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
+import { parseStackYaml, stackContent, stackYaml } from "../../config/stack-yaml.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { imagesFolder } from "../../machines/tools/checksums.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
@@ -26,8 +25,6 @@ import { entryOf } from "./entry.ts";
 
 /** Top-level keys that the engine writes into a stack file. */
 const engineKeys = ["encryptionsalt", "secretsprovider", "encryptedkey"];
-
-const parseStackFile = withRecentResults(parseStackYaml);
 
 /**
  * Copies the project and stack files to the engine's working directory, because the engine writes to the stack files.
@@ -167,7 +164,7 @@ export function configKeys(text: string): string[] {
 }
 
 function contentOf(text: string): Record<string, unknown> {
-  return record(structuredClone(parseStackFile(text)));
+  return record(stackContent(text));
 }
 
 /** Replaces a link to another target, because the project folder can be moved. */

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { netbootServers } from "../../config/netboot.ts";
-import { parseStackYaml } from "../../config/stack-yaml.ts";
+import { stackContent } from "../../config/stack-yaml.ts";
 import { pinCheckout } from "../../stacks/checks/checkout/compare-site.ts";
 import { plainKeys } from "../../stacks/checks/plain-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -248,5 +248,5 @@ function lineOf(outcome: StackOutcome): LineResult {
 }
 
 function plainKeyWarnings(stack: string, text = ""): string[] {
-  return plainKeys(stack, parseStackYaml(text)?.config ?? {}).map(({ message, fix }) => `${message}; ${fix}`);
+  return plainKeys(stack, stackContent(text)?.config ?? {}).map(({ message, fix }) => `${message}; ${fix}`);
 }
