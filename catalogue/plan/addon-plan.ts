@@ -16,7 +16,7 @@ import {
 import { hasListedKeys } from "../versions/listed-keys.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
-import { detailsOf, type Selected, selectAddons } from "./addon-selection.ts";
+import { detailsOf, isChosen, type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
 import { withCephDrivers } from "./ceph-drivers.ts";
 import { gitDependencyProblems, isByGit, missingEngines, undeliverable } from "./delivery-problems.ts";
@@ -51,7 +51,9 @@ export function planAddons(
   // The values of another version are compared with the chart itself, after its download.
   const hasKnownKeys = (addon: Addon): boolean =>
     !isOtherVersion(addon, facts) && hasListedKeys(addon, selectVersion(addon, facts).version, facts);
-  const versioned = known.map((addon) => (hasKnownKeys(addon) ? addon : { ...addon, valueKeys: undefined }));
+  const versioned = known.map((addon) =>
+    isChosen(addon, config) && !hasKnownKeys(addon) ? { ...addon, valueKeys: undefined } : addon,
+  );
   const placed = withNamespaces(config, versioned, isDownstream);
   const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);

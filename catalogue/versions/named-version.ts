@@ -23,8 +23,9 @@ export function namedVersion(name: string, { release, charts, heldCharts }: Vers
   const key = releaseKeys.get(name);
   const ofRelease = key ? { [name]: release[key] } : release.charts;
   const sources = { cluster: charts, held: heldCharts, release: ofRelease };
+  const group = [name, ...versionGroup(name)];
   for (const source of ["cluster", "held", "release"] as const) {
-    for (const addon of [name, ...versionGroup(name)]) {
+    for (const addon of group) {
       const version = sources[source]?.[addon];
       if (typeof version === "string") return { source, addon, version };
     }
