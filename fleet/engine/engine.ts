@@ -151,8 +151,9 @@ export class Engine {
   async readState(stack: string): Promise<ExportedState | undefined> {
     try {
       const folder = await this.stateFolder();
-      if (folder?.lacks(stack)) return undefined;
-      return folder?.state(stack) ?? JSON.parse(await this.run(stack, ["stack", "export"]));
+      const stored = folder?.state(stack);
+      if (stored || folder?.lacks(stack)) return stored;
+      return JSON.parse(await this.run(stack, ["stack", "export"]));
     } catch (error) {
       if (error instanceof Error && /no stack named .* found/.test(error.message)) return undefined;
       return this.explain(error, stack);
@@ -185,6 +186,7 @@ export class EngineStack {
   /** Is read each time the program runs. */
   readonly purpose: Purpose;
   private selected?: Promise<automation.Stack>;
+  private cluster?: Deployed;
   private tags?: Record<string, string | undefined>;
 
   constructor(engine: Engine, name: string, opened: ExportedState) {
@@ -239,7 +241,8 @@ export class EngineStack {
 
   /** Cluster in the state when the stack was opened. */
   get deployed(): Deployed {
-    return deployedOf(this.opened);
+    this.cluster ??= deployedOf(this.opened);
+    return this.cluster;
   }
 
   /** False if the backend is known to be self-managed. */
