@@ -12,6 +12,7 @@ export async function readSiteDefaults(engine: Engine): Promise<Defaults> {
   return siteDefaults(outputsIn((await engine.readState(sharedStack)) ?? {}));
 }
 
+/** @param plan from `select`, which has compared the stack with all others */
 export async function withStoredDefaults(
   plan: ClusterPlan,
   files: StackFiles,
@@ -20,5 +21,5 @@ export async function withStoredDefaults(
   if (!needsState(plan.facts.release) && !plan.downstream) return plan;
   const { deployed, engine, name } = stack;
   const kept = keptDefaults(plan.config, deployed, deployedDefaults(deployed) ?? (await readSiteDefaults(engine)));
-  return (Object.keys(kept).length > 0 && checkCluster(name, files, { kept }).plan) || plan;
+  return (Object.keys(kept).length > 0 && checkCluster(name, { ...files, isCompared: true }, { kept }).plan) || plan;
 }

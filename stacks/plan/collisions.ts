@@ -28,6 +28,7 @@ import { vnetCollisions } from "./vnet-collisions.ts";
  * stack file must change, the problem names that file.
  */
 export function collisionProblems(stack: string, site: Site): Problem[] {
+  if (site.isCompared) return [];
   const sides = sidesOf(site);
   const own = sides.find((side) => side.stack === stack);
   if (!own) return [];
