@@ -79,7 +79,7 @@ function claimForDatabase(api: ClusterApi, database: KubernetesObject): void {
 }
 
 function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | undefined): void {
-  if (claim.status !== undefined) return;
+  if (claim.status !== undefined || bindToExisting(api, claim)) return;
   const wanted = claim.spec?.storageClassName;
   const found = api
     .all("storageclasses")
@@ -113,6 +113,21 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
   claim.spec = { ...claim.spec, storageClassName: found.metadata.name, volumeName };
   claim.status = { phase: "Bound" };
   api.world.record("volume.create", `${namespace}/${name}`);
+}
+
+/** Binds a claim and an unused volume that name each other. Returns whether there is such a volume. */
+function bindToExisting(api: ClusterApi, claim: KubernetesObject): boolean {
+  const { name, namespace, uid } = claim.metadata;
+  const volume = claim.spec?.volumeName && api.get("v1", "PersistentVolume", claim.spec.volumeName);
+  if (!volume || volume.status !== undefined) return false;
+  const { claimRef, storageClassName = "" } = volume.spec;
+  if (claimRef?.name !== name || claimRef.namespace !== namespace) return false;
+  if (storageClassName !== (claim.spec.storageClassName ?? "")) return false;
+  volume.spec.claimRef = { namespace, name, uid };
+  volume.status = { phase: "Bound" };
+  claim.status = { phase: "Bound" };
+  api.world.touch();
+  return true;
 }
 
 /**
