@@ -172,7 +172,7 @@ const kinds: Record<string, Kind> = {
   },
 };
 
-/** `talosctl get`: prints resources as JSON. @throws ToolFailure if the type does not exist */
+/** `talosctl get`: prints resources as JSON, or the text of a configuration. @throws ToolFailure if the type does not exist */
 export function getResources(
   api: TalosApi,
   { node, machine }: Session,
@@ -181,7 +181,8 @@ export function getResources(
 ): string {
   const kind = kinds[name];
   if (!kind) throw new ToolFailure(`resource "${name}" is not registered`);
-  if (output !== "json") throw new ToolFailure("the lab only supports --output json");
+  const isText = name === "machineconfig" && output === "jsonpath={.spec}";
+  if (output !== "json" && !isText) throw new ToolFailure("the lab only supports --output json");
   const { type, namespace, owner } = kind;
   const items = Object.entries(kind.items(api, machine)).filter(([each]) => id === undefined || each === id);
   if (id !== undefined && items.length === 0) {
@@ -189,6 +190,7 @@ export function getResources(
       `1 error occurred:\n\t* ${node}: rpc error: code = NotFound desc = resource ${type}(${namespace}/${id}@undefined) doesn't exist\n`,
     );
   }
+  if (isText) return items.map(([, spec]) => `${spec}\n`).join("");
   const updated = kind.updatedMs && timestamp(kind.updatedMs(machine));
   const common = { created: timestamp(machine.phaseSinceMs), updated, namespace, owner, type };
   const documents = items.map(([each, spec]) => ({ metadata: { ...common, id: each }, node, spec }));
