@@ -10,7 +10,7 @@ import { hasProxmoxKeys } from "./stack-secrets.ts";
 /** Returns a client with the credentials that the provider of a stack uses. */
 export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<ProxmoxApi> {
   const env = await variablesOf(engine, stack, server);
-  // Imported on demand, because it loads the Pulumi SDK.
+  // Imported on demand, because it loads a part of the Pulumi SDK.
   return new (await import("../../machines/proxmox/api.ts")).ProxmoxApi(server, env);
 }
 

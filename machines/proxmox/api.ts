@@ -1,5 +1,6 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings. */
-import { runtime } from "@pulumi/pulumi";
+// The root of the SDK also loads TypeScript, which a command without an engine does not need.
+import { allConfig } from "@pulumi/pulumi/runtime/config.js";
 import { type HostGroup, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { waitUntil } from "../wait.ts";
@@ -93,5 +94,5 @@ export class ProxmoxApi {
 }
 
 function currentVariables({ endpoint }: ProxmoxServer): Variables {
-  return { ...process.env, ...stackVariables(process.env, runtime.allConfig(), endpoint) };
+  return { ...process.env, ...stackVariables(process.env, allConfig(), endpoint) };
 }

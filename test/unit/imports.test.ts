@@ -54,6 +54,7 @@ describe("imports", () => {
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
     const code = `
       await import("./fleet/run/run.ts");
+      await import("./machines/proxmox/api.ts");
       (await import("./catalogue/addons/index.ts")).catalogue();
       const { createRequire } = await import("node:module");
       console.log(Object.keys(createRequire(import.meta.url).cache).filter((file) => file.endsWith("@pulumi/pulumi/index.js")).length);`;
