@@ -46,8 +46,10 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
     if (existsSync(renamed(folders.work, name))) renameSync(renamed(folders.work, name), target);
     const own = readFileSync(join(source, name), "utf8");
     const text = lab ? withoutSecrets(own) : own;
-    const merged = existsSync(target) ? mergeStackFile(text, readFileSync(target, "utf8"), lab) : text;
-    writeAtomically(target, merged === own ? forEngine(own) : merged, 0o600);
+    const earlier = existsSync(target) ? readFileSync(target, "utf8") : undefined;
+    const merged = earlier === undefined ? text : mergeStackFile(text, earlier, lab);
+    const copy = merged === own ? forEngine(own) : merged;
+    if (copy !== earlier) writeAtomically(target, copy, 0o600);
   }
   const program = join(import.meta.dirname, "../..");
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);

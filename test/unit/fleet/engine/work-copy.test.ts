@@ -10,6 +10,7 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -101,6 +102,23 @@ describe("fleet/work-copy", () => {
         encryptedkey: "abc",
         config: { "orrery:cluster": { id: 102 }, "orrery:token": { secure: "v1:xyz" } },
       });
+    } finally {
+      rmSync(project, { recursive: true });
+    }
+  });
+
+  it("is only written again if the stack file has changed", () => {
+    const project = mkdtempSync(join(tmpdir(), "orrery-copy-"));
+    try {
+      const folders = foldersOf(project, true);
+      const inodeAfter = (text: string): number => {
+        writeFileSync(join(project, "Pulumi.luna.yaml"), text);
+        copyStackFiles(folders, true);
+        return statSync(join(folders.work, "Pulumi.luna.yaml")).ino;
+      };
+      const first = inodeAfter(source);
+      assert.equal(inodeAfter(source), first);
+      assert.notEqual(inodeAfter(source.replace("102", "103")), first);
     } finally {
       rmSync(project, { recursive: true });
     }
