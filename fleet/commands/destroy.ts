@@ -1,5 +1,6 @@
 import { defineCommand, yesOption } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks } from "../run/stack-options.ts";
+import { performOnStacks } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, fleetRequest } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

@@ -1,14 +1,8 @@
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import { prepare } from "../context/prepare.ts";
-import {
-  checkEngineOptions,
-  engineOptions,
-  fleetRequest,
-  performOnStacks,
-  planOptions,
-  unusedYes,
-} from "../run/stack-options.ts";
+import { performOnStacks } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, planOptions, unusedYes } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

@@ -1,5 +1,6 @@
 import { defineCommand, verbose, yesOption } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, engineRequest, perform } from "../run/stack-options.ts";
+import { perform } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, engineRequest } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",

@@ -2,7 +2,8 @@ import { readdirSync, statSync } from "node:fs";
 import { siteFolder } from "../../setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
 import { installLabPrograms } from "../context/install-tools.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
+import { performOnStacks } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, planOptions } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

@@ -5,7 +5,8 @@ import { checkTimeout } from "../command-line/timeout.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { forgottenLabHint } from "../run/forgotten-lab.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, perform, unusedYes } from "../run/stack-options.ts";
+import { perform } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, unusedYes } from "../run/stack-options.ts";
 import type { FleetOutcome } from "../summary/outcome.ts";
 
 const waitSeconds = 600;

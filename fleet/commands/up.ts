@@ -1,5 +1,6 @@
 import { defineCommand } from "../command-line/command.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, performOnStacks, planOptions } from "../run/stack-options.ts";
+import { performOnStacks } from "../run/perform.ts";
+import { checkEngineOptions, engineOptions, fleetRequest, planOptions } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",

@@ -19,13 +19,13 @@ import { readerOf } from "../render/site-states.ts";
 import { keptFilesVerdict } from "../render/taken-back.ts";
 import { changesIn, renderedAgain } from "../render/write.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
-import { confirmDeployment } from "./before-up.ts";
 import { dependsOnGit, planClone } from "./git-status.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { awaitsGit, waitsOf } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
 import { withRepository } from "./push-access.ts";
 import type { StackRun } from "./stack-run.ts";
+import { confirmDeployment } from "./up/confirm.ts";
 import { stopIfRefused } from "./verdicts.ts";
 
 type Deploy = (stack: EngineStack) => Promise<void>;

@@ -1,10 +1,8 @@
-/** Options and output of the commands that run the engine. */
+/** Options of the commands that run the engine. */
 
 import { isStrict } from "../../facts/guards.ts";
 import { type EngineRequest, type FleetRequest, UsageError, type Verb } from "../command-line/arguments.ts";
-import { commonOptions, exitCodes, verbose, yesOption } from "../command-line/command.ts";
-import type { Terminal } from "../progress/terminal.ts";
-import type { FleetOutcome } from "../summary/outcome.ts";
+import { commonOptions, verbose, yesOption } from "../command-line/command.ts";
 
 export const engineOptions = {
   parallel: { type: "string", value: "number", description: "number of clusters to process in parallel (default: 2)" },
@@ -55,26 +53,4 @@ export function fleetRequest(verb: Verb, { names, options }: Given): FleetReques
     ...(options.push && { push: true }),
     ...(failOnRefusal && { failOnRefusal }),
   };
-}
-
-/**
- * Shows the progress and the outcome of a run, and returns its exit code.
- * @param refused message if the user does not confirm the run
- */
-export async function perform(
-  request: EngineRequest,
-  run: (terminal: Terminal) => Promise<FleetOutcome | undefined>,
-  refused = "nothing was destroyed",
-): Promise<number> {
-  // Imported on demand, so that help and errors are shown immediately.
-  const { printOutcome } = await import("../summary/print-outcome.ts");
-  const { openTerminal } = await import("../progress/terminal.ts");
-  const outcome = await run(openTerminal(request));
-  if (outcome) return printOutcome(outcome, request.json);
-  process.stderr.write(`${refused}\n`);
-  return exitCodes.failed;
-}
-
-export function performOnStacks(request: FleetRequest): Promise<number> {
-  return perform(request, async ({ options }) => (await import("./run.ts")).runFleet(request, options));
 }

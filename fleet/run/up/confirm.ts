@@ -1,19 +1,19 @@
 /** The question of `up`, between the plan of a stack and its deployment. */
-import { aboutStack } from "../../config/hint-context.ts";
-import { sharedStack } from "../../stacks/names.ts";
-import { viewOf } from "../../stacks/summary/comparison.ts";
-import { countChanges } from "../../stacks/summary/plan-text.ts";
-import { plannedEffects } from "../../stacks/summary/planned-effects.ts";
-import type { EngineStack } from "../engine/engine.ts";
-import { setLabSecrets } from "../lab/random-secrets.ts";
-import { runSteps } from "../picture/schedule.ts";
-import { type Consequence, consequenceLines, consequencesOf } from "../questions/consequences.ts";
-import { NotConfirmed } from "../questions/not-confirmed.ts";
-import { plainOutputs } from "../state/secrets.ts";
-import { managedByGitIn } from "../state-repair/git-managed.ts";
-import { previewStack } from "./preview.ts";
-import { type FleetRun, StackRun } from "./stack-run.ts";
-import { stopIfRefused } from "./verdicts.ts";
+import { aboutStack } from "../../../config/hint-context.ts";
+import { sharedStack } from "../../../stacks/names.ts";
+import { viewOf } from "../../../stacks/summary/comparison.ts";
+import { countChanges } from "../../../stacks/summary/plan-text.ts";
+import { plannedEffects } from "../../../stacks/summary/planned-effects.ts";
+import type { EngineStack } from "../../engine/engine.ts";
+import { setLabSecrets } from "../../lab/random-secrets.ts";
+import { runSteps } from "../../picture/schedule.ts";
+import { type Consequence, consequenceLines, consequencesOf } from "../../questions/consequences.ts";
+import { NotConfirmed } from "../../questions/not-confirmed.ts";
+import { plainOutputs } from "../../state/secrets.ts";
+import { managedByGitIn } from "../../state-repair/git-managed.ts";
+import { previewStack } from "../preview.ts";
+import { type FleetRun, StackRun } from "../stack-run.ts";
+import { stopIfRefused } from "../verdicts.ts";
 
 interface StackPlan {
   stack: string;
