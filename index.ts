@@ -4,7 +4,10 @@ import { enableCompileCache } from "node:module";
 // only to later imports.
 enableCompileCache();
 
-/** Entry point for the Pulumi CLI. Runs the program of the current stack. */
+/**
+ * Runs the program of the current stack. The Pulumi CLI calls it, and so does the command `orrery`, which begins in
+ * `fleet/main.ts` and lists the steps of `up` in `fleet/run/up.ts`.
+ */
 export default async () => {
   const { program } = await import("./stacks/site-program.ts");
   return program({ folder: import.meta.dirname });

@@ -66,7 +66,7 @@ export class TalosCluster extends TalosClusterCompat {
     const lifecycle = new NodeLifecycle(cluster, { secrets, talosconfig, snapshotPassword, configurations });
     const { hooks } = lifecycle;
 
-    // The engine creates these in this order.
+    // The machines get their configurations, and the control planes then start etcd.
     const { vms, haRules } = createMachines(cluster, secrets, lifecycle);
     const configured = applyConfigurations(cluster, { secrets, configurations, vms, hooks });
     const bootstrap = bootstrapEtcd(cluster, { talosconfig, configured, hooks });
@@ -85,13 +85,16 @@ export class TalosCluster extends TalosClusterCompat {
   }
 }
 
-function withImageAndNetwork(planned: PlannedClusterArgs, { image, network }: ComposedClusterArgs): TalosClusterArgs {
+function withImageAndNetwork(
+  { beforeMachines, ...planned }: PlannedClusterArgs,
+  { image, network }: ComposedClusterArgs,
+): TalosClusterArgs {
   return {
     ...planned,
     image: image.image,
     metalInstallers: image.metalInstallers,
     vmInstallers: image.vmInstallers,
     securityGroup: network.securityGroup,
-    network: [...network.ready, ...planned.network],
+    network: [...network.ready, ...beforeMachines],
   };
 }

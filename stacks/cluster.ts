@@ -41,7 +41,8 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
     const composed = await composeCluster(plan, surroundings, compose);
 
-    // Apply: the engine calls the providers, and hooks decide when a running node can change.
+    // Apply: the engine now calls the providers, and hooks decide when a running node can change. The program only
+    // waits for that, and returns the outputs.
     if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
     return { ...clusterOutputs(plan, composed), nodeChanges: outputsAfterNodes(plan, composed) };
   });

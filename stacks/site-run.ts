@@ -35,14 +35,20 @@ export async function runInSite(
   if (!isMocked()) requireRehearsalBackend(options.folder);
 
   const stack = pulumi.getStack();
-  const register = async (files: StackFiles): Promise<Outputs> =>
-    runStack(stack, isMocked() ? files : await readExistingImages(stack, files, options.folder), options);
-  const run = (): Promise<Outputs> =>
-    withStackFiles(stack, options, (files) => registerAllResources(() => register(files)));
+  const run = (): Promise<Outputs> => readAndRun(stack, runStack, options);
   // `orrery` prints the summary itself.
   const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
   return aboutStack({ name: stack, hasArguments: own?.cluster !== undefined }, () =>
     hasSummary ? withClosingSummary(stack, run) : run(),
+  );
+}
+
+function readAndRun(stack: string, runStack: StackProgram, options: ProgramOptions): Promise<Outputs> {
+  return withStackFiles(stack, options, (written) =>
+    registerAllResources(async () => {
+      const files = isMocked() ? written : await readExistingImages(stack, written, options.folder);
+      return runStack(stack, files, options);
+    }),
   );
 }
 

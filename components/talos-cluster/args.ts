@@ -37,8 +37,12 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   beforeChanges?: () => Promise<void>;
 }
 
-/** The arguments that follow from the plan alone. `network` only has the resources in the option `dependsOn`. */
-export type PlannedClusterArgs = Omit<TalosClusterArgs, "image" | "metalInstallers" | "vmInstallers" | "securityGroup">;
+/** The arguments that the image and the network do not provide. */
+export interface PlannedClusterArgs
+  extends Omit<TalosClusterArgs, "image" | "metalInstallers" | "vmInstallers" | "securityGroup" | "network"> {
+  /** The user's own resources that the machines wait for. */
+  beforeMachines: pulumi.Resource[];
+}
 
 /** The arguments with their defaults, and the component that the resources belong to. */
 export interface ClusterContext extends TalosClusterArgs {

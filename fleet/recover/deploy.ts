@@ -10,7 +10,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { runCli } from "../backend/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { variablesOf } from "../engine/proxmox.ts";
-import { writeRecord } from "../recovery-file/records.ts";
+import { deleteRecord } from "../recovery-file/records.ts";
 import { runFleet } from "../run/run.ts";
 import {
   type DeploymentResource,
@@ -28,7 +28,7 @@ import { type RecoveryStep, redeploy } from "./redeploy.ts";
 import type { Session } from "./session.ts";
 
 /** Returns the warnings of the run. */
-export async function deploy(session: Session, stack: string, recovery: RecoveryStep = {}): Promise<string[]> {
+export async function deployStack(session: Session, stack: string, recovery: RecoveryStep = {}): Promise<string[]> {
   const { request, terminal, files } = session;
   if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, recovery);
   const outcome = await runFleet(
@@ -70,7 +70,7 @@ function deployProgram(
     await pulumi("up", ...excluded.flatMap((urn) => ["--exclude", urn])).catch((error: unknown) => {
       throw new Error(`${messageOf(error)}; for the cause, run ${orrery(`up ${name}`)}`);
     });
-    if (!recovery.continues) writeRecord(folders, name, "recovering");
+    if (!recovery.continues) deleteRecord(folders, name, "recovering");
     return [];
   });
 }

@@ -17,14 +17,14 @@ import { withStoredCluster } from "../context/with-cluster.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { storeOf } from "../picture/cluster-files.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { type Journal, writeRecord } from "../recovery-file/records.ts";
+import { deleteRecord, type Journal, writeRecord } from "../recovery-file/records.ts";
 import { saveInBucket } from "../recovery-file/save.ts";
 import { deployedOf } from "../state/deployed.ts";
 import type { ExportedState } from "../state/format.ts";
 import { asSecret } from "../state/secrets.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { readNotes, withNotes, writeNotes } from "../state-repair/pending-creations.ts";
-import { deploy, renewCredentials } from "./deploy.ts";
+import { deployStack, renewCredentials } from "./deploy.ts";
 import { withOutputs, withoutLost, withoutNodeOrder, withoutRestoreSteps } from "./forget.ts";
 import type { Findings } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
@@ -65,11 +65,11 @@ export async function rebuild(session: Session, work: Work): Promise<string[]> {
   if (journal.etcd && journal.etcd !== noSnapshot) await requireResumed(session, cluster);
   if (journal.etcd !== noSnapshot) await clearLost(session, running);
   const continues = erasedItems(running).length > 0;
-  const warnings = await deploy(session, cluster, { until: journal.until, line: journal.line, continues });
+  const warnings = await deployStack(session, cluster, { until: journal.until, line: journal.line, continues });
   if (continues) await restoreErased(session, running);
   if (!continues && journal.etcd !== noSnapshot) return warnings;
 
-  writeRecord(folders, cluster, "recovering");
+  deleteRecord(folders, cluster, "recovering");
   await session.withEngine(async (engine) => {
     const store = storeOf(folders, cluster);
     // The latest recovery file still has the journal.
@@ -151,7 +151,7 @@ async function restoreEtcd(session: Session, cluster: string, etcd: string): Pro
   const { root } = foldersOf(projectFolder(request), request.lab);
   const progress = readProgress(restoreRecordIn(join(root, cluster)));
   const begun = progress && !progress.isOutdated && "snapshot" in progress ? progress.snapshot : undefined;
-  if (!begun) await deploy(session, cluster, { awaitsEtcd: true, continues: true });
+  if (!begun) await deployStack(session, cluster, { awaitsEtcd: true, continues: true });
   terminal.options.stop.run.throwIfAborted();
   const log = (line: string) => terminal.log(`${cluster}: ${line}`);
   await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });

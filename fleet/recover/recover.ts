@@ -25,13 +25,13 @@ import type { Terminal } from "../progress/terminal.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { backendName, versionsOf } from "../recovery-file/backend-states.ts";
 import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
-import { readRecord, recordFile, writeRecord } from "../recovery-file/records.ts";
+import { deleteRecord, readRecord, recordFile } from "../recovery-file/records.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { confirmRestored } from "./confirm-restored.ts";
 import { damageWarning, newerCopies } from "./damage.ts";
 import { backendVerdict, removalHint, stateStep } from "./decide.ts";
-import { deploy } from "./deploy.ts";
+import { deployStack } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
 import { lookAt, type Wishes } from "./look.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
@@ -88,7 +88,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     saveDeployedFiles(engine, file);
     for (const [name, saved] of Object.entries(file.stacks)) await restoreStack(engine, name, saved);
   });
-  const deployShared = once(() => deploy(session, sharedStack));
+  const deployShared = once(() => deployStack(session, sharedStack));
   const clusters: ClusterRecovery[] = [];
   for (const planned of recovery.clusters) {
     clusters.push(
@@ -116,7 +116,7 @@ async function closeRecovery(
   folders: Folders,
   { cluster, newKeys, warnings }: ClusterRecovery,
 ): Promise<void> {
-  writeRecord(folders, cluster, "recovered");
+  deleteRecord(folders, cluster, "recovered");
   if (newKeys) warnings.push(...(await finishRenewal(session, cluster)));
 }
 

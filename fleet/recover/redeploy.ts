@@ -1,7 +1,7 @@
 /** The steps of `recover` for one stack that has a stack file. */
 import type { RecoveryRun } from "../../stacks/options.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { recordDeployedFile, writeRecord } from "../recovery-file/records.ts";
+import { deleteRecord, recordDeployedFile } from "../recovery-file/records.ts";
 import { clearLastUp } from "../run/last-up.ts";
 import { reportPausedApplications } from "../run/paused-applications.ts";
 import { refreshMachines } from "../run/refresh.ts";
@@ -34,7 +34,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
   }
   const { folders } = run.fleet.engine;
   recordDeployedFile(folders, run.stack);
-  if (!step.continues) writeRecord(folders, run.stack, "recovering");
+  if (!step.continues) deleteRecord(folders, run.stack, "recovering");
 
   if (run.isShutDown) return;
   reportAbandonedRestore(run);

@@ -101,11 +101,14 @@ export function writeRecord<N extends keyof Records>(
   folders: Folders,
   stack: string,
   name: N,
-  value?: Records[N],
+  value: Records[N] | undefined,
 ): void {
-  const file = recordFile(folders, stack, name);
-  if (value) writePrivate(file, JSON.stringify(value));
-  else rmSync(file, { force: true });
+  if (value) writePrivate(recordFile(folders, stack, name), JSON.stringify(value));
+  else deleteRecord(folders, stack, name);
+}
+
+export function deleteRecord(folders: Folders, stack: string, name: keyof Records): void {
+  rmSync(recordFile(folders, stack, name), { force: true });
 }
 
 /** Notes the stack file that `up` has deployed, because the user can edit it before the next recovery file is saved. */

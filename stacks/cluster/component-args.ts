@@ -93,7 +93,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   };
 }
 
-export function talosArgs(plan: CheckedPlan): Omit<PlannedClusterArgs, "network"> {
+export function talosArgs(plan: CheckedPlan): Omit<PlannedClusterArgs, "beforeMachines"> {
   const { facts, config, shared, addons, deployed, secrets, folder, deployedStack, emptiedNode } = plan;
   const { allowDataLoss } = config;
   const beforeChanges = async () => {

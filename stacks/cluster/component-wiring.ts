@@ -129,9 +129,9 @@ export class ComponentWiring {
     const awaitsEtcd = plan.recovery?.awaitsEtcd;
     // Only the machines wait for the user's `dependsOn`. The whole component cannot, because the guards need the
     // cluster's secrets before any resource changes.
-    const network = dependsOn;
+    const beforeMachines = dependsOn;
     return {
-      args: { ...args, ...(awaitsEtcd ? {} : this.beforeNodes()), network, canaries: this.canaries, awaitsEtcd },
+      args: { ...args, ...(awaitsEtcd ? {} : this.beforeNodes()), beforeMachines, canaries: this.canaries, awaitsEtcd },
       opts: place(types.talosCluster),
     };
   }

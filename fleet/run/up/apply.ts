@@ -5,7 +5,7 @@ import { offlineHint, onlineNodes } from "../../../facts/offline.ts";
 import { waitForNodes } from "../../../operations/health/node-states.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../../engine/engine.ts";
 import { clusterFiles } from "../../picture/cluster-files.ts";
-import { recordDeployedFile, writeRecord } from "../../recovery-file/records.ts";
+import { deleteRecord, recordDeployedFile } from "../../recovery-file/records.ts";
 import { handBack } from "../../state-repair/runner-tag.ts";
 import { settleFailed } from "../../state-repair/settle.ts";
 import { summaryOf } from "../../summary/stack-summary.ts";
@@ -97,6 +97,6 @@ export async function readResult(run: StackRun, stack: EngineStack, outputs: Sta
 export async function finishDeployment(run: StackRun, stack: EngineStack): Promise<void> {
   const { engine, request } = run.fleet;
   recordDeployedFile(engine.folders, run.stack);
-  if (request.refresh || run.touched) writeRecord(engine.folders, run.stack, "recovering");
+  if (request.refresh || run.touched) deleteRecord(engine.folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);
 }
