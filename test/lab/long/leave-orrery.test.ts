@@ -32,7 +32,7 @@ describe("leaving Orrery", function () {
     linkOrrery(site.folder);
     const commands = commandsOf("docs/leave-orrery.md").map((command) =>
       command
-        .replace("orrery exec", "orrery exec --lab")
+        .replace(/orrery \w+/, "$& --lab")
         .replace("192.168.1.11", "10.102.0.11")
         .replaceAll("~", `'${home}'`),
     );
@@ -49,6 +49,11 @@ describe("leaving Orrery", function () {
       site.recordsSince(mark).filter(({ kind }) => /delete|stop|reset/.test(kind)),
       [],
     );
+  });
+
+  it("lets the rest of the site save its recovery file", async () => {
+    const { code, stderr } = await runInLab(site.folder, ["backup"]);
+    assert.equal(code, 0, stderr);
   });
 
   it("has saved the password that opens the backup of a Secret", async () => {
