@@ -15,7 +15,7 @@ interface Rule {
 
 const kubectl = "npx orrery exec --stack luna kubectl";
 
-/** What to do about each alert, by the heading of its table. */
+/** Remedy for each alert, by the heading of its table. */
 const remedies: Record<string, Record<string, string>> = {
   "Failed and missing backups": {
     EtcdBackupMissing: `Run \`npx orrery backup luna\`, which takes a snapshot. For the cause, read the log of the last job in the namespace \`${backupAddon}\`. For a downstream cluster, the label \`cronjob\` names the job`,
@@ -91,7 +91,7 @@ ${sections.join("\n\n")}
 | --- | --- |
 | \`EtcdBackupMissing\` | one with the add-on \`${backupAddon}\`, which [the setting \`backup\`](backups.md) enables. A management cluster also has it for its downstream clusters |
 | the other alerts for backups | one with the setting \`backup\` |
-| those for storage | one with Rook or Longhorn, also if another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
+| those for storage | one with Rook or Longhorn, even when another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
 | \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-the-metrics-of-several-clusters) |
 `;
 }
