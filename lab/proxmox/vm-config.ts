@@ -1,5 +1,5 @@
 import type { Properties } from "../protocol/properties.ts";
-import type { LabDisk, MachineHardware } from "../talos/interface.ts";
+import type { MachineHardware } from "../talos/interface.ts";
 import { pluggedDisks } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { mappingsOn } from "./endpoints.ts";
@@ -45,7 +45,6 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
       name: diskName(disk, disks.length - 1 - index),
       sizeGiB: disk.size,
       busPath: busPathOf(disk),
-      ...linksOf(disk),
       ...(index > 0 ? { isData: true } : {}),
     })),
     addresses: vm.address ? [vm.address] : cloudInitAddresses(config),
@@ -70,12 +69,6 @@ function order(disk: Properties): number {
 function busPathOf(disk: Properties): string {
   const device = "/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2";
   return String(disk.interface).startsWith("scsi") ? `${device}/host2/target2:0:0/2:0:0:${order(disk)}` : device;
-}
-
-/** udev names a SCSI disk after the ID of its drive in QEMU. */
-function linksOf({ interface: slot }: Properties): Pick<LabDisk, "properties"> {
-  const symlinks = [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-${slot}`];
-  return String(slot).startsWith("scsi") ? { properties: { symlinks } } : {};
 }
 
 function diskName(disk: Properties, index: number): string {

@@ -10,7 +10,10 @@ const gibibyte = 1024 ** 3;
 
 export function specOf({ name, sizeGiB, busPath, properties }: LabDisk): Disk {
   const transport = name.startsWith("nvme") ? "nvme" : "sata";
-  return { dev_path: `/dev/${name}`, size: sizeGiB * gibibyte, bus_path: busPath, transport, ...properties };
+  // udev names a SCSI disk of a VM after its drive in QEMU, whose number is the LUN.
+  const [, lun] = /\/virtio\d+\/host.*:(\d+)$/.exec(busPath ?? "") ?? [];
+  const links = lun ? { symlinks: [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi${lun}`] } : {};
+  return { dev_path: `/dev/${name}`, size: sizeGiB * gibibyte, bus_path: busPath, transport, ...links, ...properties };
 }
 
 /** Returns the name of the disk that has Talos. */
