@@ -9,6 +9,9 @@ import { describeRemaining } from "../../../../operations/remaining/finding.ts";
 import { addNode, address, configuration } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
+/** Older versions reject some of these settings, such as sizes in percent. */
+const talos = "v1.14.1";
+
 /** The settings of a worker, with its disks in GiB. */
 interface File {
   labels?: Record<string, string>;
@@ -50,13 +53,13 @@ describe("a worker that was edited", () => {
     }));
 
   beforeEach(async () => {
-    rig = await openRig("v1.11.5", [11]);
+    rig = await openRig(talos, [11]);
   });
   afterEach(() => rig.close());
 
   function patchOf(file: File): string {
     const { machine } = nodeMetadataPatch({ role: "worker", settings: file }, file.labels ?? {}, {});
-    const main = { machine: { ...machine, ...file.machine, install: { image: installerOf("v1.11.5") } } };
+    const main = { machine: { ...machine, ...file.machine, install: { image: installerOf(talos) } } };
     return [main, ...(file.documents ?? [])].map((each) => JSON.stringify(each)).join("\n---\n");
   }
 
@@ -74,7 +77,8 @@ describe("a worker that was edited", () => {
   const seen = () => withTools(async (tools) => (await tools.kubectl()).nodes());
 
   async function create(file: File, suffix = 21): Promise<void> {
-    await addNode(rig.lab, suffix, "worker", { patch: patchOf(file), hardware: { disks: disksOf(file) } });
+    const hardware = { disks: disksOf(file), bootImage: { talosVersion: talos, schematic: "0", platform: "nocloud" } };
+    await addNode(rig.lab, suffix, "worker", { patch: patchOf(file), hardware });
     await rig.lab.world.clock.sleep(120_000);
     await metadataOf(file, { name: `node${suffix}` }).finish(await seen());
   }
