@@ -93,5 +93,7 @@ ${sections.join("\n\n")}
 | the other alerts for backups | one with the setting \`backup\` |
 | those for storage | one with Rook or Longhorn, even when another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
 | \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-the-metrics-of-several-clusters) |
+
+A downstream cluster only has the alerts for its data and its storage if it has [its own setting \`backup\`](backups.md#downstream-clusters).
 `;
 }
