@@ -69,8 +69,10 @@ export async function availableArchiver(context: DataContext): Promise<Archiver>
     }
   }, installSeconds);
   if (missing.length === 0) return "plugin";
+  // The stack `sol` deploys its downstream cluster `sol/media`.
+  const [stack] = hintedStack().split("/");
   (context.warn ?? context.progress)(
-    `using the built-in Barman, because its plugin is not installed yet; with delivery by Git, run ${stackFileCommand(`up ${hintedStack()} --push`)}, and then \`backup\``,
+    `using the built-in Barman, because its plugin is not installed yet; with delivery by Git, run ${stackFileCommand(`up ${stack} --push`)}, and then \`backup\``,
   );
   return "barmanObjectStore";
 }
