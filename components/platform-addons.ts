@@ -33,7 +33,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   readonly kubernetes: pulumi.ProviderResource;
   /** The planned add-ons, in the order of their installation. */
   readonly addons: AddonSummary[];
-  private readonly resources: AddonResources;
+  // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
+  readonly #resources: AddonResources;
   private readonly ciliumVersion: string;
 
   /** @param name `plan.name` */
@@ -57,7 +58,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
     this.kubernetes = provider;
     this.addons = addonSummaries(args.addons);
-    this.resources = resources;
+    this.#resources = resources;
     this.ciliumVersion = args.facts.release.cilium;
     this.registerOutputs({
       ...(args.startedCharts && { startedCharts: args.startedCharts }),
@@ -69,7 +70,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
   /** Returns the resources of add-ons; empty for those that the cluster does not have. */
   resourcesOf(...addons: string[]): pulumi.Resource[] {
-    return this.resources.resourcesOf(...addons);
+    return this.#resources.resourcesOf(...addons);
   }
 
   /**

@@ -44,8 +44,8 @@ export class TalosCluster extends TalosClusterCompat {
   readonly versions: ClusterVersions;
   /** Exists once etcd and Kubernetes are available. */
   readonly ready: pulumi.Resource;
-  /** @deprecated Internal to Orrery. */
-  readonly lifecycle: NodeLifecycle;
+  // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
+  readonly #lifecycle: NodeLifecycle;
 
   /** @param name `plan.name` */
   constructor(name: string, args: ComposedClusterArgs, opts?: ComposedOptions);
@@ -79,9 +79,14 @@ export class TalosCluster extends TalosClusterCompat {
     this.nodes = nodesWith(types.configurationApply, args).map((node) => summaryOf(node, configured.get(node.name)));
     this.versions = versionsOf(args.facts);
     this.ready = bootstrap;
-    this.lifecycle = lifecycle;
+    this.#lifecycle = lifecycle;
     this.registerOutputs(clusterRecord(cluster, { talosconfig, forms, bootstrap, lifecycle }));
     created?.(this);
+  }
+
+  /** @deprecated Internal to Orrery. */
+  get lifecycle(): NodeLifecycle {
+    return this.#lifecycle;
   }
 }
 

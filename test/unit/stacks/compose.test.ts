@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { exampleFolder, projectFolder } from "../../../setup/places.js";
 import { outputNames } from "../../../stacks/cluster/record.ts";
 import {
@@ -134,6 +135,21 @@ describe("a program that composes the four components, with mocks", () => {
       assert.deepEqual(warnings, expected);
     });
   }
+
+  it("does not reveal the state, which has the credentials, if it returns components as outputs", async () => {
+    const { cluster, platform } = await run((plan) => {
+      const cluster = nodesOf(plan);
+      return { cluster, platform: new PlatformAddons(plan.name, { plan, cluster }) };
+    });
+    // Like the SDK when it stores the outputs of a stack.
+    const stored = new Set([cluster, platform]);
+    for (const each of stored) {
+      for (const [key, value] of Object.entries(each))
+        if (!key.startsWith("__") && value instanceof Object && !pulumi.Output.isInstance(value)) stored.add(value);
+    }
+    assert.ok(stored.has(cluster.nodes));
+    assert.ok(![...stored].some((each) => each instanceof DeployedStack));
+  });
 
   it("works inside Cluster, which has typed outputs", async () => {
     await pulumi.runtime.setMocks(new SiteMocks(), "orrery", "mars");
