@@ -88,7 +88,7 @@ describe("versions of charts", () => {
     site.edit("sol", (config) => Object.assign(config, { after: "luna", soak: "24h" }));
     const healthChecks = [{ resource: "deployments", name: "trust-manager", fields: { "status.readyReplicas": 1 } }];
     site.edit("luna", (config) => Object.assign(config, { rollout: { healthChecks } }));
-    setRelease({ defaults: "v1.5" });
+    setRelease({ defaults: newestDefaults });
     await site.succeed("up");
     await render();
   });
