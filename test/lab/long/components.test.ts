@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { StackReference } from "@pulumi/pulumi";
+import { parse } from "yaml";
 import { foldersOf } from "../../../fleet/project/folders.ts";
 import { projectFolder } from "../../../setup/places.js";
 import {
@@ -81,6 +82,25 @@ describe("the four components in a user's program", () => {
     const errors = await withPulumi(site, "luna", async (stack, options) => {
       const { outputs } = await stack.up({ ...options, program: () => program({ folder, compose }) });
       assert.equal(outputs.shop?.value, "shop");
+    });
+    assert.deepEqual(errors, []);
+  });
+
+  it("reveal no credential if the program returns them as outputs", async () => {
+    const compose = (plan) => {
+      const image = new TalosImage(plan.name, { plan });
+      const network = new Network(plan.name, { plan });
+      const cluster = new TalosCluster(plan.name, { plan, image, network });
+      return { parts: { image, network, cluster, platform: new PlatformAddons(plan.name, { plan, cluster }) } };
+    };
+    const errors = await withPulumi(site, "luna", async (stack, options) => {
+      const { outputs } = await stack.up({ ...options, program: () => program({ folder, compose }) });
+      const { user } = parse(outputs.kubeconfig?.value).users[0];
+      const { resources } = (await stack.exportStack()).deployment;
+      const { parts } = resources.find(({ type }) => type === "pulumi:pulumi:Stack").outputs;
+      assert.equal(parts.cluster.endpoint, outputs.endpoint?.value);
+      const inClear = JSON.stringify(parts, (key, value) => (key === "plaintext" ? undefined : value));
+      assert.ok(!inClear.includes(user["client-key-data"]));
     });
     assert.deepEqual(errors, []);
   });
