@@ -2,16 +2,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { stackFileName } from "../../config/index.ts";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import type { Engine } from "./engine.ts";
 import { hasProxmoxKeys } from "./stack-secrets.ts";
 
 /** Returns a client with the credentials that the provider of a stack uses. */
 export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<ProxmoxApi> {
-  const env = await variablesOf(engine, stack, server);
-  // Imported on demand, because it loads a part of the Pulumi SDK.
-  return new (await import("../../machines/proxmox/api.ts")).ProxmoxApi(server, env);
+  return new ProxmoxApi(server, await variablesOf(engine, stack, server));
 }
 
 /** Returns the environment, with the credentials in the configuration of a stack. */

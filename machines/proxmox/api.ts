@@ -1,6 +1,5 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings. */
-// The root of the SDK also loads TypeScript, which a command without an engine does not need.
-import { allConfig } from "@pulumi/pulumi/runtime/config.js";
+import { createRequire } from "node:module";
 import { type HostGroup, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { waitUntil } from "../wait.ts";
@@ -94,5 +93,7 @@ export class ProxmoxApi {
 }
 
 function currentVariables({ endpoint }: ProxmoxServer): Variables {
-  return { ...process.env, ...stackVariables(process.env, allConfig(), endpoint) };
+  // Loaded on demand, because the SDK is large, and a command without an engine passes its own variables.
+  const { runtime }: typeof import("@pulumi/pulumi") = createRequire(import.meta.url)("@pulumi/pulumi");
+  return { ...process.env, ...stackVariables(process.env, runtime.allConfig(), endpoint) };
 }
