@@ -23,7 +23,7 @@ async function states(): Promise<unknown[]> {
   return summary?.kind === "cluster" ? summary.nodes.map(({ state }) => state) : [];
 }
 
-describe("the picture of a cluster on real Talos", () => {
+describe("the stored state of a cluster on real Talos", () => {
   deployForSuite(cluster);
 
   it("has the versions and the image that each node runs", async () => {
