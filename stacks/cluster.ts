@@ -13,7 +13,7 @@ import { composeCluster } from "./cluster/composition.ts";
 import { keepEarlierKeys } from "./cluster/earlier-keys.ts";
 import { clusterOutputs, outputsAfterNodes } from "./cluster/outputs.ts";
 import { beginClusterRun } from "./cluster/run.ts";
-import { readSurroundings } from "./cluster/stack-inputs.ts";
+import { readStackInputs } from "./cluster/stack-inputs.ts";
 import { mockedCluster } from "./mocked-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 
@@ -35,13 +35,13 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
   const { run, guard, files } = await beginClusterRun(stack, site, options);
   return guard.around(async () => {
     await keepEarlierKeys(stack, run);
-    const surroundings = await readSurroundings(stack, files, run);
+    const stackInputs = await readStackInputs(stack, files, run);
 
     // Plan the cluster as plain values, and check the plan against what runs.
-    const plan = await checkedPlan(stack, files, surroundings, run);
+    const plan = await checkedPlan(stack, files, stackInputs, run);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
-    const composed = await composeCluster(plan, surroundings, compose);
+    const composed = await composeCluster(plan, stackInputs, compose);
 
     // Apply: the engine now calls the providers, and hooks decide when a running node can change. The program only
     // waits for that, and returns the outputs.

@@ -27,7 +27,7 @@ export interface ChartInputs {
   version?: string;
 }
 
-interface Surroundings {
+interface DefinitionsContext {
   addons: readonly AddonPlan[];
   /** Capabilities of other tools. @default none */
   provided?: readonly string[];
@@ -42,19 +42,19 @@ interface Surroundings {
  */
 export async function updateOwnDefinitions(
   [before, after]: [ChartInputs, ChartInputs],
-  surroundings: Surroundings,
+  context: DefinitionsContext,
   kubeconfig: KubeconfigText,
 ): Promise<string[]> {
   const { name, chart, version = "" } = after;
   if (compareVersions(version, before.version ?? "") < 0) return [];
-  const archive = join(surroundings.folder ?? "", chart);
+  const archive = join(context.folder ?? "", chart);
   const all = definitionsIn(archive);
   if (all.length === 0) return [];
   const live = await liveDefinitions(
     all.map(({ metadata }) => metadata.name),
     kubeconfig,
   );
-  const ownerOf = plannedOwners(name, surroundings);
+  const ownerOf = plannedOwners(name, context);
   const liveOf = (definition: Definition) => live.find(({ metadata }) => metadata.name === definition.metadata.name);
   const reasonOf = (definition: Definition): string | undefined => {
     const found = liveOf(definition);
@@ -94,7 +94,7 @@ export function ownDefinitionsNotice([before, after]: [ChartInputs, ChartInputs]
 /** The lookup returns what else in the plan has a definition. */
 function plannedOwners(
   addon: string,
-  { addons, provided = [], folder = "" }: Surroundings,
+  { addons, provided = [], folder = "" }: DefinitionsContext,
 ): (definition: Definition, exists: boolean) => string | undefined {
   const others = addons.map(({ name, chart, objects, objectsBefore }) => {
     const archive = chart && name !== addon ? join(folder, archivePath(chart)) : "";

@@ -3,7 +3,7 @@ import { messageOf } from "../../model/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
 import { backendNote } from "../backend/asked-backend.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { readPictures } from "../cluster-state/many-stacks.ts";
+import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { unfinishedUp } from "../context/with-cluster.ts";
@@ -27,12 +27,12 @@ export async function collectAccess(
   await withEngine(request, { ...options, files }, async (engine) => {
     await addStoredClusters(engine, selection, request.stacks);
     const names = selection.stacks.filter((name) => name !== "shared");
-    for (const [stack, { picture, error }] of await readPictures(engine, names)) {
+    for (const [stack, { clusterState, error }] of await readClusterStates(engine, names)) {
       const config = files.clusters[stack];
       if (error) problems.push(`cannot read stack ${stack}: ${messageOf(error)}`);
-      else if (!picture?.isDeployed && request.stacks.includes(stack))
+      else if (!clusterState?.isDeployed && request.stacks.includes(stack))
         problems.push(`cluster ${stack} is not deployed${await backendNote(folders.project, request.lab)}`);
-      if (!picture?.isDeployed) continue;
+      if (!clusterState?.isDeployed) continue;
       const paths = clusterFiles(folders, stack);
       if (!existsSync(paths.kubeconfig)) {
         if (request.stacks.includes(stack)) problems.push(unfinishedUp(stack).message);

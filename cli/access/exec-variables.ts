@@ -10,7 +10,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { backendNote } from "../backend/asked-backend.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
@@ -31,10 +31,10 @@ export async function withToolAccess(
 ): Promise<number> {
   if (name === sharedStack) throw new UsageError("shared is not a cluster");
   const stack = await engine.open(name);
-  const picture = stack && (await ClusterPicture.read(stack));
+  const clusterState = stack && (await ClusterState.read(stack));
   const credentials = {
-    talosconfig: await picture?.talosconfig(),
-    kubeconfig: program === "talosctl" ? picture?.outputs.kubeconfig : await picture?.kubeconfig(),
+    talosconfig: await clusterState?.talosconfig(),
+    kubeconfig: program === "talosctl" ? clusterState?.outputs.kubeconfig : await clusterState?.kubeconfig(),
   };
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {

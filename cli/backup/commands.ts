@@ -44,7 +44,7 @@ export async function backUp(cluster: string, request: ProjectRequest, terminal:
     // Without its Secret, the stack has no access to the store. If Git applies the job, the state does not have it.
     const jobs = found.downstream
       ? []
-      : found.picture.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
+      : found.clusterState.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
     if (JSON.stringify([found.store?.access.publicKey, jobs]).includes(exampleKey)) {
       terminal.log(`warning: ${describe({ path: "publicKey", ...exampleKeyProblem })}`);
     }
@@ -98,21 +98,21 @@ async function restoreEtcd(
   options: RestoreOptions,
   checkSnapshot: () => Promise<void>,
 ): Promise<{ continued?: string; paused?: string[] }> {
-  const { downstream, picture } = found;
+  const { downstream, clusterState } = found;
   if (downstream) {
     const access = { management: downstream.management, proxmox: () => proxmoxFor(found) };
     return { continued: await restoreDownstream({ ...options, ...access, checkSnapshot }) };
   }
-  if (!picture.stored?.hasDownstream) return { continued: await new Restore(options).run() };
+  if (!clusterState.stored?.hasDownstream) return { continued: await new Restore(options).run() };
   const continued = await new Restore({ ...options, prepare: pauseInSnapshot }).run();
-  const { clusters = [] } = (picture.outputs.downstream ?? {}) as { clusters?: string[] };
+  const { clusters = [] } = (clusterState.outputs.downstream ?? {}) as { clusters?: string[] };
   return {
     continued,
     paused: await resumptionOf(found, options.healthTimeoutSeconds).afterRestore(options.snapshot ? clusters : []),
   };
 }
 
-type Drillable = Omit<ClusterCommand, "files" | "picture" | "authority" | "kubeconfig">;
+type Drillable = Omit<ClusterCommand, "files" | "clusterState" | "authority" | "kubeconfig">;
 
 /** Decrypts a snapshot into a folder, and checks it like a restore. It needs no node. */
 export async function openSnapshot(found: Drillable, { from, key }: Source, cwd: string, folder: PrivateFolder) {

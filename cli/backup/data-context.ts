@@ -21,21 +21,24 @@ import { machineSecretsIn } from "../state/key-edits.ts";
  * @returns undefined if only etcd can have backups
  */
 export async function withDataContext<T>(
-  { picture, downstream, cluster, store, kubeconfig: readKubeconfig, log }: ClusterCommand,
+  { clusterState, downstream, cluster, store, kubeconfig: readKubeconfig, log }: ClusterCommand,
   work: (context: DataContext & DataBackups) => Promise<T>,
 ): Promise<T | undefined> {
-  const backups = backupsIn(picture.outputs, downstream?.cluster);
+  const backups = backupsIn(clusterState.outputs, downstream?.cluster);
   if (!backups || !store) return undefined;
   // The password of a downstream cluster follows from that of its management cluster.
-  const identity = identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${picture.stack.name}`);
+  const identity = identityIn(
+    machineSecretsIn(resourcesOf(clusterState.state)),
+    `the state of stack ${clusterState.stack.name}`,
+  );
   const passwords = dataPasswords(
     identity.password,
-    earlierPasswordsIn(resourcesOf(picture.state)),
+    earlierPasswordsIn(resourcesOf(clusterState.state)),
     downstream?.cluster,
   );
-  const owner = dataOwner(picture.stored?.name ?? cluster.name, downstream?.cluster);
+  const owner = dataOwner(clusterState.stored?.name ?? cluster.name, downstream?.cluster);
   // Commands copy this key into the cluster's namespaces.
-  const ownSecret = downstream && valueAt(picture.outputs, ["downstreamBackupKeys", downstream.cluster]);
+  const ownSecret = downstream && valueAt(clusterState.outputs, ["downstreamBackupKeys", downstream.cluster]);
   const access = dataAccess(store.access, backups, ownSecret);
   const kubeconfig = await readKubeconfig();
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);

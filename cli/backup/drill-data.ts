@@ -24,7 +24,7 @@ export async function drillData(found: ClusterCommand, only: readonly string[]):
     const drilled: DrilledItem[] = [];
     for (const item of chosen(context.items, only)) {
       const { kind, namespace, name } = item;
-      const outcome = await drillItem(hintedStack(found.picture.stack.name), item, context).catch((error) => ({
+      const outcome = await drillItem(hintedStack(found.clusterState.stack.name), item, context).catch((error) => ({
         error: messageOf(error),
       }));
       drilled.push({ kind, namespace, name, ...outcome });

@@ -17,7 +17,8 @@ export async function policyOf(name: string, request: ProjectRequest, terminal: 
   requireCluster(project, stack);
   const { shared, clusters } = readStackFiles(project);
   const config =
-    clusters[stack] ?? (await withStoredCluster(stack, request, terminal, async ({ picture }) => picture.settings));
+    clusters[stack] ??
+    (await withStoredCluster(stack, request, terminal, async ({ clusterState }) => clusterState.settings));
   const settings = config && bucketOf(withBackupAddons(config, shared));
   if (!settings) throw new UsageError(`cluster ${stack} has no bucket; see docs/backups.md#set-up-backups`);
   if (downstream && !Object.hasOwn(config.downstream?.clusters ?? {}, downstream.cluster))

@@ -37,8 +37,8 @@ export function resumedText({ cluster, wasPaused, forgotten, adopted }: Resumed 
 
 /** @param found a management cluster, or one of its downstream clusters */
 export function resumptionOf(found: ClusterCommand, timeoutSeconds: number): Resumption {
-  const { picture, downstream, cluster, log } = found;
-  const deployed = resourcesOf(picture.state)
+  const { clusterState, downstream, cluster, log } = found;
+  const deployed = resourcesOf(clusterState.state)
     .filter(({ urn, inputs }) => chainOf(urn).includes(types.downstreamClusters) && inputs?.kind && inputs.spec)
     .map(
       ({ inputs: { apiVersion, kind, metadata, spec } = {} }) =>
@@ -46,7 +46,7 @@ export function resumptionOf(found: ClusterCommand, timeoutSeconds: number): Res
     );
   const management = downstream?.management ?? managementOf(cluster);
   return new Resumption({
-    stack: picture.stack.name,
+    stack: clusterState.stack.name,
     management,
     proxmox: () => proxmoxFor(found),
     deployed,
@@ -55,7 +55,7 @@ export function resumptionOf(found: ClusterCommand, timeoutSeconds: number): Res
   });
 }
 
-export function proxmoxFor({ picture }: ClusterCommand): Promise<Client> {
-  const { engine, name } = picture.stack;
-  return proxmoxOf(engine, name, checkStackFiles(engine.folders.project).shared?.proxmox ?? picture.proxmox);
+export function proxmoxFor({ clusterState }: ClusterCommand): Promise<Client> {
+  const { engine, name } = clusterState.stack;
+  return proxmoxOf(engine, name, checkStackFiles(engine.folders.project).shared?.proxmox ?? clusterState.proxmox);
 }

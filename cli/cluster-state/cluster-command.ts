@@ -4,7 +4,7 @@ import type { ClusterIdentity } from "../../operations/backup/identity.ts";
 import type { Management } from "../../operations/downstream/running-cluster.ts";
 import type { Api, Authority } from "../../operations/rotation/record.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";
-import type { ClusterPicture } from "./cluster-state.ts";
+import type { ClusterState } from "./cluster-state.ts";
 
 export interface FoundDownstream extends DownstreamName {
   management: Management;
@@ -13,7 +13,7 @@ export interface FoundDownstream extends DownstreamName {
 /** Inputs of a command that acts on a cluster and its snapshots. */
 export interface ClusterCommand extends BackupOptions {
   /** For a downstream cluster, that of its management cluster. */
-  picture: ClusterPicture;
+  clusterState: ClusterState;
   /** @default it is the cluster of a stack */
   downstream?: FoundDownstream;
   /** Folder with the cluster's credentials. */

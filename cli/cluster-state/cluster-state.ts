@@ -1,4 +1,4 @@
-/** Gives a command the picture of a cluster. The Pulumi program does not run, and no state changes. */
+/** Read-only view of a cluster's stored state, for commands. The Pulumi program does not run, and no state changes. */
 import { existsSync } from "node:fs";
 import { stringify } from "yaml";
 import type { ClusterConfig } from "../../config/cluster.ts";
@@ -24,7 +24,7 @@ import { settingsIn } from "./program-clusters.ts";
 const answerMs = 30_000;
 
 /** Properties only read the state. Methods can ask the nodes. */
-export class ClusterPicture {
+export class ClusterState {
   readonly stack: EngineStack;
   readonly state: ExportedState;
   /** The state as the guards of the program read it. */
@@ -33,7 +33,7 @@ export class ClusterPicture {
   readonly stored: StoredCluster | undefined;
   private talosAccess?: string;
 
-  /** @param state with encrypted secrets, the picture has neither credentials nor settings */
+  /** @param state if its secrets are encrypted, credentials and settings are not available */
   constructor(stack: EngineStack, state: ExportedState) {
     this.stack = stack;
     this.state = state;
@@ -42,8 +42,8 @@ export class ClusterPicture {
   }
 
   /** Reads the current state with its secrets. */
-  static async read(stack: EngineStack): Promise<ClusterPicture> {
-    return new ClusterPicture(stack, revealed(await stack.state.read({ showSecrets: true })));
+  static async read(stack: EngineStack): Promise<ClusterState> {
+    return new ClusterState(stack, revealed(await stack.state.read({ showSecrets: true })));
   }
 
   /** Whether the state has nodes, even if no `up` has succeeded. During most of an import, it only has some of them. */

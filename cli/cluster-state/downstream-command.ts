@@ -11,7 +11,7 @@ import { managementOf, readDownstreamCluster } from "../../operations/downstream
 import { RefusedError } from "../conditions/condition-reader.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";
 import type { ClusterCommand } from "./cluster-command.ts";
-import type { ClusterPicture } from "./cluster-state.ts";
+import type { ClusterState } from "./cluster-state.ts";
 
 /** Actions that also work without a control plane, because they can bring one back. */
 const repairs = ["restore", "always"];
@@ -48,12 +48,12 @@ export async function downstreamCommand(
     return bundle;
   };
   return {
-    picture: parent.picture,
+    clusterState: parent.clusterState,
     downstream: { ...name, management },
     cluster,
     files: join(parent.files, "downstream", own),
     folder: join(parent.folder, stack, own),
-    ...downstreamBackups(parent.picture, parent.store, own),
+    ...downstreamBackups(parent.clusterState, parent.store, own),
     job: { name: downstreamJob(own), kubectl: management.kubectl },
     identity: async () => identityInBundle(await secrets(), own),
     authority: async (api) => authorityInBundle(await secrets(), own, api),
@@ -64,12 +64,12 @@ export async function downstreamCommand(
 
 /** @param store of the management cluster */
 export function downstreamBackups(
-  picture: ClusterPicture,
+  clusterState: ClusterState,
   store: Store | undefined,
   cluster: string,
 ): Pick<ClusterCommand, "store" | "hasJob"> {
   return {
     store: store && new Store({ ...store.access, prefix: downstreamPrefix(store.access.prefix, cluster) }),
-    hasJob: backupsIn(picture.outputs, cluster) !== undefined,
+    hasJob: backupsIn(clusterState.outputs, cluster) !== undefined,
   };
 }

@@ -4,13 +4,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Engine } from "../engine/engine.ts";
 import { clusterFiles } from "./cluster-files.ts";
-import { ClusterPicture } from "./cluster-state.ts";
+import { ClusterState } from "./cluster-state.ts";
 import { runSteps } from "./schedule.ts";
 
 interface Limits {
   /** @default none */
   limit?: Promise<never>;
-  /** Is called if the secrets of a stack cannot be read. Its picture then has none. @default that is an error */
+  /** Is called if the secrets of a stack cannot be read. Its state is then returned without them. @default that is an error */
   withoutSecrets?: (stack: string, error: unknown) => void;
 }
 
@@ -37,36 +37,36 @@ export async function listStacks(engine: Engine, limit: Promise<never>): Promise
 }
 
 /**
- * Returns the pictures in the order of the stacks, and saves their credentials. A stack that cannot be read does not stop
- * the others. A stack without a cluster has neither a picture nor an error.
+ * Returns the states in the order of the stacks, and saves their credentials. A stack that cannot be read does not stop
+ * the others. A stack without a cluster has neither a state nor an error.
  */
-export async function readPictures(
+export async function readClusterStates(
   engine: Engine,
   stacks: string[],
   { limit = timeLimit(undefined), withoutSecrets }: Limits = {},
-): Promise<Map<string, { picture?: ClusterPicture; error?: unknown }>> {
+): Promise<Map<string, { clusterState?: ClusterState; error?: unknown }>> {
   const results = new Map(stacks.map((name) => [name, {}]));
   let isOver = false;
   limit.catch(() => {
     isOver = true;
   });
   const inTime = <T>(work: () => Promise<T>) => (isOver ? limit : Promise.race([limit, work()]));
-  const read = async (name: string): Promise<ClusterPicture | undefined> => {
+  const read = async (name: string): Promise<ClusterState | undefined> => {
     const stack = await inTime(() => engine.open(name));
     if (!stack || stack.deployed.clusterNames.length === 0) return undefined;
     try {
-      const picture = await inTime(() => ClusterPicture.read(stack));
-      await inTime(() => picture.saveCredentials());
-      return picture;
+      const clusterState = await inTime(() => ClusterState.read(stack));
+      await inTime(() => clusterState.saveCredentials());
+      return clusterState;
     } catch (error) {
       if (!withoutSecrets) throw error;
       withoutSecrets(name, error);
-      return new ClusterPicture(stack, stack.opened);
+      return new ClusterState(stack, stack.opened);
     }
   };
   const store = async (name: string) => {
     const result = await read(name).then(
-      (picture) => ({ picture }),
+      (clusterState) => ({ clusterState }),
       (error: unknown) => ({ error }),
     );
     results.set(name, result);

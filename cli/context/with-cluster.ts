@@ -19,7 +19,7 @@ import { NotDeployed } from "../backend/asked-backend.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import { storeOf } from "../cluster-state/cluster-files.ts";
 import { downstreamCommand } from "../cluster-state/downstream-command.ts";
-import { readPictures } from "../cluster-state/many-stacks.ts";
+import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../cluster-state/program-clusters.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
@@ -57,7 +57,7 @@ export async function withCluster<T>(
   const { cluster, missingCluster, problems } = checkFile(join(project, stackFileName(stack)), stackFileName(stack));
   if (problems.length > 0) throw new ConfigError(problems);
   return withStoredCluster(name, request, terminal, async (found) => {
-    const config = cluster ?? found.picture.settings;
+    const config = cluster ?? found.clusterState.settings;
     if (!config) throw new ConfigError(missingCluster ? [withoutSettings(missingCluster, stack)] : []);
     return work({
       ...found,
@@ -94,11 +94,11 @@ function withDownstream<T>(
 ): Promise<T | undefined> {
   // Like a backup, each action needs Kubernetes in the management cluster, but no particular node.
   return withStack(name.stack, { ...request, action: action && "backup" }, terminal, async (parent) => {
-    await requireCurrentFor(action, parent.picture.stack);
+    await requireCurrentFor(action, parent.clusterState.stack);
     const found = await downstreamCommand(
       parent,
       name,
-      typeof action === "function" ? action(parent.picture.stack) : action,
+      typeof action === "function" ? action(parent.clusterState.stack) : action,
     );
     return found && aboutStack({ name: fullName(name), hasArguments: false }, () => work(found));
   });
@@ -119,12 +119,12 @@ async function withStack<T>(
   if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
   const files = shared && { shared, clusters };
   const run = async (engine: Engine): Promise<T | undefined> => {
-    const { picture, error } = (await readPictures(engine, [name])).get(name) ?? {};
+    const { clusterState, error } = (await readClusterStates(engine, [name])).get(name) ?? {};
     if (error) throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
-    const cluster = picture?.isDeployed ? await picture.running() : undefined;
+    const cluster = clusterState?.isDeployed ? await clusterState.running() : undefined;
     const { action } = request;
     // A stack has no cluster at the start of its import.
-    const opened = action && (picture?.stack ?? (await engine.open(name)));
+    const opened = action && (clusterState?.stack ?? (await engine.open(name)));
     if (action && opened) {
       await requireCurrentFor(action, opened);
       const reader = new ConditionReader(engine, shared?.proxmox);
@@ -132,24 +132,24 @@ async function withStack<T>(
       const controlPlanes = controlPlanesOf(cluster?.nodes ?? []).map((node) => node.name);
       requireAllowed(typeof action === "string" ? action : action(opened), conditions, controlPlanes);
     }
-    if (!picture || !cluster) return undefined;
-    if (!picture.stored?.hasOutputs && !picture.deployed.isBootstrapped) {
+    if (!clusterState || !cluster) return undefined;
+    if (!clusterState.stored?.hasOutputs && !clusterState.deployed.isBootstrapped) {
       if (action) throw unfinishedUp(name);
       return undefined;
     }
     const { folders } = engine;
-    const addons = (picture.outputs.addons ?? []) as { name: string }[];
+    const addons = (clusterState.outputs.addons ?? []) as { name: string }[];
     return work({
-      picture,
+      clusterState,
       cluster,
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),
       earlierFolder: join(project, ".orrery", "snapshots"),
-      store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? picture.settings),
+      store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? clusterState.settings),
       hasJob: addons.some((addon) => addon.name === backupAddon),
-      identity: async () => identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${name}`),
-      authority: async (api) => authorityIn(resourcesOf(picture.state), api),
-      kubeconfig: () => picture.kubeconfig(),
+      identity: async () => identityIn(machineSecretsIn(resourcesOf(clusterState.state)), `the state of stack ${name}`),
+      authority: async (api) => authorityIn(resourcesOf(clusterState.state), api),
+      kubeconfig: () => clusterState.kubeconfig(),
       log,
     });
   };

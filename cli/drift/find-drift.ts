@@ -6,7 +6,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { AskedBackend } from "../backend/asked-backend.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../cluster-state/expiry.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -144,11 +144,11 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const stack = await engine.open(run.stack);
   const talos = stack?.deployed.release?.talos;
   if (!stack || !talos) return;
-  const picture = await ClusterPicture.read(stack);
-  if (!picture.isDeployed) return;
-  await picture.saveCredentials();
+  const clusterState = await ClusterState.read(stack);
+  if (!clusterState.isDeployed) return;
+  await clusterState.saveCredentials();
   const files = clusterFiles(folders, run.stack);
-  const { state, outputs } = picture;
+  const { state, outputs } = clusterState;
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   const { canaries, nodes } = stack.deployed;
   if (canaries && !canaries.isUnfinished) {
@@ -162,10 +162,10 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const manual = await machineDrift(state, talos, files.talosconfig, stopped);
   found.drift.push(...named([...manual, ...expiryNotices(run.stack, outputs, renewalDays)]));
   // Before the first `up` with downstream clusters, Cluster API can be missing.
-  if (!picture.outputs.downstream) return;
+  if (!clusterState.outputs.downstream) return;
   const { clusters = {} } = run.fleet.selection.files.clusters[run.stack]?.downstream ?? {};
   // The preview reports a cluster that no `up` has deployed yet.
-  const { clusters: names } = picture.outputs.downstream as { clusters?: string[] };
+  const { clusters: names } = clusterState.outputs.downstream as { clusters?: string[] };
   const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
   const { drift, failures } = await downstreamDrift(files.kubeconfig, Object.fromEntries(deployed));
   found.drift.push(

@@ -24,6 +24,6 @@ export async function requireMaintainable(
     const others = (await cluster.conditions()).filter((condition) => condition.host !== host);
     const nodes = placed.map(({ node }) => node.name);
     requireAllowed(action, others, nodes);
-    await requireCurrent(cluster.picture?.stack);
+    await requireCurrent(cluster.clusterState?.stack);
   }
 }

@@ -29,8 +29,8 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { NotDeployed } from "../backend/asked-backend.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import type { ClusterPicture } from "../cluster-state/cluster-state.ts";
-import { listStacks, readPictures, timeLimit } from "../cluster-state/many-stacks.ts";
+import type { ClusterState } from "../cluster-state/cluster-state.ts";
+import { listStacks, readClusterStates, timeLimit } from "../cluster-state/many-stacks.ts";
 import { missingCluster, withoutSettings } from "../cluster-state/program-clusters.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { readConditions } from "../conditions/condition-reader.ts";
@@ -55,8 +55,8 @@ export interface ClustersRequest extends ProjectRequest {
   needsSettings?: boolean;
 }
 
-/** A deployed cluster. It has no picture if its state was not read. */
-export type FoundCluster = HostedCluster & { picture?: ClusterPicture; conditions: () => Promise<Condition[]> };
+/** A deployed cluster. `clusterState` is undefined if the state was not read. */
+export type FoundCluster = HostedCluster & { clusterState?: ClusterState; conditions: () => Promise<Condition[]> };
 
 /** The first answer of Proxmox VE. It has no field if no host is used. */
 export interface FirstAnswer {
@@ -85,8 +85,8 @@ export async function withClusters<T>(
   const settings = { ...options, skipped, files: shared && { shared, clusters: files.clusters } };
   return withEngine(request, settings, async (engine) => {
     const stored = await readDeployed(engine, request, files, log);
-    for (const [stack, picture] of stored) {
-      const config = picture?.settings;
+    for (const [stack, clusterState] of stored) {
+      const config = clusterState?.settings;
       if (config) files.clusters[stack] ??= config;
       const missing = request.needsSettings && !config && missingCluster(folders.project, stack);
       if (missing) throw new ConfigError([withoutSettings(missing, stack)]);
@@ -108,16 +108,16 @@ export async function withClusters<T>(
       if (problem) log(`warning: host ${name} cannot be read: ${problem}`);
     }
     const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
-    const found = [...stored].map(([stack, picture]) => {
-      const sources = { stack, picture, plan: plans.get(stack), hosts: known };
+    const found = [...stored].map(([stack, clusterState]) => {
+      const sources = { stack, clusterState, plan: plans.get(stack), hosts: known };
       const conditions = () => readConditions(engine, stack, vms, log);
       const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
-      return { id: picture?.stored?.id ?? files.configOf(stack)?.id, hosted };
+      return { id: clusterState?.stored?.id ?? files.configOf(stack)?.id, hosted };
     });
     const clusters = found.map(({ hosted }) => hosted);
     const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
     for (const { id, hosted } of found) {
-      const candidates = hosted.picture ? await withoutCopies(strays, hosted, vms) : strays;
+      const candidates = hosted.clusterState ? await withoutCopies(strays, hosted, vms) : strays;
       const adopted = adoptedNodes(candidates, hosted.tag, id);
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
@@ -131,12 +131,12 @@ async function readDeployed(
   { lab, clusters: named = [], withoutState, stateSeconds }: ClustersRequest,
   files: UsableFiles,
   warn: Terminal["log"],
-): Promise<Map<string, ClusterPicture | undefined>> {
+): Promise<Map<string, ClusterState | undefined>> {
   // The lab must not be closed while a state is read.
   const limit = timeLimit(lab ? undefined : stateSeconds);
   const withoutSecrets = (stack: string, error: unknown) =>
     warn(`warning: using the credentials of ${stack} on this machine: ${messageOf(error)}`);
-  const read = (stacks: string[]) => readPictures(engine, [...new Set(stacks)], { limit, withoutSecrets });
+  const read = (stacks: string[]) => readClusterStates(engine, [...new Set(stacks)], { limit, withoutSecrets });
   const needsList = named.length === 0 || named.some((name) => !files.stacks.includes(name));
   const [withFiles, listed] = await Promise.all([
     read(files.stacks.filter((stack) => named.length === 0 || named.includes(stack))),
@@ -149,18 +149,18 @@ async function readDeployed(
     requireKnown("cluster", name, known);
   }
   const withoutFiles = await read(others.filter((stack) => named.length === 0 || named.includes(stack)));
-  const deployed = new Map<string, ClusterPicture | undefined>();
-  for (const [stack, { picture, error }] of [...withFiles, ...withoutFiles]) {
+  const deployed = new Map<string, ClusterState | undefined>();
+  for (const [stack, { clusterState, error }] of [...withFiles, ...withoutFiles]) {
     if (isBadInput(error)) throw error;
     if (error && !withoutState) throw new Error(`cannot read stack ${stack}: ${messageOf(error)}`);
     if (error) warn(`using the stack file of ${stack}, because its state cannot be read: ${messageOf(error)}`);
-    if (picture && picture.deployed.clusterNames.length > 1) {
+    if (clusterState && clusterState.deployed.clusterNames.length > 1) {
       warn(`warning: skipping stack ${stack}, because it has several clusters`);
       continue;
     }
-    if (picture && withoutFiles.has(stack))
+    if (clusterState && withoutFiles.has(stack))
       warn(`warning: ${stackFileName(stack)} does not exist, but its stack is deployed`);
-    if (picture || error) deployed.set(stack, picture);
+    if (clusterState || error) deployed.set(stack, clusterState);
   }
   const missing = named.find((name) => !deployed.has(name));
   if (missing) throw new NotDeployed(`cluster "${missing}" is not deployed`);
@@ -169,7 +169,7 @@ async function readDeployed(
 
 interface Sources {
   stack: string;
-  picture?: ClusterPicture;
+  clusterState?: ClusterState;
   plan?: ClusterPlan;
   hosts: string[];
 }
@@ -181,8 +181,8 @@ function clusterOf(
   vms: VmControl,
   log: Terminal["log"],
 ): Omit<FoundCluster, "conditions"> {
-  const { stack: name, picture, plan, hosts: all } = sources;
-  const state = picture?.stored;
+  const { stack: name, clusterState, plan, hosts: all } = sources;
+  const state = clusterState?.stored;
   const config = files.configOf(name);
   const planned = plan?.facts.nodes ?? [];
   const listed: StoredNode[] =
@@ -210,7 +210,7 @@ function clusterOf(
   const isManagement = id !== undefined && (state?.hasDownstream ?? config?.downstream !== undefined);
   return {
     ...(config?.rollout ?? clusterSchema.shape.rollout.parse(undefined)),
-    ...{ picture, vms, log, progress: (message: string) => log(`  ${message}`) },
+    ...{ clusterState, vms, log, progress: (message: string) => log(`  ${message}`) },
     ...(isManagement ? { management: { id, rolloutOf, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
     cluster: { name, talos, ...splitOffline(nodes), talosconfig },
     tag: state?.name ?? config?.name ?? name,

@@ -6,7 +6,7 @@ import { type Life, signsOfLife } from "../../operations/observed/liveness/liven
 import { livesOnHost } from "../../operations/observed/liveness/unreachable-host.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";
 
 /**
@@ -46,6 +46,6 @@ async function readLives(stack: EngineStack, names: readonly string[]): Promise<
   };
   const lost = [...cluster.nodes, ...(cluster.offline ?? [])].filter(({ name }) => names.includes(name));
   if (lost.length === 0) return [];
-  await (await ClusterPicture.read(stack)).saveCredentials();
+  await (await ClusterState.read(stack)).saveCredentials();
   return livesOnHost(lost, cluster);
 }

@@ -83,7 +83,7 @@ export async function rebootNodes(
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
       const affected = targets.filter(({ names }) => names.length > 0);
       for (const { each } of cluster ? [] : affected) requireAllowed("reboot", await each.conditions());
-      for (const { each } of affected) await requireCurrent(each.picture?.stack);
+      for (const { each } of affected) await requireCurrent(each.clusterState?.stack);
       if (host !== undefined) {
         const lists = affected.map(({ each, names }) => `  ${each.cluster.name}: ${names.join(", ")}`);
         await confirmCommand(request, options, [
@@ -99,7 +99,7 @@ export async function rebootNodes(
         const restarts = powerCycle ? { vms, vmOf } : undefined;
         await aboutStack(each.cluster, () =>
           Reboot.onRequest(
-            { ...each, endpoint: each.picture?.deployed.endpoint ?? "", restarts },
+            { ...each, endpoint: each.clusterState?.deployed.endpoint ?? "", restarts },
             names,
             stepsIn(each.cluster.name),
           ),
@@ -124,9 +124,11 @@ function locateVms(vms: VmControl, { powerCycle }: RebootRequest, log: (line: st
 }
 
 /** A node that a failed `up` has created runs once it has a configuration, and its cluster is bootstrapped. */
-function runningNodes({ picture }: FoundCluster): StoredNode[] {
-  const nodes = onlineNodes(picture?.stored?.nodes ?? []);
-  return nodes.filter(({ isUnfinished, address }) => !isUnfinished || (address && picture?.deployed.isBootstrapped));
+function runningNodes({ clusterState }: FoundCluster): StoredNode[] {
+  const nodes = onlineNodes(clusterState?.stored?.nodes ?? []);
+  return nodes.filter(
+    ({ isUnfinished, address }) => !isUnfinished || (address && clusterState?.deployed.isBootstrapped),
+  );
 }
 
 function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: Inventory): string[] {

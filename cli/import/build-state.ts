@@ -25,10 +25,10 @@ import {
   candidateOf,
   finishedWork,
   foreignReason,
+  type ImportContext,
   isAbsent,
   isOnlyRecorded,
   isVm,
-  type Surroundings,
   withoutPodVolumes,
 } from "./existing-objects.ts";
 import type { ListedGuest } from "./existing-vms.ts";
@@ -132,7 +132,7 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
   const before = await stack.state.read();
   const planned = creations.flatMap((each) => withProvider(each, resourcesOf(before)));
   const hasTemplates = planned.some((each) => isVm(each) && each.inputs?.template);
-  const found: Surroundings = {
+  const found: ImportContext = {
     nodes: cluster?.plan.facts.nodes ?? [],
     releases: cluster?.survey.releases,
     guests: hasTemplates ? await run.listGuests() : [],
@@ -157,7 +157,7 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
 function splitByOwner(
   planned: DeploymentResource[],
   refreshed: DeploymentResource[],
-  found: Surroundings,
+  found: ImportContext,
 ): { own: DeploymentResource[]; foreign: Map<string, string> } {
   const read = new Map(refreshed.map((each) => [each.urn, withoutPodVolumes(each, found)]));
   const foreign = new Map<string, string>();

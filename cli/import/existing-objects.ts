@@ -15,7 +15,7 @@ const options: Record<string, string> = {
   [types.firewallOptions]: "options",
 };
 
-export interface Surroundings {
+export interface ImportContext {
   nodes: readonly NodePlan[];
   /** Helm releases in the cluster; undefined if Kubernetes does not answer. */
   releases?: ReadonlySet<string>;
@@ -34,7 +34,7 @@ export function isOnlyRecorded({ urn, type, custom }: DeploymentResource): boole
 }
 
 /** Returns the resource with which a refresh finds the object of a planned one; undefined if `up` must create it. */
-export function candidateOf(planned: DeploymentResource, all: DeploymentResource[], found: Surroundings) {
+export function candidateOf(planned: DeploymentResource, all: DeploymentResource[], found: ImportContext) {
   const { type, inputs = {} } = planned;
   const { vm } = nodeOf(planned, found) ?? {};
   // Without outputs, the provider reads all hardware, and not only the planned one.
@@ -53,7 +53,7 @@ export function candidateOf(planned: DeploymentResource, all: DeploymentResource
  * Returns why an object that was found does not belong to the stack; undefined if it does. A VM is identified by its MAC
  * address, because its description and tags change with the stack file.
  */
-export function foreignReason(planned: DeploymentResource, read: DeploymentResource, found: Surroundings) {
+export function foreignReason(planned: DeploymentResource, read: DeploymentResource, found: ImportContext) {
   const node = planned.type === types.vm ? nodeOf(planned, found) : undefined;
   const [device] = (read.outputs?.networkDevices ?? []) as { macAddress?: string }[];
   const actual = device?.macAddress?.toLowerCase();
@@ -67,7 +67,7 @@ export function foreignReason(planned: DeploymentResource, read: DeploymentResou
 }
 
 /** Removes the volumes of pods, which the provider has read as disks of a VM. They move to other VMs. */
-export function withoutPodVolumes(read: DeploymentResource, found: Surroundings): DeploymentResource {
+export function withoutPodVolumes(read: DeploymentResource, found: ImportContext): DeploymentResource {
   return withoutLostDisks(read, nodeOf(read, found)?.vm?.isImported === true);
 }
 
@@ -97,6 +97,6 @@ export function isVm({ type }: DeploymentResource): boolean {
   return type === types.vm;
 }
 
-function nodeOf({ urn }: DeploymentResource, { nodes }: Surroundings): NodePlan | undefined {
+function nodeOf({ urn }: DeploymentResource, { nodes }: ImportContext): NodePlan | undefined {
   return isPartOf(urn, types.talosCluster) ? nodes.find(({ name }) => name === nameOf(urn)) : undefined;
 }

@@ -16,7 +16,7 @@ import { readProgress, restoreRecordIn } from "../../operations/restore/restore-
 import { type Remains, remainsOf } from "../../operations/restore/surviving-nodes.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { noSnapshot } from "../backup/commands.ts";
-import type { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
 import type { SavedStack } from "../recovery-file/archive.ts";
 import { type DataList, type Journal, readRecord } from "../recovery-file/records.ts";
@@ -29,7 +29,7 @@ import { journalFor, newestSnapshot, withBackups } from "./plan-data.ts";
 import type { Loss } from "./prune-state.ts";
 import { fitVerdicts, releaseWarnings } from "./stack-file-checks.ts";
 
-export interface Look {
+export interface Assessment {
   step: ClusterStep;
   warnings: string[];
   /** @default the step changes nothing */
@@ -62,18 +62,18 @@ export interface Wishes {
 }
 
 /**
- * @param picture with its secrets
+ * @param clusterState with its secrets
  * @param saved supplies the records while the backend does not have the state
  * @throws Error if a control plane has the keys of another cluster
  */
-export async function lookAt(
-  picture: ClusterPicture,
+export async function assess(
+  clusterState: ClusterState,
   site: StackFiles,
   wishes: Wishes,
   saved?: SavedStack,
-): Promise<Look> {
-  const { stored, deployed } = picture;
-  const { name, engine } = picture.stack;
+): Promise<Assessment> {
+  const { stored, deployed } = clusterState;
+  const { name, engine } = clusterState.stack;
   const { isBootstrapped = false, isRebuilt } = deployed;
   if (!stored || !(isBootstrapped || isRebuilt)) {
     return {
@@ -81,14 +81,14 @@ export async function lookAt(
       warnings: [`its first \`up\` had not finished; run ${orrery(`up ${name} --refresh`)}`],
     };
   }
-  const config = site.clusters[name] ?? picture.settings;
+  const config = site.clusters[name] ?? clusterState.settings;
   const files = config ? { ...site, clusters: { ...site.clusters, [name]: config } } : site;
   const { plan, problems = [] } = config ? checkCluster(name, files) : {};
-  const { remains, offline, inventory } = await findRemains(picture, stored, files, plan);
+  const { remains, offline, inventory } = await findRemains(clusterState, stored, files, plan);
   const foreign = remains.nodes.filter(({ state }) => state === "foreign").map((node) => node.name);
   enforce(keysVerdict(name, remains));
 
-  const downstream = (picture.outputs.downstream as { clusters?: string[] } | undefined)?.clusters ?? [];
+  const downstream = (clusterState.outputs.downstream as { clusters?: string[] } | undefined)?.clusters ?? [];
   const isManagement = downstream.length > 0 || config?.downstream?.proxmox !== undefined;
   const listed = isManagement && !remains.hasQuorum ? await inventory() : undefined;
   // Another machine can have begun the recovery.
@@ -116,19 +116,19 @@ export async function lookAt(
   const data = saved?.data ?? readRecord(engine.folders, name, "data");
   if (!site.clusters[name])
     warnings.push("recover runs pulumi refresh and pulumi up for all resources of your program, without a preview");
-  if (plan) warnings.push(...releaseWarnings(picture, plan, loss));
+  if (plan) warnings.push(...releaseWarnings(clusterState, plan, loss));
   if (loss.isEmpty) warnings.push(...emptyStartWarnings(data, plan));
   try {
-    const unfit = plan && reasonsIn(fitVerdicts(picture, files, plan, { loss, nodes: remains.nodes }));
+    const unfit = plan && reasonsIn(fitVerdicts(clusterState, files, plan, { loss, nodes: remains.nodes }));
     if (unfit) return { step: blocked(unfit), warnings };
-    const store = await storeFor(picture, plan);
+    const store = await storeFor(clusterState, plan);
     const begun = journalFor(step, {
       earlier,
       wishes,
       loss,
       remains,
       stored,
-      state: picture.state,
+      state: clusterState.state,
       planned: plan?.facts.nodes,
     });
     const isLatest = step.action === "rebuild" && step.etcd === "latest";
@@ -136,10 +136,10 @@ export async function lookAt(
     const etcd = begun.until ? snapshot && { etcd: snapshot.name } : undefined;
     const journal = await withBackups(
       { cluster: name, journal: { ...begun, ...etcd }, data, ...itemsIn(plan) },
-      picture,
+      clusterState,
       store,
     );
-    const hasMoved = store !== undefined && !isSamePlace(store.access, picture.outputs.backupStore as StoreAccess);
+    const hasMoved = store !== undefined && !isSamePlace(store.access, clusterState.outputs.backupStore as StoreAccess);
     const findings = { loss, journal, plan, data, access: store?.access, hasMoved, snapshot };
     return { step: { ...step, ...etcd }, warnings, findings };
   } catch (error) {
@@ -147,9 +147,14 @@ export async function lookAt(
   }
 }
 
-async function findRemains(picture: ClusterPicture, stored: StoredCluster, { shared }: StackFiles, plan?: ClusterPlan) {
-  const { name, engine } = picture.stack;
-  const cluster = await picture.running();
+async function findRemains(
+  clusterState: ClusterState,
+  stored: StoredCluster,
+  { shared }: StackFiles,
+  plan?: ClusterPlan,
+) {
+  const { name, engine } = clusterState.stack;
+  const cluster = await clusterState.running();
   // The stack file has the MAC addresses of new machines, and where they wait.
   const planned = new Map((plan ? gateNodesOf(plan.facts) : []).map((node) => [node.name, node]));
   const { nodes, offline } = splitOffline(cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })));
@@ -163,7 +168,7 @@ async function findRemains(picture: ClusterPicture, stored: StoredCluster, { sha
   const inventory = once(() => observe(async () => readInventory(await api())));
   const known = { cluster: stored.name, vms, inventory, api, hosts: Object.keys(shared.proxmox.hosts) };
   const remains: Remains =
-    nodes.length > 0 || picture.deployed.isBootstrapped
+    nodes.length > 0 || clusterState.deployed.isBootstrapped
       ? await remainsOf({ ...cluster, nodes }, known)
       : { hasQuorum: false, nodes: [] };
   return { remains, offline: [cluster, { offline }].flatMap(offlineNames), inventory };

@@ -10,7 +10,7 @@ import { passwordOf } from "../../operations/backup/identity.ts";
 import { openStore, type Store, type StoreAccess } from "../../operations/backup/store.ts";
 import { bucketOf, usesSiteBucket } from "../../stacks/plan/backups/settings.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import type { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { destinationOf, secretOf, secretVariable, withGivenKey } from "../recovery-file/destination.ts";
 import { resourcesOf } from "../state/format.ts";
 import { machineSecretsIn } from "../state/key-edits.ts";
@@ -27,7 +27,7 @@ export function isSamePlace(one: Place | undefined, other: Place | undefined): b
  * @throws Error if this machine does not have the secret for another one
  */
 export async function storeFor(
-  { outputs, stack: { engine, name } }: ClusterPicture,
+  { outputs, stack: { engine, name } }: ClusterState,
   plan: ClusterPlan | undefined,
 ): Promise<Store | undefined> {
   const isLab = engine.settings.lab !== undefined;
@@ -61,7 +61,7 @@ export async function storeFor(
 /** Returns the backup that an item gets if it is lost. It needs no cluster. */
 export async function backupOf(
   { item, downstream }: ListedItem,
-  { state, stored }: ClusterPicture,
+  { state, stored }: ClusterState,
   { access }: Store,
   { until, line }: Pick<DataContext, "until" | "line">,
 ): Promise<RestorePoint | undefined> {

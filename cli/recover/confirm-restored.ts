@@ -1,7 +1,7 @@
 /** Asks the clusters which data has come back. An `up` that succeeds does not show that: other tools can create an item first. */
 import { orrery } from "../../config/command-name.ts";
 import { requireCredential } from "../../model/credentials.ts";
-import { type ItemSight, isSameObject, sightsOf } from "../../operations/backup/data/after-loss.ts";
+import { type ItemObservation, isSameObject, observationsOf } from "../../operations/backup/data/after-loss.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
 import { readClusters } from "../../operations/downstream/pause.ts";
 import { managementOf } from "../../operations/downstream/running-cluster.ts";
@@ -12,7 +12,7 @@ import type { DataReport } from "../recovery-file/records.ts";
 import { itemWith, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";
 
-type Sight = ItemSight | { state: "unknown"; reason: string };
+type Observation = ItemObservation | { state: "unknown"; reason: string };
 
 export interface Confirmed extends Required<Pick<DataReport, "restored" | "kept" | "missing">> {
   /** Whether all that had a backup has come back. */
@@ -22,7 +22,7 @@ export interface Confirmed extends Required<Pick<DataReport, "restored" | "kept"
 export async function confirmRestored(session: Session, stack: string, planned: DataReport): Promise<Confirmed> {
   const doubted = planned.missing.filter(({ isFailure, isUnlisted }) => isFailure || isUnlisted);
   const ids = [...planned.restored, ...(planned.kept ?? []), ...doubted].map(({ item }) => item);
-  const report = compare(stack, planned, await lookAtItems(session, stack, ids));
+  const report = compare(stack, planned, await observeItems(session, stack, ids));
   if (planned.etcd && planned.etcd !== noSnapshot) report.missing.unshift(...(await withoutEtcd(session, stack)));
   return { ...report, isComplete: !report.missing.some(({ isFailure }) => isFailure) };
 }
@@ -31,30 +31,31 @@ export async function confirmRestored(session: Session, stack: string, planned: 
 export function compare(
   stack: string,
   planned: DataReport,
-  seen: ReadonlyMap<string, Sight>,
+  seen: ReadonlyMap<string, Observation>,
 ): Omit<Confirmed, "isComplete"> {
   const { identities = {} } = planned;
-  const sights = new Map(seen);
+  const observations = new Map(seen);
   // A lost object can have the mark of an earlier restore.
-  for (const [id, sight] of seen)
-    if ("identity" in sight && isSameObject(sight.identity, identities[id])) sights.set(id, { state: "unrestored" });
+  for (const [id, observation] of seen)
+    if ("identity" in observation && isSameObject(observation.identity, identities[id]))
+      observations.set(id, { state: "unrestored" });
   const { restored, kept, missing }: Omit<Confirmed, "isComplete"> = { restored: [], kept: [], missing: [] };
   const fail = (item: string, reason: string): void => void missing.unshift({ item, reason, isFailure: true });
   for (const entry of [...planned.restored, ...(planned.kept ?? [])]) {
     const { item } = entry;
-    const [sight = { state: "absent" }, listed] = [sights.get(item), itemWith(item)];
-    if (sight.state === "unknown") fail(item, sight.reason);
-    else if (sight.state === "absent")
+    const [observation = { state: "absent" }, listed] = [observations.get(item), itemWith(item)];
+    if (observation.state === "unknown") fail(item, observation.reason);
+    else if (observation.state === "absent")
       fail(item, `it was not restored, and does not exist; run ${orrery(`up ${stack}`)}`);
-    else if (!("time" in entry) || sight.state === "kept") kept.push({ item });
-    else if (sight.state === "restored") restored.push({ item, time: String(entry.time) });
+    else if (!("time" in entry) || observation.state === "kept") kept.push({ item });
+    else if (observation.state === "restored") restored.push({ item, time: String(entry.time) });
     else {
       const hint = listed ? `; to replace its data, run ${restoreCommand(stack, listed, String(entry.time))}` : "";
       fail(item, `it was not restored, because it existed already${hint}`);
     }
   }
   for (const { isUnlisted, ...entry } of planned.missing) {
-    const { state } = sights.get(entry.item) ?? {};
+    const { state } = observations.get(entry.item) ?? {};
     // The user has restored it since.
     if (state === "restored" && (isUnlisted || planned.etcd === noSnapshot || entry.item in identities))
       kept.push({ item: entry.item });
@@ -63,13 +64,17 @@ export function compare(
   return { restored, kept, missing };
 }
 
-async function lookAtItems({ request, terminal }: Session, stack: string, ids: string[]): Promise<Map<string, Sight>> {
-  const sights = new Map<string, Sight>();
+async function observeItems(
+  { request, terminal }: Session,
+  stack: string,
+  ids: string[],
+): Promise<Map<string, Observation>> {
+  const observations = new Map<string, Observation>();
   const all = ids.flatMap((id) => itemWith(id) ?? []);
   for (const [name, items] of Map.groupBy(all, ({ downstream }) => downstream)) {
     const seen = await observe(() =>
       withStoredCluster(name ? `${stack}/${name}` : stack, request, terminal, async (found) =>
-        sightsOf(
+        observationsOf(
           items.map(({ item }) => item),
           requireCredential(await found.kubeconfig(), "kubeconfig"),
         ),
@@ -79,16 +84,16 @@ async function lookAtItems({ request, terminal }: Session, stack: string, ids: s
       ? `its cluster does not exist yet; when it does, run ${orrery(`up ${stack}`)}`
       : `cannot check whether it was restored: ${seen.reason}`;
     const found = (seen.isKnown && seen.value) || [];
-    for (const [index, { id }] of items.entries()) sights.set(id, found[index] ?? { state: "unknown", reason });
+    for (const [index, { id }] of items.entries()) observations.set(id, found[index] ?? { state: "unknown", reason });
   }
-  return sights;
+  return observations;
 }
 
 /** Names the downstream clusters whose new control planes wait for a snapshot. `up` does not wait for them. */
 async function withoutEtcd({ request, terminal }: Session, stack: string): Promise<Confirmed["missing"]> {
   const read = () =>
-    withStoredCluster(stack, request, terminal, async ({ picture, cluster }) => {
-      if (!picture.stored?.hasDownstream) return [];
+    withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) => {
+      if (!clusterState.stored?.hasDownstream) return [];
       const { kubectl } = managementOf(cluster);
       const describe = async (name: string): Promise<Confirmed["missing"]> => {
         if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];

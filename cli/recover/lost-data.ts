@@ -1,7 +1,7 @@
 /** Restores the items whose objects are in etcd, but whose volumes were on lost nodes. */
 import { hintedStack } from "../../config/hint-context.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { discardLost, type ErasedItem, isStillLost, sightsOf } from "../../operations/backup/data/after-loss.ts";
+import { discardLost, type ErasedItem, isStillLost, observationsOf } from "../../operations/backup/data/after-loss.ts";
 import { readLostCausesWith } from "../../operations/backup/data/lost-causes.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { backupsIn, itemId } from "../../operations/backup/data/record.ts";
@@ -48,9 +48,9 @@ export async function restoreErased(session: Session, running: Running): Promise
   const { request, terminal } = session;
   const { cluster, note } = running;
   for (const { item, point, identity } of erasedItems(running)) {
-    const [sight] = await withKubernetes(session, cluster, (kubeconfig) => sightsOf([item], kubeconfig));
+    const [observation] = await withKubernetes(session, cluster, (kubeconfig) => observationsOf([item], kubeconfig));
     const named = item.kind === "openbao" ? {} : { [item.kind]: `${item.namespace}/${item.name}` };
-    if (sight && isStillLost(sight, identity))
+    if (observation && isStillLost(observation, identity))
       await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
     note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
   }
@@ -58,8 +58,8 @@ export async function restoreErased(session: Session, running: Running): Promise
 
 /** Names the lost volumes of a cluster that has all its nodes, because `up` or `replace` has recreated them first. */
 export async function lostVolumeWarnings({ request, terminal }: Session, cluster: string): Promise<string[]> {
-  const read = async ({ cluster: running, kubeconfig, picture }: ClusterCommand): Promise<string[]> => {
-    const [text, items] = [await kubeconfig(), backupsIn(picture.outputs)?.items];
+  const read = async ({ cluster: running, kubeconfig, clusterState }: ClusterCommand): Promise<string[]> => {
+    const [text, items] = [await kubeconfig(), backupsIn(clusterState.outputs)?.items];
     const causes = text ? await readLostCausesWith(running, text, { cluster: hintedStack(cluster), items }) : [];
     return causes.filter(({ state }) => state === "failed").map(describeVolumeCause);
   };
@@ -78,9 +78,14 @@ export function erasedItems({ plan, note }: Running): ErasedItem[] {
 /** The list in the recovery file can be old, so only Kubernetes can show that a volume is erased. */
 async function survey({ plan, data, note }: Running, kubeconfig: KubeconfigText): Promise<Partial<Journal>> {
   const [items, journal] = [plan?.backups?.items ?? [], note()];
-  const [sights, places] = await Promise.all([sightsOf(items, kubeconfig), readDataPlaces(kubeconfig, answerMs)]);
+  const [observations, places] = await Promise.all([
+    observationsOf(items, kubeconfig),
+    readDataPlaces(kubeconfig, answerMs),
+  ]);
   const identities: Record<string, string> = Object.fromEntries(
-    items.flatMap((item, index) => (sights[index]?.identity ? [[itemId(item), sights[index].identity]] : [])),
+    items.flatMap((item, index) =>
+      observations[index]?.identity ? [[itemId(item), observations[index].identity]] : [],
+    ),
   );
   const located = places.isKnown ? places.value.filter(({ nodes }) => nodes.length > 0) : [];
   const others = data?.items.filter((place) => !located.some((each) => itemId(each) === itemId(place))) ?? [];
@@ -101,7 +106,7 @@ async function withKubernetes<T>(
   const result = await withStoredCluster(cluster, request, terminal, async (found) => {
     // In another subnet, the state has the previous endpoint until the last `up`.
     const kubeconfig = await fetchKubeconfig(found.cluster).catch(() => found.kubeconfig());
-    return { value: await work(kubeconfig ?? notDeployed(cluster), [...found.picture.deployed.nodes.keys()]) };
+    return { value: await work(kubeconfig ?? notDeployed(cluster), [...found.clusterState.deployed.nodes.keys()]) };
   });
   return (result ?? notDeployed(cluster)).value;
 }

@@ -77,10 +77,10 @@ export function hasSameSteps(one: ClusterRecovery, other: ClusterRecovery): bool
   return isDeepStrictEqual(stepsOf(one), stepsOf(other));
 }
 
-/** @param looksAgain whether the run checks each cluster again, and can then recover one that is blocked now */
-export function planLines({ file, time, backend, states, clusters, warnings }: Recovery, looksAgain = false): string[] {
+/** @param reassesses whether the run checks each cluster again, and can then recover one that is blocked now */
+export function planLines({ file, time, backend, states, clusters, warnings }: Recovery, reassesses = false): string[] {
   const linesOf = (step: ClusterRecovery): string[] =>
-    looksAgain && step.action === "blocked"
+    reassesses && step.action === "blocked"
       ? [`cluster ${step.cluster}: check it again in a later step; at the moment, ${step.reason.split("; ")[0]}`]
       : clusterLines(step);
   return [

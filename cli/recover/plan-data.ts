@@ -7,7 +7,7 @@ import type { Store, StoredSnapshot } from "../../operations/backup/store.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { StoredCluster } from "../../operations/observed/stored-state.ts";
 import type { Remains } from "../../operations/restore/surviving-nodes.ts";
-import type { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { Journal } from "../recovery-file/records.ts";
 import type { ExportedState } from "../state/format.ts";
 import { backupOf } from "./bucket.ts";
@@ -76,13 +76,17 @@ function wipedNodesOf({ loss, remains, stored, planned = [] }: Situation): strin
  * the others stay.
  * @throws Error if the backups of a lost item are unknown
  */
-export async function withBackups(before: Before, picture: ClusterPicture, store: Store | undefined): Promise<Journal> {
+export async function withBackups(
+  before: Before,
+  clusterState: ClusterState,
+  store: Store | undefined,
+): Promise<Journal> {
   const journal = { ...before.journal, backups: { ...before.journal.backups }, points: { ...before.journal.points } };
   const open = listItems(before).filter(({ id }) => !(id in journal.points || id in journal.backups));
   const unknown = new Map<string, string>();
   await Promise.all(
     open.map(async (listed) => {
-      const found = await observe(async () => store && backupOf(listed, picture, store, journal));
+      const found = await observe(async () => store && backupOf(listed, clusterState, store, journal));
       if (found.isKnown) journal.points[listed.id] = found.value ?? null;
       else if (fateIn(before, listed) !== "kept" && !listed.item.startEmpty) unknown.set(listed.id, found.reason);
       if (found.isKnown && found.value) journal.backups[listed.id] = found.value.time;
@@ -90,7 +94,7 @@ export async function withBackups(before: Before, picture: ClusterPicture, store
   );
   const ids = [...unknown.keys()].sort();
   enforceGuard("recover-backups", ids[0] && `cannot choose the backups of ${ids.join(", ")}: ${unknown.get(ids[0])}`);
-  return { scheduled: scheduledIn(deployedSteps(picture.deployed)), ...journal };
+  return { scheduled: scheduledIn(deployedSteps(clusterState.deployed)), ...journal };
 }
 
 /**

@@ -159,8 +159,8 @@ async function restoreEtcd(session: Session, cluster: string, etcd: string): Pro
 
 /** A refresh would take the objects with which `resume` adopts the VMs out of the state. An earlier run can have paused. */
 async function requireResumed({ request, terminal }: Session, stack: string): Promise<void> {
-  const clusters = await withStoredCluster(stack, request, terminal, async ({ picture, cluster }) =>
-    picture.stored?.hasDownstream ? readClusters(managementOf(cluster).kubectl) : undefined,
+  const clusters = await withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) =>
+    clusterState.stored?.hasDownstream ? readClusters(managementOf(cluster).kubectl) : undefined,
   );
   const texts = [...(clusters ?? [])].flatMap(([name, object]) =>
     pauseOf(object) === "management-restore" ? describePause(stack, name, "management-restore") : [],

@@ -14,7 +14,7 @@ import { markRehearsal } from "../backend/rehearsal-backend.ts";
 import { dataTimeMs } from "../backup/data-status.ts";
 import { timeOf } from "../backup/restore-point.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { runSteps } from "../cluster-state/schedule.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
@@ -28,7 +28,7 @@ import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
 import { deleteRecord, readRecord, recordFile } from "../recovery-file/records.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { lookAt, type Wishes } from "./assess.ts";
+import { assess, type Wishes } from "./assess.ts";
 import { confirmRestored } from "./confirm-restored.ts";
 import { damageWarning, newerCopies } from "./damaged-state.ts";
 import { backendVerdict, removalHint, stateStep } from "./decide.ts";
@@ -36,7 +36,7 @@ import { deployStack } from "./deploy.ts";
 import { fileWarning, secretsWarning } from "./file-warnings.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
 import { lostVolumeWarnings } from "./lost-data.ts";
-import { type KeysLook, withNewKeys } from "./new-keys/assess.ts";
+import { type KeysAssessment, withNewKeys } from "./new-keys/assess.ts";
 import { finishRenewal, takeDown } from "./new-keys/steps.ts";
 import {
   type ClusterRecovery,
@@ -138,7 +138,7 @@ function wishesIn({ etcd, line, at = "latest" }: RecoverRequest): Wishes {
   return { etcd, line, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
 }
 
-function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: KeysLook): ClusterRecovery {
+function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: KeysAssessment): ClusterRecovery {
   if (!findings) return { cluster, ...step, warnings, newKeys };
   const { journal, data, plan, snapshot } = findings;
   const { restored, kept = [], missing } = dataReportOf({ cluster, journal, data, ...itemsIn(plan) });
@@ -191,12 +191,13 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
     if (deployedOf(state).clusterNames.length > 0) {
       const stack = new EngineStack(engine, name, state);
       const fromFile = written.includes(name) ? file.stacks[name] : undefined;
-      const picture =
+      const clusterState =
         fromFile || copies[name]
-          ? new ClusterPicture(stack, await revealedState(state, file))
-          : await ClusterPicture.read(stack);
-      const look = async () => withNewKeys(await lookAt(picture, files, wishes, fromFile), picture, session);
-      clusters.push(recoveryOf(name, await aboutStack({ name }, look)));
+          ? new ClusterState(stack, await revealedState(state, file))
+          : await ClusterState.read(stack);
+      const assessment = async () =>
+        withNewKeys(await assess(clusterState, files, wishes, fromFile), clusterState, session);
+      clusters.push(recoveryOf(name, await aboutStack({ name }, assessment)));
     } else if (!file.stacks[name]) {
       const problem = `neither the recovery file nor the backend has cluster ${name}`;
       if (request.clusters.length > 0) throw new UsageError(problem);
@@ -255,27 +256,31 @@ async function recoverCluster(
   let current = planned;
   try {
     terminal.options.stop.run.throwIfAborted();
-    const lookAgain = (): Promise<KeysLook & { recovery: ClusterRecovery }> =>
+    const reassess = (): Promise<KeysAssessment & { recovery: ClusterRecovery }> =>
       session.withEngine(async (engine) => {
-        const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
-        await picture.saveCredentials();
-        const look = await withNewKeys(await lookAt(picture, files, wishesIn(request)), picture, session);
+        const clusterState = await ClusterState.read(await engine.openOrCreate(cluster));
+        await clusterState.saveCredentials();
+        const assessment = await withNewKeys(
+          await assess(clusterState, files, wishesIn(request)),
+          clusterState,
+          session,
+        );
         // In the lab, the ages of backups need its clock, which is only available here.
-        return { ...look, recovery: recoveryOf(cluster, look) };
+        return { ...assessment, recovery: recoveryOf(cluster, assessment) };
       });
-    let look = await lookAgain();
-    current = look.recovery;
-    if (!look.findings && !look.running) return current;
+    let assessment = await reassess();
+    current = assessment.recovery;
+    if (!assessment.findings && !assessment.running) return current;
     if (!hasSameSteps(current, planned)) {
       for (const line of clusterLines(current)) terminal.log(line);
       if (!(await confirm())) throw new Error("its plan was not confirmed");
     }
-    if (look.running) {
-      await takeDown(session, cluster, look, deployShared);
-      look = await lookAgain();
+    if (assessment.running) {
+      await takeDown(session, cluster, assessment, deployShared);
+      assessment = await reassess();
     }
-    const { step, findings, newKeys } = look;
-    if (!findings) throw new Error(step.action === "blocked" ? step.reason : look.warnings.join("; "));
+    const { step, findings, newKeys } = assessment;
+    if (!findings) throw new Error(step.action === "blocked" ? step.reason : assessment.warnings.join("; "));
     const work = { cluster, etcd: step.action === "rebuild" ? step.etcd : undefined, dropsKeys: newKeys === "drop" };
     return { ...current, warnings: await rebuild(session, { ...work, ...findings, deployShared }) };
   } catch (error) {

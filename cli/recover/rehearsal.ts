@@ -15,7 +15,7 @@ import { rehearsalProblem } from "../../stacks/checks/backups/rehearsal-isolatio
 import { sharedStack } from "../../stacks/names.ts";
 import { enterRehearsal, isRehearsalClone } from "../backend/rehearsal-backend.ts";
 import { noSnapshot } from "../backup/commands.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
@@ -23,7 +23,7 @@ import type { OpenedFile } from "../recovery-file/open.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import { lookAt, type Wishes } from "./assess.ts";
+import { assess, type Wishes } from "./assess.ts";
 import type { ClusterStep } from "./decide.ts";
 import type { ClusterRecovery } from "./outcome.ts";
 import type { RecoverRequest } from "./session.ts";
@@ -61,16 +61,16 @@ export async function checkRehearsal(
     if (!unchanged.includes(name)) continue;
     requireAll([secretsVerdict(name, saved.state), await hostsVerdict(saved.state, files.shared.proxmox)]);
     if (deployedOf(saved.state).clusterNames.length === 0) continue;
-    const picture = new ClusterPicture(
+    const clusterState = new ClusterState(
       new EngineStack(engine, name, saved.state),
       await revealedState(saved.state, file),
     );
     const { step, findings } = await aboutStack({ name }, () =>
-      lookAt(picture, files, { ...wishes, etcd: undefined }, saved),
+      assess(clusterState, files, { ...wishes, etcd: undefined }, saved),
     );
     const problem = findings?.plan && rehearsalProblem(findings.plan);
     requireAll([
-      picture.deployed.isBootstrapped ? machinesVerdict(name, step) : allowed,
+      clusterState.deployed.isBootstrapped ? machinesVerdict(name, step) : allowed,
       decided("rehearsal", refusedIf(problem && `cluster ${name}: ${problem}`)),
     ]);
   }

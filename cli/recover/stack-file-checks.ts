@@ -9,7 +9,7 @@ import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import { dependsOnNodes } from "../../operations/observed/running-release.ts";
 import type { NodeRemains } from "../../operations/restore/surviving-nodes.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
-import type { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { itemsIn } from "./losses.ts";
 import { type Loss, withoutLost } from "./prune-state.ts";
@@ -20,26 +20,26 @@ const hint = "use the deployed stack files for the recovery, and change them aft
  * Refuses a recovery early if its `up` would refuse the stack file later, when the recovery has already made changes.
  */
 export function fitVerdicts(
-  picture: ClusterPicture,
+  clusterState: ClusterState,
   files: StackFiles,
   plan: ClusterPlan,
   { loss, nodes }: { loss: Loss; nodes: readonly NodeRemains[] },
 ): Verdict[] {
   return [
-    decided("recover-removed-nodes", removalVerdict(picture, plan, nodes)),
-    decided("recover-settings", stackFileVerdict(picture, files, plan, loss)),
+    decided("recover-removed-nodes", removalVerdict(clusterState, plan, nodes)),
+    decided("recover-settings", stackFileVerdict(clusterState, files, plan, loss)),
   ];
 }
 
-function stackFileVerdict(picture: ClusterPicture, files: StackFiles, plan: ClusterPlan, loss: Loss): Verdict {
-  const { release, ...rest } = deployedOf(withoutLost(picture.state, loss));
+function stackFileVerdict(clusterState: ClusterState, files: StackFiles, plan: ClusterPlan, loss: Loss): Verdict {
+  const { release, ...rest } = deployedOf(withoutLost(clusterState.state, loss));
   // The program asks the nodes after an interrupted upgrade, and keeps the release of a cluster that waits for another one.
   const isOpen = plan.config.after || (rest.upgradingTo && dependsOnNodes({ ...rest, release }, plan.facts.release));
-  const { problems } = checkCluster(picture.stack.name, files, { deployed: isOpen ? rest : { ...rest, release } });
+  const { problems } = checkCluster(clusterState.stack.name, files, { deployed: isOpen ? rest : { ...rest, release } });
   if (problems.length > 0) return refused(`${hint}:\n${new ConfigError(problems).message}`);
   if (!loss.isEmpty) return allowed;
   const { items, downstream } = itemsIn(plan);
-  for (const step of deployedSteps(picture.deployed).filter(({ clusterUid }) => clusterUid)) {
+  for (const step of deployedSteps(clusterState.deployed).filter(({ clusterUid }) => clusterUid)) {
     const next = step.downstream ? downstream.find(({ name }) => name === step.downstream)?.items : items;
     try {
       requireCurrentStartEmpty({ items: next ?? [] }, step);
@@ -51,11 +51,7 @@ function stackFileVerdict(picture: ClusterPicture, files: StackFiles, plan: Clus
 }
 
 /** The laptop can have been ahead of Git, and `recover` has no preview. So it deletes no machine that can have data. */
-function removalVerdict(
-  { stored, deployed }: ClusterPicture,
-  plan: ClusterPlan,
-  found: readonly NodeRemains[],
-): Verdict {
+function removalVerdict({ stored, deployed }: ClusterState, plan: ClusterPlan, found: readonly NodeRemains[]): Verdict {
   const removed = (deployed.isRebuilt ? [] : (stored?.nodes ?? [])).filter(({ name, isMetal }) => {
     const { state } = found.find((node) => node.name === name) ?? {};
     const isSafe = state === "lost" || state === "idle" || (isMetal && state === "unknown");
@@ -69,7 +65,7 @@ function removalVerdict(
 }
 
 /** Returns a warning if the cluster comes back with other versions. */
-export function releaseWarnings({ stored }: ClusterPicture, { facts, config }: ClusterPlan, loss: Loss): string[] {
+export function releaseWarnings({ stored }: ClusterState, { facts, config }: ClusterPlan, loss: Loss): string[] {
   const isNew = loss.isEmpty && stored?.nodes.every(({ name }) => loss.nodes.includes(name));
   if (!stored?.release || (config.after && !isNew)) return [];
   const [had, wanted] = [stored.release, facts.release].map(

@@ -6,7 +6,7 @@ import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { passphraseHint } from "../backend/local-backend.ts";
 import { currentPassphrase, labKeyFile } from "../backend/state-key.ts";
 import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
 import { authoritiesFile, tokensFile } from "../project/saved-access.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
@@ -64,7 +64,7 @@ async function collectStack(stack: EngineStack, isAsked: boolean): Promise<Saved
   const files = clusterFiles(folders, name);
   const { talosconfig, kubeconfig } = hasClusterFiles(folders, name, opened)
     ? { talosconfig: textIfAny(files.talosconfig), kubeconfig: textIfAny(files.kubeconfig) }
-    : ((plain ? new ClusterPicture(stack, revealed(plain)) : await ClusterPicture.read(stack)).outputs as Record<
+    : ((plain ? new ClusterState(stack, revealed(plain)) : await ClusterState.read(stack)).outputs as Record<
         string,
         string | undefined
       >);

@@ -5,7 +5,7 @@ import type { Deployed } from "../../model/facts.ts";
 import { type Observation, observe } from "../../operations/observed/observation.ts";
 import { deployedForms } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { prepare } from "../context/prepare.ts";
 import { withEngine } from "../context/with-engine.ts";
@@ -36,6 +36,6 @@ export function statesOf({ folder, lab = false }: RenderRequest, project: string
 export function readerOf(engine: Engine): StateReader {
   return async (name) => {
     const opened = await engine.open(name);
-    return opened ? (await ClusterPicture.read(opened)).deployed : deployedIn({});
+    return opened ? (await ClusterState.read(opened)).deployed : deployedIn({});
   };
 }

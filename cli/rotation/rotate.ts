@@ -57,12 +57,12 @@ export async function rotate(cluster: string, given: RotateRequest, terminal: Te
   requireCluster(projectFolder(given), cluster);
   const result = await withCluster(cluster, { ...given, action }, terminal, async (found) => {
     // The outputs hold the credentials between the steps.
-    if (!found.picture.stored?.hasOutputs) throw unfinishedUp(cluster);
+    if (!found.clusterState.stored?.hasOutputs) throw unfinishedUp(cluster);
     const offline = offlineNames(found.cluster);
     for (const node of offline) found.log(`warning: ${node} is offline, and must be installed again when it returns`);
     const without = [...new Set([...given.without, ...offline])];
     const request = { ...given, without };
-    const stored = await StoredRotation.open(found.picture.stack);
+    const stored = await StoredRotation.open(found.clusterState.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
       await confirmCommand(request, terminal.options, consequences(request, options, stored.record));

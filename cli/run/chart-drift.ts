@@ -16,7 +16,7 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/reach.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { StackRun } from "./stack-run.ts";
 import { secretsOf } from "./status/platform.ts";
@@ -45,7 +45,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const outputs = stack.deployed.outputs?.();
   if (!plan || !outputs) return drift;
   const { folders } = run.fleet.engine;
-  await (await ClusterPicture.read(stack)).saveCredentials();
+  await (await ClusterState.read(stack)).saveCredentials();
   const own = (): Promise<string> => readFile(clusterFiles(folders, run.stack).kubeconfig, "utf8");
   let applications: Promise<object[]> | undefined;
 

@@ -11,7 +11,7 @@ import { checkJoiningControlPlanes } from "../../stacks/checks/nodes/joining-con
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { clearLastUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
@@ -36,8 +36,8 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   const changes = new Map([...reported.changes].filter(([urn]) => fullTypeOf(urn) !== types.configurationApply));
   stopIfRefused(run, { ...reported, changes });
   run.begin(`checking the machine of ${name}`);
-  const picture = await ClusterPicture.read(stack);
-  await picture.saveCredentials();
+  const clusterState = await ClusterState.read(stack);
+  await clusterState.saveCredentials();
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.
@@ -53,7 +53,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
       ...splitOffline(gateNodesOf(facts)),
       isNew,
       talosconfig,
-      storedKubeconfig: () => picture.kubeconfig(),
+      storedKubeconfig: () => clusterState.kubeconfig(),
     },
     plan: node,
     hasBootAddress: hasBootAddress(config, node),

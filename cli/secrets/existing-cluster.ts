@@ -7,7 +7,7 @@ import { types } from "../../model/resource-types.ts";
 import { signOfCluster } from "../../operations/observed/unstored-cluster.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
-import { ClusterPicture } from "../cluster-state/cluster-state.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { probePort } from "../doctor/addresses.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { proxmoxOf, variablesOf } from "../engine/proxmox.ts";
@@ -26,10 +26,10 @@ export async function existingKubeconfig(
 ): Promise<string | undefined> {
   const { engine, name, deployed, opened } = stack;
   const resources = resourcesOf(opened);
-  const picture = resources.length > 0 ? await ClusterPicture.read(stack) : undefined;
+  const clusterState = resources.length > 0 ? await ClusterState.read(stack) : undefined;
   const isImporting = resources.some(({ type }) => type === types.unfinishedImport);
-  if (picture?.outputs.kubeconfig || deployed.isBootstrapped || isImporting) {
-    const kubeconfig = await picture?.kubeconfig();
+  if (clusterState?.outputs.kubeconfig || deployed.isBootstrapped || isImporting) {
+    const kubeconfig = await clusterState?.kubeconfig();
     if (!kubeconfig) throw new Error("the state has no kubeconfig, and no control plane has issued one");
     return kubeconfig;
   }

@@ -16,8 +16,8 @@ import { downstreamPrefix } from "../../operations/backup/store.ts";
 import type { ControlPlaneRequest } from "../../operations/downstream/control-plane-rollout.ts";
 import { type ControlPlaneSpec, waitsForUp } from "../../operations/downstream/control-planes.ts";
 import type { LossSettings } from "../../operations/downstream/machine-loss.ts";
-import type { Look } from "../../operations/downstream/preflight.ts";
-import { handOver, lookAtWait, rollWith, waitsIn } from "../../operations/downstream/rollout-steps.ts";
+import type { PreflightRequest } from "../../operations/downstream/preflight.ts";
+import { handOver, rollWith, runPreflightForWait, waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { type SnapshotPlace, snapshotOf } from "../../operations/downstream/snapshot.ts";
 import type { Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
@@ -43,7 +43,7 @@ export function controlPlaneHooks(
     component,
     management,
     ...settings
-  }: DeletionArgs & LossSettings & RolloutArgs & Partial<Pick<Look, "proxmox" | "templateHosts">>,
+  }: DeletionArgs & LossSettings & RolloutArgs & Partial<Pick<PreflightRequest, "proxmox" | "templateHosts">>,
   inputs: StepInputs,
 ): Record<"before" | "finish" | "snapshot", pulumi.ResourceHook> {
   const plans = downstream?.clusters ?? [];
@@ -113,9 +113,9 @@ export function controlPlaneHooks(
     for (const wait of await waitsIn(access, listed)) {
       const plan = plans.find((each) => each.name === wait.cluster);
       if (plan?.isParked) continue;
-      const look = { ...settings, ...downstreamRollout(settings.policy, wait.cluster), log: warn };
+      const preflight = { ...settings, ...downstreamRollout(settings.policy, wait.cluster), log: warn };
       try {
-        enforce(await lookAtWait(access, wait, { ...look, templateHosts: settings.templateHosts ?? [] }));
+        enforce(await runPreflightForWait(access, wait, { ...preflight, templateHosts: settings.templateHosts ?? [] }));
         await roll(plan ?? { name: wait.cluster }, {});
       } catch (error) {
         // A cluster that fails does not hold back the others.

@@ -13,7 +13,7 @@ import type { KubernetesObject } from "../../model/facts.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
 import { typeOfKind } from "../../operations/downstream/control-planes.ts";
-import type { Departure } from "../../operations/downstream/machine-loss.ts";
+import type { MachineDeletion } from "../../operations/downstream/machine-loss.ts";
 import type { Machine } from "../../operations/downstream/machines.ts";
 import type { ManagementView } from "../../operations/downstream/management-view.ts";
 import { type Inputs, replacedBy, withoutDefaults } from "./new-machines.ts";
@@ -25,14 +25,14 @@ const groups = [
 ] as const;
 
 /** @param planned objects that the cluster will have. Machines whose owner is not among them stay. */
-export async function plannedDepartures(
+export async function plannedDeletions(
   view: ManagementView,
   name: string,
   planned: readonly KubernetesObject[],
-): Promise<Departure[]> {
+): Promise<MachineDeletion[]> {
   const read = async (type: string, wanted: unknown): Promise<Inputs | undefined> =>
     (await view.list<Inputs>(type)).find(({ metadata }) => metadata?.namespace === name && metadata.name === wanted);
-  const found: Departure[] = [];
+  const found: MachineDeletion[] = [];
   for (const next of planned as readonly Inputs[]) {
     const { type, setting } = groups.find(({ kind }) => kind === next.kind) ?? {};
     if (!type || !setting) continue;

@@ -12,10 +12,14 @@ import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { allowed, type Verdict } from "../../model/verdict.ts";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
-import { type Departure, describeDeparture, type LossSettings } from "../../operations/downstream/machine-loss.ts";
+import {
+  describeMachineDeletion,
+  type LossSettings,
+  type MachineDeletion,
+} from "../../operations/downstream/machine-loss.ts";
 import { type ManagementView, withManagementView } from "../../operations/downstream/management-view.ts";
 import { type ClusterObject, pauseVerdict } from "../../operations/downstream/pause.ts";
-import { type Look, lookAt } from "../../operations/downstream/preflight.ts";
+import { type PreflightRequest, runPreflight } from "../../operations/downstream/preflight.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
 import { tenantType } from "../../operations/downstream/tenant-clusters.ts";
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
@@ -24,7 +28,7 @@ import type { DeletionArgs } from "./cluster-deletion.ts";
 import { type DownstreamPlan, machineOwners } from "./cluster-plan.ts";
 import type { RolloutArgs } from "./control-plane-hooks.ts";
 import { groupKeys } from "./crossplane/groups.ts";
-import { plannedDepartures } from "./machine-deletions.ts";
+import { plannedDeletions } from "./machine-deletions.ts";
 import {
   type Inputs,
   type Machines,
@@ -39,14 +43,14 @@ import type { StepInputs } from "./step-inputs.ts";
 /** Time for the API of a cluster to answer again after an earlier step has replaced its control plane. */
 const answerSeconds = 90;
 
-export interface LookArgs extends Partial<Pick<Look, "proxmox" | "templateHosts">> {
+export interface PreflightArgs extends Partial<Pick<PreflightRequest, "proxmox" | "templateHosts">> {
   /** Whether the run waits for the machines. @default false */
   wait?: boolean;
 }
 
 export function machinesHook(
   name: string,
-  args: DeletionArgs & LossSettings & RolloutArgs & LookArgs,
+  args: DeletionArgs & LossSettings & RolloutArgs & PreflightArgs,
   inputs: StepInputs,
 ): pulumi.ResourceHook {
   const plans = (args.downstream?.clusters ?? []).filter(({ isParked }) => !isParked);
@@ -67,23 +71,23 @@ export function machinesHook(
       step.early || isRemoved ? [] : replacedMachines(step.oldInputs ?? {}, step.newInputs ?? {}, tenants);
     const purpose = [...expected, "cannot check which downstream machines are deleted"].join("; ");
     return withManagementView(kubeconfig, purpose, async (view) => {
-      const found = await (request ? requestedDepartures(view, request) : departuresAt(view, step, plans, inputs));
+      const found = await (request ? requestedDeletions(view, request) : deletionsAt(view, step, plans, inputs));
       const pause = pauseVerdict(await view.list<ClusterObject>(resourceTypes.cluster), [...found.keys()]);
       if (pause.kind !== "allowed") return pause;
-      const verdicts = [...found].map(([cluster, departures]) => {
-        if (!step.early) for (const departure of departures) announce(cluster, departure, log);
+      const verdicts = [...found].map(([cluster, deletions]) => {
+        if (!step.early) for (const deletion of deletions) announce(cluster, deletion, log);
         const plan = plans.find((each) => each.name === cluster);
-        const look: Look = {
+        const preflightRequest: PreflightRequest = {
           ...args,
           ...downstreamRollout(args.policy, cluster),
-          ...{ cluster, departures, log, isRequested: request !== undefined, isEarly: step.early !== undefined },
+          ...{ cluster, deletions, log, isRequested: request !== undefined, isEarly: step.early !== undefined },
           awaited: args.wait && plan && !plan.isByTenant ? plan.steps.flat().map(({ metadata }) => metadata.name) : [],
           updatesWorkers:
             (isPreview || step.early !== undefined) &&
             ["MachineDeployment", "TenantCluster"].includes(step.oldInputs?.kind),
           templateHosts: args.templateHosts ?? [],
         };
-        const judge = () => lookAt(view, look);
+        const judge = () => runPreflight(view, preflightRequest);
         const ask = () => (isPreview || step.early ? judge() : untilKnown(judge));
         return plan ? aboutStack({ name: `${hintedStack()}/${cluster}` }, ask) : ask();
       });
@@ -106,19 +110,22 @@ function canDeleteMachines({ oldInputs, newInputs, early }: Step): boolean {
   return !early || !isDeepStrictEqual(withoutDefaults(oldInputs, { spec, metadata }), { spec, metadata });
 }
 
-async function requestedDepartures(view: ManagementView, request: ReplaceRequest): Promise<Map<string, Departure[]>> {
+async function requestedDeletions(
+  view: ManagementView,
+  request: ReplaceRequest,
+): Promise<Map<string, MachineDeletion[]>> {
   const machines = (await view.stayingMachines(request.cluster)).filter(({ name }) => request.machines.includes(name));
   return new Map(machines.length > 0 ? [[request.cluster, [{ machines, cause: "listed in `replace`" }]]] : []);
 }
 
 /** Returns the machines that a step deletes, by cluster. */
-export async function departuresAt(
+export async function deletionsAt(
   view: ManagementView,
   { oldInputs, newInputs }: Pick<Step, "oldInputs" | "newInputs">,
   plans: readonly DownstreamPlan[],
   inputs: StepInputs,
-): Promise<Map<string, Departure[]>> {
-  const found = new Map<string, Departure[]>();
+): Promise<Map<string, MachineDeletion[]>> {
+  const found = new Map<string, MachineDeletion[]>();
   const next: Inputs = (newInputs?.kind ? newInputs : oldInputs) ?? {};
   const isComposition = next.kind === "Composition";
   for (const plan of plans) {
@@ -126,7 +133,7 @@ export async function departuresAt(
     const isUnplanned = inputs.hasUnplannedMachines(plan);
     if (!isConcerned || (isComposition && isUnplanned)) continue;
     const planned = [
-      ...(await plannedDepartures(view, plan.name, inputs.objectsOf(plan))),
+      ...(await plannedDeletions(view, plan.name, inputs.objectsOf(plan))),
       ...(await removedPools(view, plan)),
     ];
     const shrinking = planned.filter(({ surplus }) => surplus !== undefined);
@@ -151,7 +158,7 @@ async function replacedIn(
   cluster: string,
   { controlPlanes, workers, upgrade }: Machines,
   cause: string,
-): Promise<Departure> {
+): Promise<MachineDeletion> {
   const all = controlPlanes || workers ? await view.stayingMachines(cluster) : [];
   return {
     machines: all.filter(({ controlPlane }) => (controlPlane ? controlPlanes : workers)),
@@ -169,12 +176,12 @@ function onceLog(): WarningLog {
   };
 }
 
-function announce(cluster: string, departure: Departure, log: WarningLog): void {
-  const nodes = departure.machines.map(({ name }) => name);
+function announce(cluster: string, deletion: MachineDeletion, log: WarningLog): void {
+  const nodes = deletion.machines.map(({ name }) => name);
   if (nodes.length === 0) return;
   log(
-    describeDeparture(cluster, departure),
-    departure.surplus === undefined ? { effects: ["new-machine"], nodes } : { effects: ["data-loss"] },
+    describeMachineDeletion(cluster, deletion),
+    deletion.surplus === undefined ? { effects: ["new-machine"], nodes } : { effects: ["data-loss"] },
   );
 }
 

@@ -2,7 +2,7 @@
 import { annotated } from "../../model/annotated.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
-import type { Departure } from "../../operations/downstream/machine-loss.ts";
+import type { MachineDeletion } from "../../operations/downstream/machine-loss.ts";
 import { isPool } from "../../operations/downstream/machines.ts";
 import type { ManagementView } from "../../operations/downstream/management-view.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
@@ -21,7 +21,7 @@ export function isRemovedPool({ name, steps }: DownstreamPlan, object: Inputs): 
   return object.metadata?.namespace === name && isPool(object) && !isPlanned;
 }
 
-export async function removedPools(view: ManagementView, plan: DownstreamPlan): Promise<Departure[]> {
+export async function removedPools(view: ManagementView, plan: DownstreamPlan): Promise<MachineDeletion[]> {
   const removed = (await view.list<Inputs>(resourceTypes.deployment)).filter((each) => isRemovedPool(plan, each));
   const all = removed.length > 0 ? await view.stayingMachines(plan.name) : [];
   return removed.map(({ metadata }) => {

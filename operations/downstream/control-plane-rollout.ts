@@ -30,7 +30,7 @@ import {
 } from "./control-planes.ts";
 import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
-import { departureVerdict, type LossSettings, readDownstreamVolumes } from "./machine-loss.ts";
+import { type LossSettings, machineDeletionVerdict, readDownstreamVolumes } from "./machine-loss.ts";
 import { describeMachines, type Machine, machinesOf, patchMachine } from "./machines.ts";
 import { createControlPlane } from "./new-control-plane.ts";
 import type { Management } from "./running-cluster.ts";
@@ -148,8 +148,8 @@ class Rollout {
     const machines = all.filter((each) => !each.deleting && this.isOld(each) && !each.matches(this.owner.spec));
     const read = () => observe(() => readDownstreamVolumes(this.kubectl, this.cluster));
     const isGoal = waitsForUp(this.owner.spec);
-    const departure = { machines, cause: isGoal ? "change of their settings" : "revert of an interrupted change" };
-    const verdict = await departureVerdict(this.cluster, [departure], read, this.request);
+    const deletion = { machines, cause: isGoal ? "change of their settings" : "revert of an interrupted change" };
+    const verdict = await machineDeletionVerdict(this.cluster, [deletion], read, this.request);
     if (verdict.kind === "refused" || (verdict.kind === "unknown" && isGoal && !isHeld(this.owner)))
       throw new Error(verdict.text);
   }

@@ -7,11 +7,11 @@ import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listType } from "../clients/kubectl.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
 import { type ControlPlaneObject, isHeld, readControlPlanes, waitsForUp } from "./control-planes.ts";
-import type { Departure } from "./machine-loss.ts";
+import type { MachineDeletion } from "./machine-loss.ts";
 import { pauseOf, readClusters } from "./pause.ts";
 import { tenantType } from "./tenant-clusters.ts";
 
-export interface Wait extends Departure {
+export interface Wait extends MachineDeletion {
   cluster: string;
   /** Whether an earlier `up` has begun the replacement. */
   isUnfinished: boolean;

@@ -19,7 +19,7 @@ import { deleteAnnotation, type Machine, machineEntry } from "./machines.ts";
 import { inDownstream } from "./running-cluster.ts";
 
 /** Machines that a change deletes with their disks. */
-export interface Departure {
+export interface MachineDeletion {
   machines: Machine[];
   /** Number of these that get no successor. Cluster API chooses them. @default all are replaced, one at a time */
   surplus?: number;
@@ -51,23 +51,23 @@ export async function readDownstreamVolumes(management: Kubectl, cluster: string
   });
 }
 
-export function describeDeparture(cluster: string, { machines, surplus, cause }: Departure): string {
+export function describeMachineDeletion(cluster: string, { machines, surplus, cause }: MachineDeletion): string {
   const verb = surplus === undefined ? "replaces machines, one at a time" : "deletes machines";
   const part = surplus !== undefined && surplus < machines.length ? `${surplus} of ` : "";
   return `the cluster ${cluster} ${verb}: ${part}${namesOf(machines)} (${cause})`;
 }
 
 /** @param read is only called if one of the machines has been a node, because no other can have volumes */
-export async function departureVerdict(
+export async function machineDeletionVerdict(
   cluster: string,
-  departures: readonly Departure[],
+  deletions: readonly MachineDeletion[],
   read: () => Promise<Observation<DownstreamVolumes>>,
   { allowDataLoss = [], trustedVolumeDrivers, requireReady = true }: LossSettings,
 ): Promise<Verdict> {
-  if (nodesOf(departures).length === 0) return allowed;
+  if (nodesOf(deletions).length === 0) return allowed;
   const seen = await read();
   const entryOf = ({ name }: Machine): string => machineEntry(cluster, name);
-  const losses = lossesOf(departures, seen, trustedVolumeDrivers);
+  const losses = lossesOf(deletions, seen, trustedVolumeDrivers);
   const open = [...losses.keys()].filter((machine) => !allowDataLoss.includes(entryOf(machine)));
   const reasons = (machines: Machine[]): string =>
     seen.isKnown
@@ -85,7 +85,7 @@ export async function departureVerdict(
     };
   }
   if (open.length > 0) {
-    const concerned = departures.filter(({ machines }) => machines.some((machine) => open.includes(machine)));
+    const concerned = deletions.filter(({ machines }) => machines.some((machine) => open.includes(machine)));
     const causes = [...new Set(concerned.map(({ cause }) => cause))].join("; ");
     const text = [
       `\`up\` will not delete machines of the cluster ${cluster} (${causes}): ${reasons(open)}`,
@@ -98,21 +98,21 @@ export async function departureVerdict(
     const text = `machines of the cluster ${cluster} are deleted with their data: ${reasons([...losses.keys()])}`;
     return { kind: "overridden", setting: "allowDataLoss", text, losesData: true };
   }
-  if (lossesOf(departures, seen).size === 0) return allowed;
+  if (lossesOf(deletions, seen).size === 0) return allowed;
   const setting = "rollout.trustedVolumeDrivers";
   const text = `machines of the cluster ${cluster} are deleted without a check of the volumes that \`${setting}\` covers`;
   return { kind: "overridden", setting, text };
 }
 
 function lossesOf(
-  departures: readonly Departure[],
+  deletions: readonly MachineDeletion[],
   seen: Observation<DownstreamVolumes>,
   trustedVolumeDrivers?: readonly string[],
 ): Map<Machine, string> {
   const losses = new Map<Machine, string>();
-  for (const departure of departures) {
-    const { machines, surplus } = departure;
-    const leaving = nodesOf(departures.filter((other) => other !== departure || surplus !== 1));
+  for (const deletion of deletions) {
+    const { machines, surplus } = deletion;
+    const leaving = nodesOf(deletions.filter((other) => other !== deletion || surplus !== 1));
     for (const machine of machines) {
       const { node, controlPlane } = machine;
       if (!node) continue;
@@ -148,8 +148,8 @@ function silenceHints(canDelegate: boolean): string[] {
   ];
 }
 
-function hintsFor(cluster: string, departures: readonly Departure[]): string[] {
-  const hasChoice = departures.some(
+function hintsFor(cluster: string, deletions: readonly MachineDeletion[]): string[] {
+  const hasChoice = deletions.some(
     ({ machines, surplus = machines.length }) => surplus < machines.length && !machines[0]?.controlPlane,
   );
   const management = hintedStack("").split("/")[0] || undefined;
@@ -160,8 +160,8 @@ function hintsFor(cluster: string, departures: readonly Departure[]): string[] {
   ];
 }
 
-export function nodesOf(departures: readonly Departure[]): string[] {
-  return departures.flatMap(({ machines }) => machines.flatMap(({ node }) => node ?? []));
+export function nodesOf(deletions: readonly MachineDeletion[]): string[] {
+  return deletions.flatMap(({ machines }) => machines.flatMap(({ node }) => node ?? []));
 }
 
 function namesOf(machines: readonly Machine[]): string {

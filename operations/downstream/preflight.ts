@@ -15,14 +15,14 @@ import type { NamespacedObject } from "../clients/objects.ts";
 import { splitByProtection } from "../gate/blocking-budgets.ts";
 import { describeBudgets, warnOfBudgets } from "../nodes/budget-preview.ts";
 import { observe } from "../observed/observation.ts";
-import { type Departure, departureVerdict, type LossSettings, nodesOf } from "./machine-loss.ts";
+import { type LossSettings, type MachineDeletion, machineDeletionVerdict, nodesOf } from "./machine-loss.ts";
 import type { Machine } from "./machines.ts";
 import type { ManagementView } from "./management-view.ts";
 import { proxmoxTypes } from "./vm-match.ts";
 
-export interface Look extends LossSettings, Pick<Rollout, "overrideBudgets"> {
+export interface PreflightRequest extends LossSettings, Pick<Rollout, "overrideBudgets"> {
   cluster: string;
-  departures: readonly Departure[];
+  deletions: readonly MachineDeletion[];
   /** Groups of machines for whose readiness the run waits. */
   awaited: readonly string[];
   /** Whether the user has requested these deletions with `replace`, which does not wait for other machines. */
@@ -41,11 +41,11 @@ export interface Look extends LossSettings, Pick<Rollout, "overrideBudgets"> {
   log: WarningLog;
 }
 
-export async function lookAt(view: ManagementView, look: Look): Promise<Verdict> {
-  const { cluster, departures, isEarly } = look;
+export async function runPreflight(view: ManagementView, preflight: PreflightRequest): Promise<Verdict> {
+  const { cluster, deletions, isEarly } = preflight;
   const machines = await view.machines(cluster);
   const outage = (problem?: string): Verdict => decided("downstream-outage", refusedIf(problem));
-  const problem = (await hostProblem(view, machines, look)) ?? (await waitProblem(view, machines, look));
+  const problem = (await hostProblem(view, machines, preflight)) ?? (await waitProblem(view, machines, preflight));
   if (problem) return outage(problem);
   let hasAnswered = false;
   const read = async () => {
@@ -53,21 +53,25 @@ export async function lookAt(view: ManagementView, look: Look): Promise<Verdict>
     hasAnswered = seen.isKnown;
     return seen;
   };
-  const loss = await departureVerdict(cluster, departures, read, look);
-  if (hasAnswered) await nameBudgets(view, look);
+  const loss = await machineDeletionVerdict(cluster, deletions, read, preflight);
+  if (hasAnswered) await nameBudgets(view, preflight);
   const silence = outage(isEarly && loss.kind === "unknown" ? loss.text : undefined);
   return silence.kind === "allowed" ? loss : silence;
 }
 
-async function hostProblem(view: ManagementView, machines: Machine[], look: Look): Promise<string | undefined> {
-  const { cluster, departures, proxmox, templateHosts, isRequested } = look;
-  const leaving = departures.flatMap((each) => each.machines);
+async function hostProblem(
+  view: ManagementView,
+  machines: Machine[],
+  preflight: PreflightRequest,
+): Promise<string | undefined> {
+  const { cluster, deletions, proxmox, templateHosts, isRequested } = preflight;
+  const leaving = deletions.flatMap((each) => each.machines);
   // A rollout also waits for the machines that the health check has deleted.
   const earlier = machines.filter(
     ({ deleting, group }) => deleting && !isRequested && leaving.some((each) => each.group === group),
   );
   const all = [...new Set([...leaving, ...earlier])];
-  const isCloned = departures.some(({ surplus }) => surplus === undefined);
+  const isCloned = deletions.some(({ surplus }) => surplus === undefined);
   if (!proxmox || !all.some(({ ready }) => isCloned || !ready)) return undefined;
   const vms = await view.list<NamespacedObject & { status?: { proxmoxNode?: string } }>(proxmoxTypes.machine);
   const placed = all.flatMap(({ name, ready, hostName = name }) => {
@@ -105,14 +109,18 @@ async function hostProblem(view: ManagementView, machines: Machine[], look: Look
  * Returns a problem if `up` would wait for a cluster that is down. Any update of the workers waits until they are
  * ready, even if it deletes no machine.
  */
-async function waitProblem(view: ManagementView, machines: Machine[], look: Look): Promise<string | undefined> {
-  const { cluster, departures, awaited, updatesWorkers } = look;
-  if (!updatesWorkers || awaited.length === 0 || departures.length > 0) return undefined;
+async function waitProblem(
+  view: ManagementView,
+  machines: Machine[],
+  preflight: PreflightRequest,
+): Promise<string | undefined> {
+  const { cluster, deletions, awaited, updatesWorkers } = preflight;
+  if (!updatesWorkers || awaited.length === 0 || deletions.length > 0) return undefined;
   const planes = machines.filter(({ controlPlane, node }) => controlPlane && node);
   if (planes.length === 0 || planes.some(({ ready }) => ready)) {
     const failed = machines.filter((each) => each.node && !each.ready && !each.deleting && !each.controlPlane);
     if (failed.length > 0)
-      look.log(
+      preflight.log(
         `cluster ${cluster}: \`up\` can wait up to an hour for ${failed.map(({ name }) => name).join(", ")} to become ready; start the VMs, or set \`downstream.wait: false\``,
       );
     return undefined;
@@ -126,18 +134,18 @@ async function waitProblem(view: ManagementView, machines: Machine[], look: Look
  * Warns about disruption budgets that block a drain. It does not refuse, because a budget can change before the
  * drain.
  */
-async function nameBudgets(view: ManagementView, look: Look): Promise<void> {
-  const { cluster, departures, awaited, isRequested } = look;
+async function nameBudgets(view: ManagementView, preflight: PreflightRequest): Promise<void> {
+  const { cluster, deletions, awaited, isRequested } = preflight;
   const prefix = `cluster ${cluster}: `;
-  const log = (text: string): void => look.log(prefix + text);
+  const log = (text: string): void => preflight.log(prefix + text);
   const seen = await observe(() => view.budgets(cluster));
   if (!seen.isKnown) return log(`cannot check its disruption budgets: ${seen.reason}`);
   const isWatched = ({ controlPlane, group }: Machine) => isRequested || controlPlane || awaited.includes(group);
   const blocking = (watched: boolean) => {
-    const drained = nodesOf(departures.filter(({ machines }) => machines.every(isWatched) === watched));
+    const drained = nodesOf(deletions.filter(({ machines }) => machines.every(isWatched) === watched));
     return seen.value.filter(({ nodes }) => nodes.some((node) => drained.includes(node)));
   };
-  warnOfBudgets(blocking(true), look, prefix);
+  warnOfBudgets(blocking(true), preflight, prefix);
   const { protections, ordinary: others } = splitByProtection(blocking(false));
   for (const protection of protections)
     log(`expect a blocked drain, because ${protection}; \`up\` does not wait for it`);

@@ -12,7 +12,7 @@ import { readWaits, type Wait } from "./control-plane-waits.ts";
 import { release } from "./control-planes.ts";
 import type { LossSettings } from "./machine-loss.ts";
 import { managementView } from "./management-view.ts";
-import { type Look, lookAt } from "./preflight.ts";
+import { type PreflightRequest, runPreflight } from "./preflight.ts";
 
 /** Time for Pulumi and Crossplane to apply a specification. */
 const applySeconds = 900;
@@ -47,18 +47,18 @@ export function waitsIn(kubeconfig: KubeconfigText, listed: readonly string[]): 
 }
 
 /**
- * Runs {@link lookAt} before waiting control planes are replaced. An unfinished replacement is always allowed to
+ * Runs {@link runPreflight} before waiting control planes are replaced. An unfinished replacement is always allowed to
  * continue, because it may be the reason why the cluster is unreachable.
  */
-export async function lookAtWait(
+export async function runPreflightForWait(
   kubeconfig: KubeconfigText,
   wait: Wait,
-  settings: LossSettings & Pick<Look, "overrideBudgets" | "proxmox" | "templateHosts" | "log">,
+  settings: LossSettings & Pick<PreflightRequest, "overrideBudgets" | "proxmox" | "templateHosts" | "log">,
 ): Promise<Verdict> {
   if (wait.isUnfinished) return allowed;
   const step = { awaited: [], isRequested: false, updatesWorkers: false, isEarly: false };
-  const look = { ...settings, ...step, cluster: wait.cluster, departures: [wait] };
-  return use(kubeconfig, (kubectl) => lookAt(managementView(kubectl), look)).catch((error: unknown) =>
+  const preflight = { ...settings, ...step, cluster: wait.cluster, deletions: [wait] };
+  return use(kubeconfig, (kubectl) => runPreflight(managementView(kubectl), preflight)).catch((error: unknown) =>
     unknown(messageOf(error)),
   );
 }

@@ -28,7 +28,7 @@ interface DiskGateOptions extends Omit<OperationOptions, "machineConfiguration" 
 
 export class DiskGate extends Operation<DiskGateOptions> {
   /** Nodes whose disks change; `done` starts the next change. */
-  private readonly passing = new Map<string, { cordoned: boolean; done: () => void }>();
+  private readonly inProgress = new Map<string, { cordoned: boolean; done: () => void }>();
   private readonly lock = new Lock();
 
   /**
@@ -51,15 +51,15 @@ export class DiskGate extends Operation<DiskGateOptions> {
 
   /** Runs after the disks have changed or the change has failed: uncordons the node. */
   async after(name: string): Promise<void> {
-    const passage = this.passing.get(name);
-    if (!passage) return;
-    this.passing.delete(name);
+    const update = this.inProgress.get(name);
+    if (!update) return;
+    this.inProgress.delete(name);
     try {
-      const reasons = passage.cordoned ? await this.uncordon(name) : [];
+      const reasons = update.cordoned ? await this.uncordon(name) : [];
       if (reasons.length === 0) return;
       throw new Error(`${name} is still cordoned: ${reasons.join("; ")}; run \`${cli("kubectl")} uncordon ${name}\``);
     } finally {
-      passage.done();
+      update.done();
     }
   }
 
@@ -104,7 +104,7 @@ export class DiskGate extends Operation<DiskGateOptions> {
       const cordoned = node !== undefined && (await cordonFor(node, api, this.options, () => this.drain(name, api)));
       // A node that was deleted from Kubernetes can still have volumes, which are detached after some time.
       if (!node) await waitUntilDetached(name, api, this.options.drainTimeoutSeconds, driver);
-      this.passing.set(name, { cordoned, done });
+      this.inProgress.set(name, { cordoned, done });
     } catch (error) {
       done();
       throw error;

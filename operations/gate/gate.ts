@@ -11,7 +11,7 @@ import { describeAbsence, owingReboot } from "../health/absence.ts";
 import { notHealthy, refusal } from "../health/gate-errors.ts";
 import { Leaders, waitForLeaders } from "../health/leader-election.ts";
 import type { Before } from "../health/node-health.ts";
-import { type GateOptions, type Passage, Passages } from "../health/rollout-state.ts";
+import { type GateOptions, type NodeUpdate, RolloutState } from "../health/rollout-state.ts";
 import type { ToleranceResult } from "../health/tolerance.ts";
 import { uncordonAfter } from "./drain.ts";
 import { rebootNode, waitForBoot } from "./reboot-node.ts";
@@ -22,61 +22,61 @@ import { WaveDrain } from "./wave-drain.ts";
  * {@link enter} and {@link leave}.
  */
 export class Gate extends Operation<GateOptions> {
-  private readonly passages = new Passages(this.options);
-  private readonly drains = new WaveDrain(this.options, this.passages.passing);
+  private readonly rollout = new RolloutState(this.options);
+  private readonly drains = new WaveDrain(this.options, this.rollout.inProgress);
 
   /** Waits until the cluster tolerates the absence of a node, and drains the node if it will reboot. */
-  async enter(node: GateNode, tools: Tools, passage: Passage, etcd?: EtcdHealth[]): Promise<void> {
-    this.passages.passing.set(node.name, passage);
+  async enter(node: GateNode, tools: Tools, update: NodeUpdate, etcd?: EtcdHealth[]): Promise<void> {
+    this.rollout.inProgress.set(node.name, update);
     try {
-      let seen = await this.passages.waitForOthers(node, passage.reboot, tools, etcd);
+      let seen = await this.rollout.waitForOthers(node, update.reboot, tools, etcd);
       // A setting that an interrupted run has left untested on one control plane must not reach a second one.
       const others = controlPlanesOf(this.options.cluster.nodes).filter(({ name }) => name !== node.name);
-      const isRisky = passage.owesReboot && node.role === "controlplane";
+      const isRisky = update.owesReboot && node.role === "controlplane";
       for (const other of isRisky ? owingReboot(others, seen.nodes ?? []) : []) {
         await this.finishReboot(other);
-        seen = await this.passages.waitForOthers(node, true, tools);
+        seen = await this.rollout.waitForOthers(node, true, tools);
       }
-      const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
+      const isLeading = update.changesLeaders && node.role === "controlplane" && this.options.requireReady;
       if (isLeading) {
-        if (seen.nodes?.length !== 0) await waitForLeaders(this.options, tools, passage.formerName ?? node.name);
+        if (seen.nodes?.length !== 0) await waitForLeaders(this.options, tools, update.formerName ?? node.name);
         // No other control plane may run yet.
-        passage.leaders = new Leaders();
+        update.leaders = new Leaders();
       }
-      await passage.trial?.();
-      if (passage.reboot) {
+      await update.trial?.();
+      if (update.reboot) {
         const before = stateBefore(node, seen, tools);
-        passage.before = await (passage.cutsPower ? before.catch(() => undefined) : before);
+        update.before = await (update.cutsPower ? before.catch(() => undefined) : before);
         const isReady = seen.nodes?.some(({ name, ready }) => name === node.name && ready);
-        passage.isHung = passage.cutsPower && (seen.nodes?.length === 0 || (!passage.before && !isReady));
-        this.options.announce?.(`${node.name} ${passage.isHung ? "reboots" : "is drained and reboots"}`);
-        if (passage.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);
-        else await this.drain(node, passage, seen, tools);
-      } else if (isLeading || passage.trial) await this.passages.waitForOthers(node, false, tools);
+        update.isHung = update.cutsPower && (seen.nodes?.length === 0 || (!update.before && !isReady));
+        this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
+        if (update.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);
+        else await this.drain(node, update, seen, tools);
+      } else if (isLeading || update.trial) await this.rollout.waitForOthers(node, false, tools);
     } catch (error) {
-      this.passages.passing.delete(node.name);
+      this.rollout.inProgress.delete(node.name);
       throw refusal(this.options, node.name, error);
     }
   }
 
   /** Names the nodes that were seen to be broken, and whose next change can repair them. */
   expectRepairs(names: string[]): void {
-    for (const name of names) this.passages.broken.add(name);
+    for (const name of names) this.rollout.broken.add(name);
   }
 
   /** Like {@link enter}, for a change of the node's VM. @throws Error with only the reason */
   async enterWithVm(node: GateNode, tools: Tools, isDrained: boolean): Promise<void> {
-    const passage: Passage = { reboot: false, cordoned: false, change: "has a changed VM" };
-    this.passages.passing.set(node.name, passage);
+    const update: NodeUpdate = { reboot: false, cordoned: false, change: "has a changed VM" };
+    this.rollout.inProgress.set(node.name, update);
     try {
-      const seen = await this.passages.waitForOthers(node, true, tools);
+      const seen = await this.rollout.waitForOthers(node, true, tools);
       // The change can repair a machine that does not answer.
-      passage.before = await stateBefore(node, seen, tools).catch(() => undefined);
+      update.before = await stateBefore(node, seen, tools).catch(() => undefined);
       if (!isDrained) return;
       this.options.announce?.(`${node.name} is drained, and its VM restarts`);
-      await this.drain(node, passage, seen, tools);
+      await this.drain(node, update, seen, tools);
     } catch (error) {
-      this.passages.passing.delete(node.name);
+      this.rollout.inProgress.delete(node.name);
       throw error;
     }
   }
@@ -87,25 +87,25 @@ export class Gate extends Operation<GateOptions> {
    * @throws Error if it does not become healthy in time; the gate then blocks the next node
    */
   async leave(name: string, rebooted = true): Promise<void> {
-    const passage = this.passages.passing.get(name);
-    if (!passage) return;
+    const update = this.rollout.inProgress.get(name);
+    if (!update) return;
     const node = nodeOf(this.options.cluster, name);
-    passage.reboot &&= rebooted;
+    update.reboot &&= rebooted;
     // Until the node is known to be healthy, later changes must not treat it as a node that is still starting.
-    this.passages.unhealthy.set(name, passage);
+    this.rollout.unhealthy.set(name, update);
     try {
       await this.tools.use(async (tools) => {
-        if (passage.reboot && passage.owesReboot) {
-          await this.passages.waitForOthers(node, false, tools).catch((error: unknown) => {
+        if (update.reboot && update.owesReboot) {
+          await this.rollout.waitForOthers(node, false, tools).catch((error: unknown) => {
             throw refusal(this.options, name, error, "has its new configuration but was not rebooted");
           });
-          await rebootNode(node, tools, { passage, progress: this.options.progress });
+          await rebootNode(node, tools, { update, progress: this.options.progress });
         }
-        const missing = await this.passages.waitForHealth(node, passage, tools);
-        if (missing.length > 0) throw notHealthy(this.options, node, passage, missing);
+        const missing = await this.rollout.waitForHealth(node, update, tools);
+        if (missing.length > 0) throw notHealthy(this.options, node, update, missing);
       });
     } finally {
-      this.passages.passing.delete(name);
+      this.rollout.inProgress.delete(name);
     }
   }
 
@@ -117,13 +117,13 @@ export class Gate extends Operation<GateOptions> {
   async restart(
     name: string,
     change: string,
-    work: (tools: Tools, node: GateNode, passage: Passage) => Promise<void>,
+    work: (tools: Tools, node: GateNode, update: NodeUpdate) => Promise<void>,
     isSame = false,
-    { formerName = name, cutsPower }: Pick<Passage, "formerName" | "cutsPower"> = {},
+    { formerName = name, cutsPower }: Pick<NodeUpdate, "formerName" | "cutsPower"> = {},
   ): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
     await this.tools.use(async (tools) => {
-      const passage: Passage = {
+      const update: NodeUpdate = {
         reboot: true,
         cordoned: false,
         change,
@@ -131,16 +131,16 @@ export class Gate extends Operation<GateOptions> {
         formerName,
         cutsPower,
       };
-      await this.enter(node, tools, passage);
+      await this.enter(node, tools, update);
       try {
-        await work(tools, node, passage);
+        await work(tools, node, update);
       } catch (error) {
         // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
         const left = await this.leave(name, false).then(() => "", messageOf);
         throw left ? new Error(`${messageOf(error)}; ${left}`) : error;
       }
-      if (passage.hasBooted === undefined)
-        await waitForBoot(node, passage.before?.bootedAt, tools.talosctl, this.options.progress);
+      if (update.hasBooted === undefined)
+        await waitForBoot(node, update.before?.bootedAt, tools.talosctl, this.options.progress);
     });
     await this.leave(name);
   }
@@ -150,7 +150,7 @@ export class Gate extends Operation<GateOptions> {
     return this.restart(
       name,
       "was rebooted",
-      (tools, node, passage) => rebootNode(node, tools, { passage, progress: this.options.progress }),
+      (tools, node, update) => rebootNode(node, tools, { update, progress: this.options.progress }),
       true,
     );
   }
@@ -177,7 +177,7 @@ export class Gate extends Operation<GateOptions> {
     const node = nodeOf(this.options.cluster, names[0] ?? "");
     await this.tools
       .use(async (tools) => {
-        const seen = await this.passages.waitForOthers(node, true, tools, undefined, names);
+        const seen = await this.rollout.waitForOthers(node, true, tools, undefined, names);
         if (node.role === "controlplane" && seen.nodes?.length !== 0)
           await waitForLeaders(this.options, tools, node.name);
       })
@@ -192,25 +192,25 @@ export class Gate extends Operation<GateOptions> {
    */
   async beginHandover(node: GateNode, tools: Tools): Promise<void> {
     if (node.role !== "controlplane" || !this.options.requireReady) return;
-    if (await this.passages.tolerates(node, tools).catch(() => false))
+    if (await this.rollout.tolerates(node, tools).catch(() => false))
       await new Leaders(node.name).reasons(tools).catch(() => []);
   }
 
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
-  private async drain(node: GateNode, passage: Passage, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
-    const { formerName = node.name } = passage;
+  private async drain(node: GateNode, update: NodeUpdate, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
+    const { formerName = node.name } = update;
     if (nodes?.length === 0) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
     const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
     const api = await tools.kubectl();
-    passage.cordoned = await this.drains.drain(seen, api);
+    update.cordoned = await this.drains.drain(seen, api);
     try {
       // Replicas are not checked again, because the drain itself has evicted some.
-      const { pods } = await this.passages.waitForOthers(node, false, tools);
-      if (passage.before && pods) passage.before.containers = pods.map(({ container }) => container);
-      if (passage.owesReboot) await api.markPending(seen, "configuration", "applied");
+      const { pods } = await this.rollout.waitForOthers(node, false, tools);
+      if (update.before && pods) update.before.containers = pods.map(({ container }) => container);
+      if (update.owesReboot) await api.markPending(seen, "configuration", "applied");
     } catch (error) {
-      throw passage.cordoned ? await uncordonAfter(error, formerName, api) : error;
+      throw update.cordoned ? await uncordonAfter(error, formerName, api) : error;
     }
   }
 }

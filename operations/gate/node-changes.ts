@@ -19,7 +19,7 @@ import { Lock } from "../guards/lock.ts";
 import { refusal } from "../health/gate-errors.ts";
 import { readEtcdHealth } from "../health/health.ts";
 import { changesLeaders } from "../health/leader-election.ts";
-import type { GateOptions, Passage } from "../health/rollout-state.ts";
+import type { GateOptions, NodeUpdate } from "../health/rollout-state.ts";
 import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { sameVersions, versionsIn } from "../observed/configured-versions.ts";
 import {
@@ -103,10 +103,10 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       if (isUpgrade) await upgrade?.();
       if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
 
-      const passage = await this.passageOf(node, running, next, tools);
+      const update = await this.nodeUpdateOf(node, running, next, tools);
       if (this.options.requireReady && changedUplinkKeys(running, next).length > 0)
-        passage.trial = () => trial.run(next, !passage.reboot);
-      await this.gate.enter(node, tools, passage, isUpgrade || isDown ? undefined : etcd);
+        update.trial = () => trial.run(next, !update.reboot);
+      await this.gate.enter(node, tools, update, isUpgrade || isDown ? undefined : etcd);
     });
   }
 
@@ -190,7 +190,12 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   }
 
   /** Asks the node whether a configuration needs a reboot. */
-  private async passageOf(node: GateNode, running: string, next: string, { talosctl, write }: Tools): Promise<Passage> {
+  private async nodeUpdateOf(
+    node: GateNode,
+    running: string,
+    next: string,
+    { talosctl, write }: Tools,
+  ): Promise<NodeUpdate> {
     const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next)).catch((error: unknown) => {
       throw refusal(this.options, node.name, error);
     });

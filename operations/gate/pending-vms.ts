@@ -9,7 +9,7 @@ import { requireUnlocked } from "../../machines/proxmox/vms/vm-lock.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import type { Passage } from "../health/rollout-state.ts";
+import type { NodeUpdate } from "../health/rollout-state.ts";
 import type { Gate } from "./gate.ts";
 import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
 
@@ -65,7 +65,7 @@ export async function restartVm(
 ): Promise<void> {
   const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
   await unlocked();
-  const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: Passage) => {
+  const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: NodeUpdate) => {
     await unlocked();
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
     await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});

@@ -4,7 +4,7 @@ import { type Unmet, waitClosely } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import type { Passage } from "../health/rollout-state.ts";
+import type { NodeUpdate } from "../health/rollout-state.ts";
 import { waitingFor } from "../health/wait-causes.ts";
 import { type Observation, observe } from "../observed/observation.ts";
 
@@ -14,8 +14,8 @@ export const bootSeconds = 1800;
 /** The situations in which no drain is possible or needed. The caller checks the quorum, if there is one to lose. */
 export type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "not-in-kubernetes";
 
-/** A caller has either got a passage from the gate, or names why it skips the gate. */
-type Permission = { passage: Passage; skipsGate?: never } | { skipsGate: GateException; passage?: never };
+/** The update that the gate has admitted, or the reason for skipping the gate. */
+type Permission = { update: NodeUpdate; skipsGate?: never } | { skipsGate: GateException; update?: never };
 
 interface RebootChanges {
   /** It only becomes active with the boot, so the next run repeats an interrupted step. @default unchanged */
@@ -30,20 +30,20 @@ interface RebootChanges {
 
 /**
  * Stages a configuration, reboots a node, and waits until it answers from its new boot. Its health is up to the caller.
- * @throws Error if it does not return. With a passage, the gate reports that when the node leaves it
+ * @throws Error if it does not return. With an `update`, the gate reports that instead, when the node leaves it
  */
 export async function rebootNode(
   node: NodeAddress,
   { talosctl, write }: Tools,
-  { passage, configuration, address, healthTimeoutSeconds = 0, progress }: Permission & RebootChanges,
+  { update, configuration, address, healthTimeoutSeconds = 0, progress }: Permission & RebootChanges,
 ): Promise<void> {
-  const { bootedAt } = passage?.before ?? (await talosctl.machineStatus(node));
+  const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
   if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
   await talosctl.reboot(node);
   if (address) Object.assign(node, { address, nextAddress: undefined });
   const seconds = Math.max(bootSeconds, healthTimeoutSeconds);
   const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);
-  if (passage) passage.hasBooted = missing.length === 0;
+  if (update) update.hasBooted = missing.length === 0;
   else if (missing.length > 0) {
     const revert = configuration
       ? `if its new configuration is the cause, revert the change in ${settingsPlace()}; `

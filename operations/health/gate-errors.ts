@@ -8,7 +8,7 @@ import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { MissingCopiesError } from "./recovery-storage.ts";
-import type { GateOptions, Passage } from "./rollout-state.ts";
+import type { GateOptions, NodeUpdate } from "./rollout-state.ts";
 
 /** A drain that disruption budgets have stopped. The settings that skip checks of the gate do not help. */
 export class BlockedDrainError extends ToolError {}
@@ -37,7 +37,7 @@ export function refusal(
 export function notHealthy(
   { healthTimeoutSeconds: seconds, retry }: GateOptions,
   { name, address }: GateNode,
-  { cordoned, change }: Passage,
+  { cordoned, change }: NodeUpdate,
   missing: string[],
 ): Error {
   const revert = change || retry ? "" : `if the change is the cause, revert it in ${settingsPlace()}, `;

@@ -14,7 +14,7 @@ export interface GateOptions extends Omit<OperationOptions, "machineConfiguratio
 }
 
 /** State of a node while it passes the gate. */
-export interface Passage {
+export interface NodeUpdate {
   before?: Before;
   reboot: boolean;
   /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
@@ -39,10 +39,10 @@ export interface Passage {
 }
 
 /** The nodes that are passing the gate or have failed to, and the waits for them and for the rest of the cluster. */
-export class Passages {
-  readonly passing = new Map<string, Passage>();
+export class RolloutState {
+  readonly inProgress = new Map<string, NodeUpdate>();
   /** Changed nodes that are not known to be healthy. */
-  readonly unhealthy = new Map<string, Passage>();
+  readonly unhealthy = new Map<string, NodeUpdate>();
   /** Broken nodes whose changes can repair them. They do not wait for each other, except for the quorum of etcd. */
   readonly broken = new Set<string>();
   private readonly options: GateOptions;
@@ -72,8 +72,8 @@ export class Passages {
     const isRepair = this.broken.has(node.name);
     const others = cluster.nodes.filter(({ name }) => name !== node.name);
     const poll = withCauses(ofNodes(others, tools.talosctl, controlPlanesOf(cluster.nodes)), async () => {
-      const changing = new Set([...wave, ...this.passing.keys(), ...(isRepair ? this.broken : [])]);
-      const change = { node, interrupts, etcd, changing, cutsPower: this.passing.get(node.name)?.cutsPower };
+      const changing = new Set([...wave, ...this.inProgress.keys(), ...(isRepair ? this.broken : [])]);
+      const change = { node, interrupts, etcd, changing, cutsPower: this.inProgress.get(node.name)?.cutsPower };
       etcd = undefined;
       isOfStorage = false;
       await this.options.lock?.hold();
@@ -101,20 +101,20 @@ export class Passages {
   }
 
   /** Waits until a node is healthy, and uncordons it. Returns what it still lacks after the timeout. */
-  waitForHealth(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
-    const settle = waitingFor(node, tools.talosctl, this.options.progress, () => this.settle(node, passage, tools));
+  waitForHealth(node: GateNode, update: NodeUpdate, tools: Tools): Promise<string[]> {
+    const settle = waitingFor(node, tools.talosctl, this.options.progress, () => this.settle(node, update, tools));
     return waitClosely(settle, this.options.healthTimeoutSeconds);
   }
 
   /** Returns what a node still lacks, and uncordons it if that is nothing. */
-  private async settle(node: GateNode, passage: Passage, tools: Tools): Promise<Unmet[]> {
+  private async settle(node: GateNode, update: NodeUpdate, tools: Tools): Promise<Unmet[]> {
     try {
       const api = await tools.kubectl();
-      const missing = await nodeReasons(node, passage.before, passage.reboot, tools.talosctl, api);
-      if (missing.length === 0 && passage.leaders) missing.push(...(await passage.leaders.reasons(tools)));
+      const missing = await nodeReasons(node, update.before, update.reboot, tools.talosctl, api);
+      if (missing.length === 0 && update.leaders) missing.push(...(await update.leaders.reasons(tools)));
       if (missing.length > 0) return missing;
-      if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
-      if (passage.before) this.tolerance.recovery.restart();
+      if (update.cordoned) await api.uncordon(node.name, update.reboot);
+      if (update.before) this.tolerance.recovery.restart();
       this.unhealthy.delete(node.name);
       this.broken.delete(node.name);
       return [];
@@ -124,13 +124,13 @@ export class Passages {
   }
 
   private hasFailed(): boolean {
-    return [...this.unhealthy.keys()].some((name) => !this.passing.has(name));
+    return [...this.unhealthy.keys()].some((name) => !this.inProgress.has(name));
   }
 
   /** A node that was unhealthy after a change can have recovered. */
   private async unhealthyReasons(tools: Tools): Promise<Unmet[]> {
-    const waiting = [...this.unhealthy].filter(([name]) => !this.passing.has(name));
-    const reasons = waiting.map(([name, passage]) => this.settle(nodeOf(this.options.cluster, name), passage, tools));
+    const waiting = [...this.unhealthy].filter(([name]) => !this.inProgress.has(name));
+    const reasons = waiting.map(([name, update]) => this.settle(nodeOf(this.options.cluster, name), update, tools));
     return (await Promise.all(reasons)).flat();
   }
 }

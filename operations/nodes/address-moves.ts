@@ -66,8 +66,8 @@ export class AddressMoves extends Operation<MoveOptions> {
         // Once the node has its configuration, nothing would show that it still needs other extensions.
         const running = await tools.talosctl.machineConfiguration(node);
         if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
-        await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, passage) =>
-          rebootNode(node, own, { ...move, passage }),
+        await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, update) =>
+          rebootNode(node, own, { ...move, update }),
         );
       } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
         throw new Error(

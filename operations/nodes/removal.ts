@@ -42,7 +42,7 @@ import { unchangedReports } from "../observed/storage/ceph-report.ts";
 import { readVolumeCopies } from "../observed/storage/volume-copies.ts";
 import { lockedFolders, readMounts } from "../observed/storage/volume-mounts.ts";
 import type { VolumeCopies } from "../observed/storage/volume-types.ts";
-import { EtcdDepartures } from "./etcd/leave.ts";
+import { MemberRemovals } from "./etcd/leave.ts";
 
 /** The cluster contains only planned nodes. */
 export type RemovalOptions = Omit<OperationOptions, "machineConfiguration"> &
@@ -71,7 +71,7 @@ class NotReplacedError extends Error {}
 
 export class Removal extends Operation<RemovalOptions> {
   private readonly lock = new Lock();
-  private readonly departures = new EtcdDepartures(this.options);
+  private readonly memberRemovals = new MemberRemovals(this.options);
   /** Control plane whose removal has begun in this run and has not ended. The engine starts all removals together. */
   private unfinished?: string;
   /** Request in progress, which the previews of all nodes share. */
@@ -121,7 +121,7 @@ export class Removal extends Operation<RemovalOptions> {
       this.options.announce?.(`${node.name} is drained and leaves the cluster${fateOf(node, replacement)}`);
       const cordonedBy = await this.drain(node, tools);
       try {
-        if (member && !replacement) await this.departures.handOverVip(node, tools.talosctl);
+        if (member && !replacement) await this.memberRemovals.handOverVip(node, tools.talosctl);
         // Both can take minutes.
         await this.refuseLoss(node, tools);
         const now = member && (await this.waitForQuorum(node, tools));
@@ -131,7 +131,7 @@ export class Removal extends Operation<RemovalOptions> {
         throw cordonedBy ? await uncordonAfter(error, node.name, cordonedBy) : error;
       }
       const { witness } = membership;
-      if (member) await this.departures.leave({ node, id: member.id, witness, replacement }, tools.talosctl);
+      if (member) await this.memberRemovals.leave({ node, id: member.id, witness, replacement }, tools.talosctl);
       await this.deleteFromKubernetes(node, tools);
       if (node.keepsRunning && !replacement) await this.reset(node);
       if (member) this.unfinished = undefined;

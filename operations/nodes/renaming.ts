@@ -51,7 +51,7 @@ export class Renaming extends Operation<RenamingOptions> {
     await gate.restart(
       node.name,
       "was renamed",
-      (tools, _, passage) => rebootNode(node, tools, { passage, configuration: found.next, progress }),
+      (tools, _, update) => rebootNode(node, tools, { update, configuration: found.next, progress }),
       false,
       { formerName: former },
     );

@@ -20,20 +20,20 @@ export type ReturnObstacle =
 /**
  * Returns undefined for an empty machine, which `Rejoin` installs. That also finds a control plane with data from before a
  * restore of etcd.
- * @param patienceSeconds time for the machine to boot
+ * @param timeoutSeconds time for the machine to boot
  */
 export function returnObstacle(
   node: GateNode,
   next: Versions,
   cluster: RunningCluster,
-  patienceSeconds: number,
+  timeoutSeconds: number,
 ): Promise<ReturnObstacle | undefined> {
   return new ClusterTools(cluster).use(async (tools) => {
     let found: ReturnObstacle | undefined;
     await waitUntil(async () => {
       found = await inspect(node, next, cluster, tools);
       return found?.kind === "silent" ? [node.name] : [];
-    }, patienceSeconds);
+    }, timeoutSeconds);
     return found;
   });
 }

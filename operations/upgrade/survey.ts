@@ -64,8 +64,8 @@ export function existingNodes({ cluster, isNew }: SurveyOptions): GateNode[] {
   return cluster.nodes.filter(({ name }) => !isNew(name));
 }
 
-/** @param patienceSeconds timeout for a node to respond: an interrupted run can have left it rebooting */
-export async function survey(options: SurveyOptions, tools: Tools, patienceSeconds: number): Promise<Survey> {
+/** @param timeoutSeconds timeout for a node to respond: an interrupted run can have left it rebooting */
+export async function survey(options: SurveyOptions, tools: Tools, timeoutSeconds: number): Promise<Survey> {
   const { cluster, release, machineConfiguration, progress, hadCanaries = false } = options;
   const existing = existingNodes(options);
   const controlPlanes = controlPlanesOf(existing);
@@ -83,8 +83,8 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
     });
   };
   const problems = await waitUntil(
-    reporting("waiting for the nodes", patienceSeconds > 0 ? progress : undefined, poll),
-    patienceSeconds,
+    reporting("waiting for the nodes", timeoutSeconds > 0 ? progress : undefined, poll),
+    timeoutSeconds,
   );
   const answers = await Promise.all(
     existing.map(async (node) => ({

@@ -91,13 +91,13 @@ export class TalosUpgrade {
     const configuration = await this.options.machineConfiguration(node.name);
     let reason = "";
     let hasBegun = false;
-    const restart = gate.restart(node.name, "was upgraded", async (tools, _, passage) => {
+    const restart = gate.restart(node.name, "was upgraded", async (tools, _, update) => {
       hasBegun = true;
       const install = (): Promise<string> => writeAndReboot(talosctl, node, next.installer);
       if (!isWritten) reason = await during(`installing Talos ${talos} on ${node.name}`, progress, install);
-      else await rebootNode(node, tools, { passage, progress });
+      else await rebootNode(node, tools, { update, progress });
       this.waiting.delete(node.name);
-      if (passage.hasBooted) await requireWithin(bootSeconds, () => supplyExtensionFile(node, configuration, tools));
+      if (update.hasBooted) await requireWithin(bootSeconds, () => supplyExtensionFile(node, configuration, tools));
     });
     await restart.catch(async (error: unknown) => {
       if (!hasBegun) throw error;

@@ -40,7 +40,7 @@ import { withParkedClusters } from "./parked-clusters.ts";
 import { type ComposedCheck, checkPlan, type RunKind } from "./plan-checks.ts";
 import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
-import type { Surroundings } from "./stack-inputs.ts";
+import type { StackInputs } from "./stack-inputs.ts";
 
 /** Everything that the components are built from. */
 export interface CheckedPlan extends ClusterPlan, ClusterRun {
@@ -63,7 +63,7 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests: listed, deployed: observed, reference }: Surroundings & { reference: pulumi.StackReference },
+  { available, guests: listed, deployed: observed, reference }: StackInputs & { reference: pulumi.StackReference },
   args: ClusterRun,
 ): Promise<CheckedPlan> {
   const own = files.clusters[stack];
@@ -168,7 +168,7 @@ interface Target {
 async function targetOf(
   stack: string,
   files: StackFiles,
-  { available, guests, deployed }: Surroundings & { deployed: Located },
+  { available, guests, deployed }: StackInputs & { deployed: Located },
   { groups, importing }: ClusterRun,
   isPreview: boolean,
 ): Promise<Target> {

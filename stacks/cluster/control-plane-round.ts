@@ -8,8 +8,8 @@ import { downstreamRollout } from "../../config/rollout.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { decided } from "../../model/guards.ts";
 import { stopsRun } from "../../model/verdict.ts";
-import { describeDeparture } from "../../operations/downstream/machine-loss.ts";
-import { lookAtWait, waitsIn } from "../../operations/downstream/rollout-steps.ts";
+import { describeMachineDeletion } from "../../operations/downstream/machine-loss.ts";
+import { runPreflightForWait, waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
@@ -39,10 +39,10 @@ export async function controlPlaneRound({
       warn(`the cluster ${cluster} finishes or undoes a replacement of control planes`, { effects: ["new-machine"] });
       continue;
     }
-    warn(describeDeparture(cluster, wait), { effects: ["new-machine"], nodes: machines.map(({ name }) => name) });
+    warn(describeMachineDeletion(cluster, wait), { effects: ["new-machine"], nodes: machines.map(({ name }) => name) });
     // Only a preview needs this check. In an update, the step runs it itself.
     if (!pulumi.runtime.isDryRun()) continue;
-    const verdict = await lookAtWait(kubeconfig, wait, {
+    const verdict = await runPreflightForWait(kubeconfig, wait, {
       ...downstreamRollout(config, cluster),
       allowDataLoss: config.allowDataLoss,
       proxmox: apiContext.api,

@@ -47,7 +47,7 @@ import { announcedSteps } from "../checks/upgrades/upgrade-notes.ts";
 import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
-import type { Surroundings } from "./stack-inputs.ts";
+import type { StackInputs } from "./stack-inputs.ts";
 import { clusterWarnings } from "./warnings.ts";
 
 /** A preview has the kind of the run that it previews. */
@@ -61,7 +61,7 @@ export interface CheckContext {
   deployed: Located;
   /** Like `deployed`, with the versions and the Secure Boot status that the nodes report; absent in a destroy. */
   confirmed?: Confirmed;
-  guests: Surroundings["guests"];
+  guests: StackInputs["guests"];
   published: SharedFacts;
   canaries?: PlannedCanaries;
   /** Why the cluster keeps its current release. */

@@ -15,7 +15,7 @@ import { readShared, sharedReference } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared/published-images.ts";
 import type { ClusterRun } from "./run.ts";
 
-export interface Surroundings {
+export interface StackInputs {
   /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
   available: SharedFacts;
   guests: Guest[];
@@ -24,7 +24,7 @@ export interface Surroundings {
 }
 
 /** @throws RunError if the state has a VM that does not belong to the cluster */
-export async function readSurroundings(
+export async function readStackInputs(
   stack: string,
   files: StackFiles,
   {
@@ -33,7 +33,7 @@ export async function readSurroundings(
     afterShared,
     afterRefresh,
   }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
-): Promise<Surroundings & { reference: StackReference }> {
+): Promise<StackInputs & { reference: StackReference }> {
   enforceGuard("misread-vms", misreadProblem(stack, deployed, files.shared.proxmox), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const reference = sharedReference();

@@ -9,8 +9,8 @@ const reboot = process.env.ORRERY_PROXMOX_REBOOT ?? "";
   const site = siteOfSuite();
   const [first = "", second = ""] = hosts;
   // The hosts need real time, and the lab counts polls.
-  const patience = { ORRERY_POLL_INTERVAL_MS: "2500" };
-  const update = (command: string) => site.run(["update-hosts", "--yes", "--run", command], patience);
+  const slowPolling = { ORRERY_POLL_INTERVAL_MS: "2500" };
+  const update = (command: string) => site.run(["update-hosts", "--yes", "--run", command], slowPolling);
   async function states(): Promise<string[]> {
     const vms = await Promise.all([11, 12, 13].map((suffix) => site.vm(suffix)));
     return vms.map(({ host, status, config }) => `${host} ${status.status} ${config.onboot} ${config.tags}`);

@@ -14,49 +14,53 @@ import { readClusters } from "../../../operations/downstream/pause.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type ClusterPlan, checkCluster } from "../../../stacks/plan/plan.ts";
 import { noSnapshot } from "../../backup/commands.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import type { DataList } from "../../recovery-file/records.ts";
 import { resourcesOf } from "../../state/format.ts";
-import type { Look } from "../assess.ts";
+import type { Assessment } from "../assess.ts";
 import { blocked } from "../decide.ts";
 import type { Session } from "../session.ts";
 import { fitVerdicts } from "../stack-file-checks.ts";
 import { type Deletion, deletionVerdicts, firstStep, type KeysStep, withoutBackup } from "./decide.ts";
 
-export interface KeysLook extends Look {
+export interface KeysAssessment extends Assessment {
   /** @default the cluster keeps its keys */
   newKeys?: KeysStep;
   /** Of a cluster whose machines are deleted. */
   running?: { plan: ClusterPlan; data?: DataList };
 }
 
-/** @param look what a recovery with the same keys would do */
-export async function withNewKeys(look: Look, picture: ClusterPicture, { request, files }: Session): Promise<KeysLook> {
-  const { name } = picture.stack;
-  const { step: begun, time } = earlierKeysIn(resourcesOf(picture.state)) ?? {};
-  const refused = (reason: string): Look => ({ step: blocked(reason), warnings: [] });
-  const nodes = picture.stored?.nodes.map((node) => node.name) ?? [];
-  const { step, verdict } = firstStep({ name, look, nodes, begun, request, isRehearsal: isRehearsal() });
+/** @param assessment what a recovery with the same keys would do */
+export async function withNewKeys(
+  assessment: Assessment,
+  clusterState: ClusterState,
+  { request, files }: Session,
+): Promise<KeysAssessment> {
+  const { name } = clusterState.stack;
+  const { step: begun, time } = earlierKeysIn(resourcesOf(clusterState.state)) ?? {};
+  const refused = (reason: string): Assessment => ({ step: blocked(reason), warnings: [] });
+  const nodes = clusterState.stored?.nodes.map((node) => node.name) ?? [];
+  const { step, verdict } = firstStep({ name, assessment, nodes, begun, request, isRehearsal: isRehearsal() });
   if (verdict.kind === "refused") return refused(verdict.text);
-  if (!step) return look;
-  if (step === "drop") return { ...look, newKeys: step };
+  if (!step) return assessment;
+  if (step === "drop") return { ...assessment, newKeys: step };
   if (step === "build") {
     const note = `this finishes the run of ${time}, and keeps its new keys`;
-    return { ...look, newKeys: "build", warnings: [...look.warnings, note] };
+    return { ...assessment, newKeys: "build", warnings: [...assessment.warnings, note] };
   }
   const deletion = { action: "rebuild" as const, lostNodes: nodes, etcd: noSnapshot };
   try {
-    const site = withSettings(picture, files);
+    const site = withSettings(clusterState, files);
     const { plan, problems } = checkCluster(name, site);
     if (!plan) throw new ConfigError(problems);
-    const doubts = look.step.action === "blocked" ? [look.step.reason] : [];
+    const doubts = assessment.step.action === "blocked" ? [assessment.step.reason] : [];
     const left = [...doubts, `changes since its backups of ${time} are lost`];
     if (step === "delete") return { step: deletion, newKeys: "delete", warnings: left, running: { plan } };
     const all = plan.facts.nodes.map(({ name, role }) => ({ name, role, state: "lost" as const }));
-    const found = await readDeletion(picture, plan, request.discard ?? []);
+    const found = await readDeletion(clusterState, plan, request.discard ?? []);
     const reasons = reasonsIn([
       ...deletionVerdicts(found),
-      ...fitVerdicts(picture, site, plan, { loss: { vms: nodes, nodes, isEmpty: true }, nodes: all }),
+      ...fitVerdicts(clusterState, site, plan, { loss: { vms: nodes, nodes, isEmpty: true }, nodes: all }),
     ]);
     if (reasons || !found.data.isKnown) return refused(reasons);
     const data = { time: new Date().toISOString(), items: found.data.value };
@@ -71,15 +75,19 @@ export async function withNewKeys(look: Look, picture: ClusterPicture, { request
   }
 }
 
-function withSettings({ settings, stack: { name } }: ClusterPicture, files: StackFiles): StackFiles {
+function withSettings({ settings, stack: { name } }: ClusterState, files: StackFiles): StackFiles {
   return settings && !files.clusters[name] ? { ...files, clusters: { ...files.clusters, [name]: settings } } : files;
 }
 
-async function readDeletion(picture: ClusterPicture, plan: ClusterPlan, discard: readonly string[]): Promise<Deletion> {
-  const { stack, stored, outputs } = picture;
-  const kubeconfig = requireCredential(await picture.kubeconfig(), "kubeconfig");
+async function readDeletion(
+  clusterState: ClusterState,
+  plan: ClusterPlan,
+  discard: readonly string[],
+): Promise<Deletion> {
+  const { stack, stored, outputs } = clusterState;
+  const kubeconfig = requireCredential(await clusterState.kubeconfig(), "kubeconfig");
   const clusters = () => withClusterAccess(kubeconfig, {}, ({ kubectl }) => readClusters(kubectl));
-  const guard = resourcesOf(picture.state).find(({ type }) => type === types.deletionGuard);
+  const guard = resourcesOf(clusterState.state).find(({ type }) => type === types.deletionGuard);
   return {
     name: stack.name,
     plan,
@@ -87,7 +95,7 @@ async function readDeletion(picture: ClusterPicture, plan: ClusterPlan, discard:
     isLab: Boolean(stack.engine.settings.lab),
     outputs,
     nodes: stored?.nodes ?? [],
-    offline: offlineNames(await picture.running()),
+    offline: offlineNames(await clusterState.running()),
     downstream: await observe(async () => (stored?.hasDownstream ? [...(await clusters()).keys()] : [])),
     data: await readDataPlaces(kubeconfig),
     discard,

@@ -12,10 +12,10 @@ import type { StoredCluster } from "../../../operations/observed/stored-state.ts
 import { bucketOf } from "../../../stacks/plan/backups/settings.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { noSnapshot } from "../../backup/commands.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import type { DataList } from "../../recovery-file/records.ts";
 import { hasBootAddress } from "../../run/reset-metal.ts";
-import type { Look } from "../assess.ts";
+import type { Assessment } from "../assess.ts";
 import { isSamePlace } from "../bucket.ts";
 import type { Session } from "../session.ts";
 import { discardHint, nameOfItem } from "./verify.ts";
@@ -26,7 +26,7 @@ export type KeysStep = "verify" | "delete" | "drop" | "build";
 export interface Start {
   name: string;
   /** Plan of an ordinary recovery, which keeps the keys. */
-  look: Look;
+  assessment: Assessment;
   /** Names of the nodes in the state. */
   nodes: readonly string[];
   /** The step of an interrupted run. @default none */
@@ -41,26 +41,26 @@ export function firstStep(start: Start): { step?: KeysStep; verdict: Verdict } {
   return { step, verdict: decided("new-keys-start", refusedIf(problem)) };
 }
 
-function stepOrProblem({ name, look, nodes, begun, request, isRehearsal }: Start): {
+function stepOrProblem({ name, assessment, nodes, begun, request, isRehearsal }: Start): {
   step?: KeysStep;
   problem?: string;
 } {
   if (begun === "building") return { step: "build" };
-  const startsEmpty = look.step.action === "rebuild" && look.step.etcd === noSnapshot;
-  const isLost = startsEmpty && nodes.every((node) => look.findings?.loss.nodes.includes(node));
+  const startsEmpty = assessment.step.action === "rebuild" && assessment.step.etcd === noSnapshot;
+  const isLost = startsEmpty && nodes.every((node) => assessment.findings?.loss.nodes.includes(node));
   // A rehearsal gets new keys even without `--new-keys`. It uses production's addresses, so with production's keys, a
   // command that is run in the wrong network would act on production.
   if (isLost && (request.newKeys || isRehearsal)) return { step: "drop" };
   if (!request.newKeys)
     return begun ? { problem: `it is getting new keys; run ${orrery(`recover ${name} --new-keys --key <file>`)}` } : {};
 
-  const isRunning = look.step.action === "none";
-  if (look.step.action === "blocked" && !begun) return {};
+  const isRunning = assessment.step.action === "none";
+  if (assessment.step.action === "blocked" && !begun) return {};
   if (!isRunning && !begun)
     return { problem: `new keys need all of its nodes, or none; first run ${orrery(`recover ${name} --key <file>`)}` };
   if (isRehearsal) return { problem: "a rehearsal deletes no machine" };
   if (!isRunning) return { step: "delete" };
-  if (look.warnings.length > 0) return { problem: look.warnings.join("; ") };
+  if (assessment.warnings.length > 0) return { problem: assessment.warnings.join("; ") };
   return request.at ? { problem: "it runs, so remove --at, and use restore --at afterwards" } : { step: "verify" };
 }
 
@@ -73,7 +73,7 @@ export interface Deletion {
   /** The lab ignores `protect`, as it does for a destroy. */
   isLab: boolean;
   /** Outputs of the deployed stack. */
-  outputs: ClusterPicture["outputs"];
+  outputs: ClusterState["outputs"];
   nodes: StoredCluster["nodes"];
   offline: readonly string[];
   /** Names of the downstream clusters that run. Tenants can create clusters that the outputs do not have. */

@@ -26,7 +26,7 @@ import { runFleet } from "../../run/run.ts";
 import { type ExportedState, resourcesOf } from "../../state/format.ts";
 import { breakStaleLocks } from "../../state-repair/locks.ts";
 import type { Session } from "../session.ts";
-import type { KeysLook } from "./assess.ts";
+import type { KeysAssessment } from "./assess.ts";
 import { withDeletion, withRenewalFinished } from "./state.ts";
 import { verifyBackups } from "./verify.ts";
 
@@ -46,7 +46,7 @@ type Actions = typeof realActions;
 export async function takeDown(
   session: Session,
   cluster: string,
-  { newKeys, running }: KeysLook,
+  { newKeys, running }: KeysAssessment,
   deployShared: () => Promise<unknown>,
   actions: Actions = realActions,
 ): Promise<void> {
@@ -59,7 +59,7 @@ export async function takeDown(
     await requireDeployable(session, cluster, actions);
     await actions.withStoredCluster(cluster, { ...request, action: "rotate" }, terminal, (found) =>
       new ClusterLock({ cluster: found.cluster, command: "recover" }).use(async () => {
-        const { stack } = found.picture;
+        const { stack } = found.clusterState;
         await actions.requireDeletableVms(machinesOf(found));
         found.log(`saved an etcd snapshot as ${await new Backup(found).run()}`);
         await actions.verifyBackups(found, running.data?.items ?? [], request.discard ?? []);
@@ -109,15 +109,15 @@ async function requireDeployable(
 }
 
 function machinesIn(
-  { picture, cluster, log }: ClusterCommand,
+  { clusterState, cluster, log }: ClusterCommand,
   { facts, config }: ClusterPlan,
   { files }: Session,
 ): Machines {
-  const { engine, name } = picture.stack;
+  const { engine, name } = clusterState.stack;
   const planned = new Map(gateNodesOf(facts).map((node) => [node.name, node]));
   return {
     cluster: { ...cluster, nodes: cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })) },
-    vms: (picture.stored?.nodes ?? []).flatMap(({ name, vmId, host, formerVm }) =>
+    vms: (clusterState.stored?.nodes ?? []).flatMap(({ name, vmId, host, formerVm }) =>
       vmId === undefined ? (formerVm ? [{ name, ...formerVm }] : []) : [{ name, vmId, host }],
     ),
     api: once(() => proxmoxOf(engine, name, files.shared.proxmox)),

@@ -11,7 +11,7 @@ import { expiringCertificates } from "../../../operations/rotation/expiring-cert
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/known-faults.ts";
 import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
@@ -27,7 +27,7 @@ import { reportTenantIds } from "./tenant-ids.ts";
 /** Data that `status` has read before it asks the cluster. */
 interface DeployedCluster {
   run: StackRun;
-  picture: ClusterPicture;
+  clusterState: ClusterState;
   summary: ClusterSummary;
   conditions: Condition[];
   /** Whether the cluster was deployed from a newer checkout. The stack file is then not compared with it. */
@@ -36,7 +36,7 @@ interface DeployedCluster {
 
 /** The steps of `status` that ask a deployed cluster, its bucket and its repository. They complete the summary. */
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
-  const { run, picture, summary, conditions, isBehind } = cluster;
+  const { run, clusterState, summary, conditions, isBehind } = cluster;
   if (!run.isShutDown) await readHealth(cluster);
   const store = storeOf(run.fleet.engine.folders, run.stack);
   if (store) await reportSnapshots(cluster, store);
@@ -50,22 +50,27 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   reportKnownFaults(cluster);
   await reportPausedApplications(run);
 
-  await reportDownstreamAddons(run, picture.stack);
+  await reportDownstreamAddons(run, clusterState.stack);
   await reportTenantIds(run);
-  await addDownstreamNodes(run, summary, picture, store);
-  await addDownstreamPlatforms(run, picture.stack, summary);
+  await addDownstreamNodes(run, summary, clusterState, store);
+  await addDownstreamPlatforms(run, clusterState.stack, summary);
 }
 
 /** Reads etcd, the versions of the nodes, the add-ons, and the settings that are not in effect. */
-async function readHealth({ run, picture, summary, conditions }: DeployedCluster): Promise<void> {
-  const cluster = await picture.running();
+async function readHealth({ run, clusterState, summary, conditions }: DeployedCluster): Promise<void> {
+  const cluster = await clusterState.running();
   const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
   const [etcd, versions, ofTalos] = await Promise.all([
     readEtcdSummary(cluster),
     readNodeVersions(cluster, isAvailable(summary) ? summary.kubeconfig : undefined),
     readTalosCauses({ ...cluster, nodes: expected }, readyAmong(summary.nodes)),
-    addPlatform(run, picture.stack, picture.deployed, (run.plan?.config ?? picture.settings)?.rollout.healthChecks),
-    addRemaining(run, { ...cluster, nodes: expected }, picture.deployed),
+    addPlatform(
+      run,
+      clusterState.stack,
+      clusterState.deployed,
+      (run.plan?.config ?? clusterState.settings)?.rollout.healthChecks,
+    ),
+    addRemaining(run, { ...cluster, nodes: expected }, clusterState.deployed),
   ]);
   summary.etcd = etcd;
   summary.platform &&= withTalosCauses(summary.platform, ofTalos);
@@ -84,8 +89,11 @@ function reportOfflineNodes({ run, summary }: DeployedCluster): void {
   }
 }
 
-async function reportDataBackups({ run, picture, summary }: DeployedCluster, store: Store | undefined): Promise<void> {
-  const listed = store && listedItems(run.stack, picture, store);
+async function reportDataBackups(
+  { run, clusterState, summary }: DeployedCluster,
+  store: Store | undefined,
+): Promise<void> {
+  const listed = store && listedItems(run.stack, clusterState, store);
   const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
   summary.data = await dataStatus(coverage, listed, dataTimeMs());
   run.outcome.warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
@@ -97,27 +105,27 @@ async function reportCertificates({ run, summary }: DeployedCluster): Promise<vo
 }
 
 /** Compares the nodes with the stack file, except those whose VM has settings that are not in effect yet. */
-async function reportDifferences({ run, picture, summary }: DeployedCluster): Promise<void> {
+async function reportDifferences({ run, clusterState, summary }: DeployedCluster): Promise<void> {
   if (!run.plan) return;
   const pending = summary.remaining?.flatMap(({ kind, nodes }) => (kind === "vm" ? nodes : [])) ?? [];
-  const nodes = picture.stored?.nodes.filter(({ name }) => !pending.includes(name)) ?? [];
+  const nodes = clusterState.stored?.nodes.filter(({ name }) => !pending.includes(name)) ?? [];
   const files = clusterFiles(run.fleet.engine.folders, run.stack);
   run.outcome.warnings.push(...(await readDifferences(run.plan.facts, files, nodes)));
 }
 
-async function reportOtherImages({ run, picture, summary }: DeployedCluster): Promise<void> {
-  const cluster = await picture.running();
+async function reportOtherImages({ run, clusterState, summary }: DeployedCluster): Promise<void> {
+  const cluster = await clusterState.running();
   const isReady = readyAmong(summary.nodes);
   const nodes = cluster.nodes.filter(({ name }) => isReady(name));
-  run.outcome.warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
+  run.outcome.warnings.push(...(await otherImages(clusterState.deployed, { ...cluster, nodes }, run.plan?.config)));
 }
 
 /** Must follow `reportGit`, which reads the objects in Git. */
-function reportKnownFaults({ run, picture, summary }: DeployedCluster): void {
+function reportKnownFaults({ run, clusterState, summary }: DeployedCluster): void {
   const { stack, plan, fleet, outcome, objectsInGit } = run;
   if (!plan) return;
   const seen = { addons: summary.platform?.addons, inGit: objectsInGit };
-  const faults = knownFaults(stack, plan, fleet.selection.files, picture.stack.deployed, seen);
+  const faults = knownFaults(stack, plan, fleet.selection.files, clusterState.stack.deployed, seen);
   outcome.warnings.push(...faults);
   if (faults.length > 0) outcome.knownFaults = faults;
 }

@@ -19,7 +19,7 @@ import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { downstreamBackups } from "../../cluster-state/downstream-command.ts";
 import { findDownstream, fullName } from "../../project/downstream-names.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
@@ -32,7 +32,7 @@ type Inside = Pick<Entry, "nodes" | "etcd" | "problems">;
 export async function addDownstreamNodes(
   { stack, fleet, outcome: { warnings } }: StackRun,
   summary: ClusterSummary,
-  picture: ClusterPicture | undefined,
+  clusterState: ClusterState | undefined,
   store: Store | undefined,
 ): Promise<void> {
   const named = fleet.request.stacks
@@ -51,8 +51,8 @@ export async function addDownstreamNodes(
     : [];
   const read = async (entry: Entry): Promise<string[]> => {
     const { name, machines } = entry;
-    const backups = picture && downstreamBackups(picture, store, name);
-    const listed = picture && store && listedItems(stack, picture, store, name);
+    const backups = clusterState && downstreamBackups(clusterState, store, name);
+    const listed = clusterState && store && listedItems(stack, clusterState, store, name);
     const hasData = named.includes(name) || Boolean(listed?.items.length);
     const [inside, backup, data] = await Promise.all([
       machines?.total ? observe(() => readInside(management, name)) : undefined,

@@ -1,5 +1,5 @@
 import { sharedStack } from "../../../stacks/names.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import type { Get } from "../../doctor/findings.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
 import { clusterDetails } from "../../summary/cluster-details.ts";
@@ -7,7 +7,7 @@ import { readDataCenter } from "../../summary/data-center.ts";
 import type { StackRun } from "../stack-run.ts";
 
 /** Adds what only the JSON document of `status` has to the outcome of a stack. */
-export async function addDetails(run: StackRun, picture: ClusterPicture | undefined): Promise<void> {
+export async function addDetails(run: StackRun, clusterState: ClusterState | undefined): Promise<void> {
   const { outcome, plan, fleet } = run;
   if (run.stack === sharedStack) {
     outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, (host) => connect(run, host));
@@ -17,12 +17,12 @@ export async function addDetails(run: StackRun, picture: ClusterPicture | undefi
   const { after } = plan.config;
   // The other stack reports its own failure.
   const predecessor = after && summary ? await fleet.engine.open(after).catch(() => undefined) : undefined;
-  const { kubeconfig, talosconfig } = picture?.outputs ?? {};
-  const releases = { release: picture?.deployed.release, predecessor: predecessor?.deployed.release };
-  const states = { deployed: picture?.deployed, earlier: predecessor?.deployed };
+  const { kubeconfig, talosconfig } = clusterState?.outputs ?? {};
+  const releases = { release: clusterState?.deployed.release, predecessor: predecessor?.deployed.release };
+  const states = { deployed: clusterState?.deployed, earlier: predecessor?.deployed };
   outcome.details = clusterDetails(
     plan,
-    { summary, stored: picture?.stored, ...releases, ...states, kubeconfig, talosconfig },
+    { summary, stored: clusterState?.stored, ...releases, ...states, kubeconfig, talosconfig },
     Date.now(),
   );
 }

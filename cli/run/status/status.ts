@@ -6,7 +6,7 @@ import { stopsRun } from "../../../model/verdict.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { describeCondition } from "../../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../../stacks/names.ts";
-import { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../../cluster-state/expiry.ts";
 import { checkoutVerdicts } from "../../conditions/checkout.ts";
 import type { EngineStack } from "../../engine/engine.ts";
@@ -23,39 +23,39 @@ import { undeployedWarnings } from "./undeployed.ts";
 /** The steps of `status` for one stack. They compare it with its stack file, without running the program. */
 export async function status(run: StackRun): Promise<void> {
   const { outcome } = run;
-  const picture = await readDeployment(run);
+  const clusterState = await readDeployment(run);
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
-  if (picture && summary) reportUpgrade(run, summary, picture.stack.deployed);
-  const conditions = await reportConditions(run, picture?.stack, summary);
-  const isBehind = await reportCheckout(run, picture?.stack);
+  if (clusterState && summary) reportUpgrade(run, summary, clusterState.stack.deployed);
+  const conditions = await reportConditions(run, clusterState?.stack, summary);
+  const isBehind = await reportCheckout(run, clusterState?.stack);
   // A condition names its own way out, and can forbid an `up`. From an older checkout, `up` would undo the changes of
   // colleagues.
-  if (picture && conditions.length === 0 && !isBehind)
-    outcome.warnings.push(...(await undeployedWarnings(run, picture)));
+  if (clusterState && conditions.length === 0 && !isBehind)
+    outcome.warnings.push(...(await undeployedWarnings(run, clusterState)));
 
-  if (picture && summary) await examineCluster({ run, picture, summary, conditions, isBehind });
+  if (clusterState && summary) await examineCluster({ run, clusterState, summary, conditions, isBehind });
   if (run.stack === sharedStack)
-    outcome.warnings.push(...(await unusedImageNotices(run, picture?.outputs ?? {}, orrery("images --prune"))));
+    outcome.warnings.push(...(await unusedImageNotices(run, clusterState?.outputs ?? {}, orrery("images --prune"))));
   // Imported on demand, because it loads the Pulumi SDK.
-  if (run.fleet.request.json) await (await import("./json-details.ts")).addDetails(run, picture);
+  if (run.fleet.request.json) await (await import("./json-details.ts")).addDetails(run, clusterState);
 
   if (summary) outcome.health = healthOf(summary, conditions);
   outcome.result = outcome.summary ? "shown" : "absent";
 }
 
 /** Reads the state, saves the credentials in it, and sets the summary. Returns undefined if the stack does not exist. */
-async function readDeployment(run: StackRun): Promise<ClusterPicture | undefined> {
+async function readDeployment(run: StackRun): Promise<ClusterState | undefined> {
   const { engine } = run.fleet;
   run.begin("reading");
   const stack = await engine.open(run.stack);
   if (stack) await run.planWithState(stack);
   addOverrides(run, stack?.opened);
-  const picture = stack && (await ClusterPicture.read(stack));
-  const outputs = picture?.outputs ?? {};
+  const clusterState = stack && (await ClusterState.read(stack));
+  const outputs = clusterState?.outputs ?? {};
   run.outcome.warnings.push(...expiryNotices(run.stack, outputs));
-  await picture?.saveCredentials();
+  await clusterState?.saveCredentials();
   run.outcome.summary = await summaryOf(engine.folders, run.stack, outputs);
-  return picture;
+  return clusterState;
 }
 
 /** Reports an upgrade that has not finished, or that has paused after its canaries. */

@@ -4,7 +4,7 @@ import type { Deployed } from "../../../model/facts.ts";
 import { isOfFamily } from "../../../model/resource-types.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
 import { observe } from "../../../operations/observed/observation.ts";
-import type { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { hasPendingOperations, resourcesOf } from "../../state/format.ts";
 import type { StackRun } from "../stack-run.ts";
@@ -13,12 +13,12 @@ import { dependsOnGit } from "./git-status.ts";
 /** Number of changes that a warning names. */
 const namedChanges = 5;
 
-export async function undeployedWarnings(run: StackRun, picture: ClusterPicture): Promise<string[]> {
+export async function undeployedWarnings(run: StackRun, clusterState: ClusterState): Promise<string[]> {
   const { plan, outcome } = run;
   const { summary } = outcome;
-  const { stored, deployed } = picture;
+  const { stored, deployed } = clusterState;
   const up = orrery(`up ${run.stack}`);
-  const unfinished = await unfinishedRun(picture, stored?.hasOutputs ?? summary !== undefined);
+  const unfinished = await unfinishedRun(clusterState, stored?.hasOutputs ?? summary !== undefined);
   const warnings = unfinished ? [`${unfinished}; to continue, run ${up}`] : [];
   if (!plan || summary?.kind !== "cluster" || !stored?.hasOutputs) return warnings;
   const isHeld = plan.config.after !== undefined || Boolean(deployed.canaries && plan.config.rollout.canaries?.length);
@@ -47,10 +47,7 @@ async function stagedWarnings({ plan, fleet, stack }: StackRun, deployed: Deploy
   );
 }
 
-async function unfinishedRun(
-  { stack, state, stored }: ClusterPicture,
-  hasOutputs: boolean,
-): Promise<string | undefined> {
+async function unfinishedRun({ stack, state, stored }: ClusterState, hasOutputs: boolean): Promise<string | undefined> {
   const { length } = resourcesOf(state).filter(({ type }) => !isOfFamily(type, "pulumi", "orrery"));
   if (length === 0) return undefined;
   const hasFailed = await stack.hasFailedUp();

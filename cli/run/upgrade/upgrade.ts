@@ -8,7 +8,7 @@ import { versionsInState } from "../../../stacks/checks/upgrades/irreversible-st
 import { announcedSteps } from "../../../stacks/checks/upgrades/upgrade-notes.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { NotDeployed } from "../../backend/asked-backend.ts";
-import { ClusterPicture } from "../../cluster-state/cluster-state.ts";
+import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { select } from "../../cluster-state/stack-selection.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../../command-line/arguments.ts";
 import { withChangedStackFiles } from "../../engine/work-copy.ts";
@@ -114,7 +114,7 @@ async function readStart(
     // Check the staging cluster here. The intermediate upgrades run without `after`, so the program does not check it.
     const other = after !== undefined && (await engine.open(after));
     if (!other) return;
-    start.failing = await releaseProblem(after, (await ClusterPicture.read(other)).deployed, start.deployed, target);
+    start.failing = await releaseProblem(after, (await ClusterState.read(other)).deployed, start.deployed, target);
   });
   return { ...start, status: outcome };
 }

@@ -9,7 +9,7 @@ import { itemId } from "./record.ts";
 import type { BackupItem, RestorePoint } from "./types.ts";
 import { isStatic, readClaim } from "./volsync/claims.ts";
 
-export interface ItemSight {
+export interface ItemObservation {
   /** `kept`: its volume had files, so it was not filled. `unrestored`: it exists, and has not got a backup. */
   state: "restored" | "kept" | "unrestored" | "absent";
   /** Its entry in `presentItems`. @default it cannot be backed up yet */
@@ -28,17 +28,17 @@ export interface ErasedItem {
 }
 
 /** Returns what the cluster shows of each item, in their order. */
-export function sightsOf(items: readonly BackupItem[], kubeconfig: KubeconfigText): Promise<ItemSight[]> {
+export function observationsOf(items: readonly BackupItem[], kubeconfig: KubeconfigText): Promise<ItemObservation[]> {
   return withClusterAccess(kubeconfig, {}, async ({ kubectl }) => {
     // Without VolSync, or before it is bound, a PVC does not count as present.
     const [present, coverage] = await Promise.all([presentItems(items, kubectl), readCoverage(kubectl)]);
     const existing = [...Object.keys(present), ...coverage.map(itemId)];
-    const stateOf = async (item: BackupItem): Promise<ItemSight["state"]> => {
+    const stateOf = async (item: BackupItem): Promise<ItemObservation["state"]> => {
       if (await isRestored(item, kubectl)) return "restored";
       if (await isKept(item, kubectl)) return "kept";
       return existing.includes(itemId(item)) ? "unrestored" : "absent";
     };
-    const sightOf = async (item: BackupItem): Promise<ItemSight> => ({
+    const sightOf = async (item: BackupItem): Promise<ItemObservation> => ({
       state: await stateOf(item),
       identity: present[itemId(item)],
       isHeld: (await readHold(item, { kubectl })) !== undefined,
@@ -53,9 +53,9 @@ export function isSameObject(one: string | undefined, other: string | undefined)
 }
 
 /** Returns whether a restore would only replace what is lost. Another object with that name can have new data. */
-export function isStillLost(sight: ItemSight, lost: string): boolean {
-  if (sight.isHeld || isSameObject(sight.identity, lost)) return true;
-  return sight.identity === undefined && sight.state !== "restored" && sight.state !== "kept";
+export function isStillLost(observation: ItemObservation, lost: string): boolean {
+  if (observation.isHeld || isSameObject(observation.identity, lost)) return true;
+  return observation.identity === undefined && observation.state !== "restored" && observation.state !== "kept";
 }
 
 /**

@@ -32,7 +32,7 @@ import {
   unbound,
 } from "./volsync/claims.ts";
 import { fill, requirePoint } from "./volsync/fill.ts";
-import { endLook } from "./volsync/inspect-volume.ts";
+import { endInspection } from "./volsync/inspect-volume.ts";
 import { Mover } from "./volsync/mover.ts";
 import { snapshotsIn } from "./volsync/repository.ts";
 import { type Restore, restoreCommand, VolumeRestore } from "./volsync/restore.ts";
@@ -186,7 +186,7 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
   const continues = isChecked && held && !successor;
   const note: Restore = continues ? held : { point, replaces: live?.metadata.uid, successor };
   if (!continues) await hold(item, context, note);
-  await endLook(item, context);
+  await endInspection(item, context);
   await new VolumeRestore(item, point, saved, note, context).run().catch((error: unknown) => {
     const command = restoreCommand(item, point.id, context);
     throw new Error(
@@ -220,7 +220,7 @@ async function completeClaim(item: BackupItem, context: DataContext): Promise<Cl
 
 async function abandonRestore(item: BackupItem, context: DataContext): Promise<void> {
   await new Mover(item, "restore", context.kubectl).remove();
-  await endLook(item, context);
+  await endInspection(item, context);
   await admitSuccessor(item, context);
   await release(item, context);
 }

@@ -7,7 +7,7 @@ import { alarmIn, disarmNoSpace, isOnlyFull } from "../../etcd/alarms.ts";
 import { type EtcdState, leaderLast, type Member, readEtcd } from "../../etcd/members.ts";
 import { ClusterLock } from "../../guards/cluster-lock.ts";
 import { refusal } from "../../health/gate-errors.ts";
-import { type GateOptions, Passages } from "../../health/rollout-state.ts";
+import { type GateOptions, RolloutState } from "../../health/rollout-state.ts";
 
 /** Time for a database of 8 GB on a slow disk. */
 const defragmentSeconds = 1800;
@@ -24,7 +24,7 @@ export interface Defragmented {
 export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
   private readonly lock = new ClusterLock({ ...this.options, command: "defragment" });
   private readonly gateOptions: GateOptions = { ...this.options, lock: this.lock, retry: "defragment" };
-  private readonly passages = new Passages(this.gateOptions);
+  private readonly rollout = new RolloutState(this.gateOptions);
 
   /** @throws Error if the gate refuses a member, or etcd still has an alarm afterwards */
   run(): Promise<Defragmented> {
@@ -70,7 +70,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     const { talosctl } = tools;
     // Without writes, no node can become ready, and no lost member can be replaced.
     if (!isOnlyFull(state)) {
-      await this.passages.waitForOthers(node, false, tools, undefined, [node.name]).catch((error: unknown) => {
+      await this.rollout.waitForOthers(node, false, tools, undefined, [node.name]).catch((error: unknown) => {
         throw refusal(this.gateOptions, node.name, error, "was not defragmented");
       });
     }

@@ -14,7 +14,7 @@ import { endpointHostIn, vipsIn } from "../../health/vip.ts";
 const leaseSeconds = 60;
 const handOverSeconds = 60;
 
-export interface Departure {
+export interface MemberRemoval {
   node: NodeAddress;
   /** ID of its member. */
   id: string;
@@ -25,16 +25,16 @@ export interface Departure {
 }
 
 /** Removes members one after another. */
-export class EtcdDepartures {
+export class MemberRemovals {
   private readonly options: Pick<OperationOptions, "healthTimeoutSeconds" | "log">;
   private lastLeftMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: EtcdDepartures["options"]) {
+  constructor(options: MemberRemovals["options"]) {
     this.options = options;
   }
 
   /** Removes a node from etcd, by itself or through the witness if it is not available. */
-  async leave({ node, id, witness, replacement }: Departure, talosctl: Talosctl): Promise<void> {
+  async leave({ node, id, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
     const { healthTimeoutSeconds, log } = this.options;
     let mustRemove = false;
     try {

@@ -6,7 +6,7 @@ import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a cluster with high availability in the lab", () => {
   const site = new TestSite([]);
-  const surroundings = { options: { display: () => silent, stop: neverStopped }, log: () => {} };
+  const context = { options: { display: () => silent, stop: neverStopped }, log: () => {} };
   const place = { lab: true, folder: site.folder };
   before(async () => {
     cpSync(join(import.meta.dirname, "../cases/ha"), site.folder, { recursive: true });
@@ -32,7 +32,7 @@ describe("a cluster with high availability in the lab", () => {
   }
 
   it("stays off for a change of `ha`, although the state has its VMs as started", async () => {
-    await shutDown(place, surroundings);
+    await shutDown(place, context);
     const mark = site.mark();
     edit({ nodes: { ha: { maxRestart: 2 } } });
     await site.withEngine("x", async (stack, options) => void (await stack.up(options).catch(() => {})));
@@ -48,7 +48,7 @@ describe("a cluster with high availability in the lab", () => {
         options,
       );
     });
-    await powerOn(place, surroundings);
+    await powerOn(place, context);
     const mark = site.mark();
     edit({ nodes: { ha: { maxRestart: 3 } } });
     await up();

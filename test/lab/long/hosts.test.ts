@@ -10,7 +10,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
   const site = new TestSite([]);
   const { signal } = new AbortController();
   const options = { display: () => silent, stop: { run: signal, engine: signal } };
-  const surroundings = { options, log: () => {} };
+  const context = { options, log: () => {} };
   const place = { lab: true, folder: site.folder };
   before(async () => {
     cpSync(join(import.meta.dirname, "../cases", "ha-moved-vm"), site.folder, { recursive: true });
@@ -74,10 +74,10 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
 
   it("empties a host, and `up` does not undo that, not even after a refresh", async () => {
     const mark = site.mark();
-    const planned = await maintainHost({ ...place, host: "pve2", dryRun: true }, surroundings);
-    const refused = await maintainHost({ ...place, host: "pve2", confirm: async () => false }, surroundings);
+    const planned = await maintainHost({ ...place, host: "pve2", dryRun: true }, context);
+    const refused = await maintainHost({ ...place, host: "pve2", confirm: async () => false }, context);
     assert.deepEqual([planned.error, refused.ok, events(mark)], [undefined, false, []]);
-    const { done, error } = await maintainHost({ ...place, host: "pve2" }, surroundings);
+    const { done, error } = await maintainHost({ ...place, host: "pve2" }, context);
     assert.deepEqual([error, done], [undefined, planned.plan.toReversed()]);
     const emptied = ["xcp01 pve1 running", "xcp02 pve2 stopped", "xcp03 pve3 running", "xwk01 pve1 running"];
     assert.deepEqual(places(), emptied);
@@ -91,7 +91,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
     setWorkers({ count: 1 });
     assert.deepEqual([places(), events(since), site.recordsSince(since, "node.configure")], [emptied, [], []]);
 
-    const { returned } = await resumeHost({ ...place, host: "pve2" }, surroundings);
+    const { returned } = await resumeHost({ ...place, host: "pve2" }, context);
     assert.deepEqual(
       [returned, places()],
       [
@@ -107,7 +107,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
 
   it("stops and starts the fleet, and then drains a node that the state has as off", async () => {
     const all = ["xcp01", "xcp02", "xcp03", "xwk01"];
-    assert.deepEqual(await shutDown(place, surroundings), { ok: true, done: all, failed: [] });
+    assert.deepEqual(await shutDown(place, context), { ok: true, done: all, failed: [] });
     const mark = site.mark();
     await site.withEngine("x", async (stack, given, messages) => {
       const vms = (stack.opened.deployment?.resources ?? []).filter(({ type }) => type.endsWith(":VmLegacy"));
@@ -119,7 +119,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
       assert.match(JSON.stringify(messages), /cluster x was shut down, so `up` leaves the VMs of xcp01, .* off/);
     });
     assert.deepEqual(events(mark), []);
-    assert.deepEqual(await powerOn(place, surroundings), { ok: true, done: all, failed: [] });
+    assert.deepEqual(await powerOn(place, context), { ok: true, done: all, failed: [] });
     setWorkers({ count: 1, cores: 6 });
     const started = site.mark();
     await up();

@@ -4,7 +4,7 @@ import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { checkedPlan } from "../../../stacks/cluster/checked-plan.ts";
-import { readSurroundings } from "../../../stacks/cluster/stack-inputs.ts";
+import { readStackInputs } from "../../../stacks/cluster/stack-inputs.ts";
 import { connectGroups, formerGroup } from "../../../stacks/proxmox-groups.ts";
 import { testGuard } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
@@ -54,7 +54,7 @@ describe("the guards against the wrong hosts and VMs", () => {
 
   testGuard("misread-vms", /mistaken VM 100/, (isHarmful) =>
     untilRead("clusters", { shared: sharedWith({ a: {}, c: { endpoint } }) }, (files) =>
-      readSurroundings("x", files, { deployed: deployedWith(vmOn(isHarmful ? "c" : "a", "web")) }),
+      readStackInputs("x", files, { deployed: deployedWith(vmOn(isHarmful ? "c" : "a", "web")) }),
     ),
   );
 

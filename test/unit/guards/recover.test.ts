@@ -22,7 +22,7 @@ describe("the decisions of recover", () => {
   const siteWith = (settings: object) => ({ shared: sharedWith(), clusters: { x: clusterWith(settings) } });
   const remains = (state: string) => ({ hasQuorum: false, nodes: [{ name: "xcp01", role: "controlplane", state }] });
   const rebuild = { action: "rebuild", etcd: noSnapshot, lostNodes: ["xcp01"] };
-  const pictureWith = (changes: object = {}) => ({
+  const clusterStateWith = (changes: object = {}) => ({
     stack: { name: "x", engine: { settings: {} } },
     state: {},
     outputs: {},
@@ -60,11 +60,11 @@ describe("the decisions of recover", () => {
   // Without the cluster's secrets, no backup can be read.
   testGuard("recover-backups", /cannot choose the backups of volume shop\/db/, (isHarmful) => {
     const items = [{ kind: "volume", namespace: "shop", name: "db", startEmpty: !isHarmful }];
-    return withBackups({ journal: { etcd: noSnapshot }, items, downstream: [] }, pictureWith(), {});
+    return withBackups({ journal: { etcd: noSnapshot }, items, downstream: [] }, clusterStateWith(), {});
   });
 
-  const fitOf = (picture: object, settings: object, nodes = []) =>
-    fitVerdicts(pictureWith(picture), siteWith(settings), check(settings).plan, {
+  const fitOf = (clusterState: object, settings: object, nodes = []) =>
+    fitVerdicts(clusterStateWith(clusterState), siteWith(settings), check(settings).plan, {
       loss: { vms: [], nodes: [] },
       nodes,
     });
@@ -87,9 +87,13 @@ describe("the decisions of recover", () => {
   describe("with --new-keys", () => {
     const runs = { step: { action: "none" }, warnings: [] };
     /** @throws Error unless the running cluster would be deleted */
-    async function renew({ settings = {}, picture = {}, request = {}, look = runs }): Promise<string[]> {
+    async function renew({ settings = {}, clusterState = {}, request = {}, assessment = runs }): Promise<string[]> {
       const session = { request: { newKeys: true, ...request }, files: siteWith(settings) };
-      const { step, newKeys, running, warnings } = await withNewKeys(look, pictureWith(picture), session);
+      const { step, newKeys, running, warnings } = await withNewKeys(
+        assessment,
+        clusterStateWith(clusterState),
+        session,
+      );
       if (step.action === "blocked" && !running) throw new Error(step.reason);
       assert.equal(newKeys, "verify");
       return warnings;
@@ -110,52 +114,55 @@ describe("the decisions of recover", () => {
     };
 
     testGuard("new-keys-start", /all of its nodes, or none/, (isHarmful) =>
-      renew({ look: isHarmful ? { ...runs, step: { action: "deploy" } } : runs }),
+      renew({ assessment: isHarmful ? { ...runs, step: { action: "deploy" } } : runs }),
     );
     testGuard("new-keys-protected", /it is protected/, (protect) => renew({ settings: { protect } }));
     it("take `protect` from the state if a component has the option", async () => {
       const resources = [{ urn: "guard", type: types.deletionGuard, protect: true, outputs: {} }];
       // The stack file had `protect`, and no longer has it.
-      await renew({ picture: { state: { deployment: { resources } } } });
+      await renew({ clusterState: { state: { deployment: { resources } } } });
       resources[0].outputs = { protectedByComponent: true };
       await assert.rejects(
-        renew({ picture: { state: { deployment: { resources } } } }),
+        renew({ clusterState: { state: { deployment: { resources } } } }),
         /in your program, and run `up`/,
       );
     });
     it("take `protect` from the stack file, and without one from the settings that a program has stored", async () => {
-      await assert.rejects(renew({ settings: { protect: true }, picture: { settings: clusterWith({}) } }), /protected/);
+      await assert.rejects(
+        renew({ settings: { protect: true }, clusterState: { settings: clusterWith({}) } }),
+        /protected/,
+      );
       const session = { request: { newKeys: true }, files: { shared: sharedWith(), clusters: {} } };
-      const { step } = await withNewKeys(runs, pictureWith({ settings: clusterWith({ protect: true }) }), session);
+      const { step } = await withNewKeys(runs, clusterStateWith({ settings: clusterWith({ protect: true }) }), session);
       assert.match(step.reason, /it is protected/);
     });
     testGuard("new-keys-offline", /xwk01 would keep the old keys/, (isHarmful) =>
-      renew({ picture: { running: async () => ({ [isHarmful ? "offline" : "nodes"]: [{ name: "xwk01" }] }) } }),
+      renew({ clusterState: { running: async () => ({ [isHarmful ? "offline" : "nodes"]: [{ name: "xwk01" }] }) } }),
     );
     testGuard("new-keys-bucket", /another bucket/, (isHarmful) => {
       const backupStore = { ...ownBackupSettings, ...(isHarmful && { bucket: "former" }) };
       return renew({
         settings: { addons: { "talos-backup": { settings: ownBackupSettings } } },
-        picture: { outputs: { backupStore } },
+        clusterState: { outputs: { backupStore } },
       });
     });
 
     testGuard("new-keys-downstream", /lose its downstream clusters media/, (isHarmful) =>
-      renew({ picture: isHarmful ? management : {} }),
+      renew({ clusterState: isHarmful ? management : {} }),
     );
     testGuard("new-keys-downstream", /lose its downstream clusters shop/, (isHarmful) => {
       const spec = { controlPlaneRef: { kind: "TalosControlPlane" } };
       if (isHarmful) replies.set(/get clusters\.cluster/, [{ metadata: { name: "shop", namespace: "shop" }, spec }]);
-      return renew({ picture: withTenants });
+      return renew({ clusterState: withTenants });
     });
     testGuard("new-keys-downstream", /cannot list its downstream clusters/, (isHarmful) => {
       if (isHarmful) replies.set(/get clusters\.cluster/, new Error("forbidden"));
-      return renew({ picture: withTenants });
+      return renew({ clusterState: withTenants });
     });
 
     const box = { ...machine, macAddress: "02:00:00:00:00:51", maintenanceAddress: "192.168.1.151" };
     testGuard("new-keys-metal", /no longer has box/, (isHarmful) =>
-      renew({ settings: { metal: isHarmful ? [] : [box] }, picture: { stored: { nodes: [{ name: "box" }] } } }),
+      renew({ settings: { metal: isHarmful ? [] : [box] }, clusterState: { stored: { nodes: [{ name: "box" }] } } }),
     );
     testGuard("new-keys-metal", /box cannot be reset/, (isHarmful) =>
       renew({ settings: { metal: [isHarmful ? machine : box] } }),
@@ -197,7 +204,7 @@ describe("the decisions of recover", () => {
 
     it("name all refusals together", () =>
       assert.rejects(
-        renew({ settings: { protect: true }, picture: management }),
+        renew({ settings: { protect: true }, clusterState: management }),
         /is protected.*\nit would lose its downstream/,
       ));
 
@@ -205,22 +212,22 @@ describe("the decisions of recover", () => {
     const blocked = { step: { action: "blocked", reason: "silent" }, warnings: [] };
     for (const [what, changes, expected] of [
       ["keep the keys without the option", { request: {} }, "allowed"],
-      ["drop the keys of a lost cluster", { look: lost }, "drop"],
-      ["drop them in each rehearsal", { look: lost, request: {}, isRehearsal: true }, "drop"],
-      ["refuse while one node is left", { look: lost, nodes: ["xcp01", "xwk01"] }, "refused"],
+      ["drop the keys of a lost cluster", { assessment: lost }, "drop"],
+      ["drop them in each rehearsal", { assessment: lost, request: {}, isRehearsal: true }, "drop"],
+      ["refuse while one node is left", { assessment: lost, nodes: ["xcp01", "xwk01"] }, "refused"],
       ["delete nothing in a rehearsal", { isRehearsal: true }, "refused"],
-      ["delete nothing while a node is in doubt", { look: { ...runs, warnings: ["silent"] } }, "refused"],
+      ["delete nothing while a node is in doubt", { assessment: { ...runs, warnings: ["silent"] } }, "refused"],
       ["delete nothing with --at", { request: { newKeys: true, at: "1h" } }, "refused"],
-      ["leave a blocked recovery blocked", { look: blocked }, "allowed"],
-      ["continue a deletion", { look: blocked, begun: "deleting" }, "delete"],
-      ["continue no deletion without the option", { look: blocked, begun: "deleting", request: {} }, "refused"],
+      ["leave a blocked recovery blocked", { assessment: blocked }, "allowed"],
+      ["continue a deletion", { assessment: blocked, begun: "deleting" }, "delete"],
+      ["continue no deletion without the option", { assessment: blocked, begun: "deleting", request: {} }, "refused"],
       ["test the backups again if the cluster still runs", { begun: "deleting" }, "verify"],
       ["do not delete the new cluster", { begun: "building" }, "build"],
     ]) {
       it(what, () => {
         const { step, verdict } = firstStep({
           name: "x",
-          look: runs,
+          assessment: runs,
           nodes: ["xcp01"],
           request: { newKeys: true },
           ...changes,

@@ -26,7 +26,7 @@ export async function hasFiles(filling: Filling, context: DataContext): Promise<
   const metadata = metadataOf(item, context);
   const read = (): Promise<JobObject | undefined> =>
     readObject(kubectl, "job", metadata.name, "--namespace", item.namespace);
-  await endLook(item, context);
+  await endInspection(item, context);
   context.progress(`checking that ${itemId(item)} is empty`);
   await createMissing(kubectl, { apiVersion: "batch/v1", kind: "Job", metadata, spec: await specOf(filling, context) });
   try {
@@ -40,12 +40,12 @@ export async function hasFiles(filling: Filling, context: DataContext): Promise<
       `cannot see whether ${itemId(item)} is empty: ${problem ?? `job ${metadata.name} has no pod that runs; see \`${events}\``}`,
     );
   } finally {
-    await endLook(item, context);
+    await endInspection(item, context);
   }
 }
 
 /** Deletes the Job and its pod, which would keep the PVC from being deleted. */
-export async function endLook(item: BackupItem, context: DataContext): Promise<void> {
+export async function endInspection(item: BackupItem, context: DataContext): Promise<void> {
   const place = ["job", metadataOf(item, context).name, "--namespace", item.namespace];
   await context.kubectl("delete", ...place, "--ignore-not-found", "--cascade=foreground", "--timeout=300s");
 }

@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { tenantClusterComposition } from "../../../../components/downstream-clusters/crossplane/composition.ts";
 import { tenantCluster } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { plannedDepartures } from "../../../../components/downstream-clusters/machine-deletions.ts";
-import { departuresAt } from "../../../../components/downstream-clusters/machines-hook.ts";
+import { plannedDeletions } from "../../../../components/downstream-clusters/machine-deletions.ts";
+import { deletionsAt } from "../../../../components/downstream-clusters/machines-hook.ts";
 import { StepInputs } from "../../../../components/downstream-clusters/step-inputs.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import {
-  departureVerdict,
-  describeDeparture,
+  describeMachineDeletion,
   type LossSettings,
+  machineDeletionVerdict,
   readDownstreamVolumes,
 } from "../../../../operations/downstream/machine-loss.ts";
 import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
 import { managementView } from "../../../../operations/downstream/management-view.ts";
-import { lookAt } from "../../../../operations/downstream/preflight.ts";
+import { runPreflight } from "../../../../operations/downstream/preflight.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
@@ -39,13 +39,13 @@ describe("the volumes on downstream machines that a change deletes", () => {
   };
   before(() => start(600));
 
-  const departures = (changes: Changes) =>
-    plannedDepartures(managementView(management), "media", planDownstreamCluster(media(changes)).steps.flat());
+  const deletions = (changes: Changes) =>
+    plannedDeletions(managementView(management), "media", planDownstreamCluster(media(changes)).steps.flat());
   async function judge(changes: Changes, objects: Objects | Error, settings: LossSettings = {}): Promise<string> {
     inside.respond = (command) =>
       objects instanceof Error ? objects : JSON.stringify({ items: objects[command.split(" ")[1] ?? ""] ?? [] });
     const read = () => observe(() => readDownstreamVolumes(management, "media"));
-    const verdict = await departureVerdict("media", await departures(changes), read, settings);
+    const verdict = await machineDeletionVerdict("media", await deletions(changes), read, settings);
     return verdict.kind === "allowed" ? verdict.kind : `${verdict.kind}: ${verdict.text}`;
   }
   const volume = (spec: object): Objects => ({
@@ -74,9 +74,9 @@ describe("the volumes on downstream machines that a change deletes", () => {
   const silence = new Error("no route to host");
 
   it("name the machines and the settings, without their values", async () => {
-    const [, workers] = await departures({ ...resized, patches: [{ machine: { env: { TOKEN: "secret" } } }] });
+    const [, workers] = await deletions({ ...resized, patches: [{ machine: { env: { TOKEN: "secret" } } }] });
     assert.equal(
-      workers && describeDeparture("media", workers),
+      workers && describeMachineDeletion("media", workers),
       `the cluster media replaces machines, one at a time: ${a}, ${b}, ${c} (change of numCores, machine.env.TOKEN)`,
     );
   });
@@ -142,9 +142,9 @@ describe("the volumes on downstream machines that a change deletes", () => {
       ...view,
       machines: async () => (await view.machines("media")).map((each) => ({ ...each, ready: false })),
     };
-    const look = {
+    const preflight = {
       cluster: "media",
-      departures: [],
+      deletions: [],
       awaited: ["media-workers"],
       isRequested: false,
       updatesWorkers: true,
@@ -152,9 +152,9 @@ describe("the volumes on downstream machines that a change deletes", () => {
       templateHosts: [],
       log: assert.fail,
     };
-    assert.equal((await lookAt(view, look)).kind, "allowed");
-    assert.match(JSON.stringify(await lookAt(down, look)), /refused.*start its VMs.*downstream.wait: false/);
-    assert.equal((await lookAt(down, { ...look, awaited: [] })).kind, "allowed");
+    assert.equal((await runPreflight(view, preflight)).kind, "allowed");
+    assert.match(JSON.stringify(await runPreflight(down, preflight)), /refused.*start its VMs.*downstream.wait: false/);
+    assert.equal((await runPreflight(down, { ...preflight, awaited: [] })).kind, "allowed");
   });
 
   it("are named instead of Longhorn's budget, and only if they can block the drain", async () => {
@@ -186,9 +186,9 @@ describe("the volumes on downstream machines that a change deletes", () => {
         isEarly: true,
         templateHosts: [],
       };
-      await lookAt(managementView(management), {
+      await runPreflight(managementView(management), {
         ...step,
-        departures: await departures({ renewal: 1 }),
+        deletions: await deletions({ renewal: 1 }),
         log: (line) => void lines.push(line),
       });
       assert.doesNotMatch(lines.join(), /overrideBudgets/);
@@ -211,15 +211,17 @@ describe("the volumes on downstream machines that a change deletes", () => {
       const guests = [{ type: "qemu", vmid: 100, node, template, tags: "orrery-template" }];
       const proxmox = { call: async (_: string, path: string) => (path === "/nodes" ? hosts : guests) } as never;
       const step = { cluster: "media", awaited: [], isRequested: false, updatesWorkers: true, isEarly: true };
-      const look = {
+      const preflight = {
         ...step,
-        departures: await departures(changes),
+        deletions: await deletions(changes),
         proxmox,
         templateHosts: ["dead"],
         log: assert.fail,
       };
       const vms = [{ metadata: { name: a, namespace: "media" }, status: { proxmoxNode: "other" } }];
-      return JSON.stringify(await lookAt({ ...managementView(management), list: async () => vms as never }, look));
+      return JSON.stringify(
+        await runPreflight({ ...managementView(management), list: async () => vms as never }, preflight),
+      );
     };
     assert.match(await verdict({ renewal: 1 }, "dead"), /refused.*offline: the templates on dead; start the host/);
     assert.match(await verdict({ renewal: 1 }, "other", 0), /refused/);
@@ -234,7 +236,7 @@ describe("the volumes on downstream machines that a change deletes", () => {
     });
     const kubectl: Kubectl = async (...args) =>
       args[1]?.startsWith("tenant") ? JSON.stringify({ items: [tenantCluster(base)] }) : management(...args);
-    const found = await departuresAt(
+    const found = await deletionsAt(
       managementView(kubectl),
       { oldInputs: composition(["a"]), newInputs: composition(["b"]) },
       [],
@@ -252,7 +254,7 @@ describe("the volumes on downstream machines that a change deletes", () => {
       };
       const inputs = new StepInputs();
       inputs.note(step);
-      const found = await departuresAt(managementView(management), step, [given], inputs);
+      const found = await deletionsAt(managementView(management), step, [given], inputs);
       return found.get("media")?.flatMap(({ machines, cause }) => (machines.length > 0 ? cause : []));
     };
     const deployment = plan.steps[2]?.[0];
@@ -290,7 +292,7 @@ describe("the volumes on downstream machines that a change deletes", () => {
       stayingMachines: async () => parseMachines(JSON.stringify({ items })),
     };
     const deleted = async (changes: Changes) =>
-      (await plannedDepartures(rolling, "media", planDownstreamCluster(media(changes)).steps.flat()))
+      (await plannedDeletions(rolling, "media", planDownstreamCluster(media(changes)).steps.flat()))
         .at(-1)
         ?.machines.map(({ name }) => name);
     assert.deepEqual(await deleted(resized), [c]);
@@ -314,7 +316,7 @@ describe("the volumes on downstream machines that a change deletes", () => {
 
   it("do not exist in a cluster that never came up", async () => {
     await start(20);
-    assert.ok((await departures(resized))[0]?.machines.length);
+    assert.ok((await deletions(resized))[0]?.machines.length);
     assert.equal(await judge(resized, silence), "allowed");
   });
 });

@@ -119,8 +119,8 @@ describe("definitions in a chart", () => {
         return "";
       };
       const after = { name: "widgets", chart: archivePath(widgets.chart), version: "2.0.0" };
-      const surroundings = { addons, folder, provided: ["crd:example.org"] };
-      const warnings = await updateOwnDefinitions([{ ...after, version: from }, after], surroundings, "kubeconfig");
+      const context = { addons, folder, provided: ["crd:example.org"] };
+      const warnings = await updateOwnDefinitions([{ ...after, version: from }, after], context, "kubeconfig");
       return {
         applied,
         kept: warnings.map((text) => /CRDs (.*) are not updated, because (.*?);/.exec(text)?.slice(1)),

@@ -58,8 +58,8 @@ describe("the data of a recovery", () => {
   }
 
   it("does not count an item that cannot be checked", () => {
-    const sights = new Map([[id, { state: "unknown", reason: "no answer" } as const]]);
-    assert.equal(verdictIn(compare("x", planOf(empty), sights)), "failed");
+    const observations = new Map([[id, { state: "unknown", reason: "no answer" } as const]]);
+    assert.equal(verdictIn(compare("x", planOf(empty), observations)), "failed");
   });
 
   it("is read with the secrets that the passphrase of the recovery file opens", async () => {

@@ -5,7 +5,7 @@ import type { Journal } from "../../../../cli/recovery-file/records.ts";
 import type { NodePlan } from "../../../../model/facts.ts";
 import { types } from "../../../../model/resource-types.ts";
 import { urnOf } from "../../../../model/urn.ts";
-import { type ItemSight, isStillLost } from "../../../../operations/backup/data/after-loss.ts";
+import { type ItemObservation, isStillLost } from "../../../../operations/backup/data/after-loss.ts";
 
 const urn = (name: string, ...chain: string[]): string => urnOf({ project: "site", stack: "x" }, chain, name);
 const earlier: Journal = { hasEtcd: true, lostNodes: ["wk"], wipedNodes: ["wk"], backups: {}, points: {} };
@@ -61,12 +61,13 @@ describe("what a recovery may delete", () => {
     assert.deepEqual([wipedNodes, fates], [undefined, { a: "doubtful", b: "kept" }]);
   });
 
-  const sights: [what: string, ItemSight, boolean][] = [
+  const observations: [what: string, ItemObservation, boolean][] = [
     ["the lost object with a new size and an old mark", { state: "restored", identity: "lost 2Gi" }, true],
     ["an unfinished restore", { state: "unrestored", identity: "new 1Gi", isHeld: true }, true],
     ["a new object with its own data", { state: "unrestored", identity: "new 1Gi" }, false],
     ["a restored object", { state: "restored", identity: "new 1Gi" }, false],
   ];
-  for (const [what, sight, expected] of sights)
-    it(`${expected ? "includes" : "excludes"} ${what}`, () => assert.equal(isStillLost(sight, "lost 1Gi"), expected));
+  for (const [what, observation, expected] of observations)
+    it(`${expected ? "includes" : "excludes"} ${what}`, () =>
+      assert.equal(isStillLost(observation, "lost 1Gi"), expected));
 });

@@ -55,7 +55,7 @@ describe("the deletion of a cluster for new keys", () => {
       { name: "xwk01", formerVm: { vmId: 21, host: "b" } },
       { name: "box" },
     ];
-    const found = { picture: { stack, stored: { nodes } }, cluster: { name: "x", nodes }, log() {} };
+    const found = { clusterState: { stack, stored: { nodes } }, cluster: { name: "x", nodes }, log() {} };
     const session = {
       request: { discard: ["shop/cache"] },
       terminal: { options: { stop: { run: stop.signal } } },
