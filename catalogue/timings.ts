@@ -90,7 +90,7 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
       note: "Services that request no fixed address can get another one",
     }),
     derived("a new address family", "unobserved", {
-      note: "[recreate the pods](networks.md#add-an-address-family); with the defaults `v1.6` or older, also those of `cilium-envoy`",
+      note: "[recreate the pods](networks.md#add-an-address-family); with the defaults `v1.6` or older, include the `cilium-envoy` pods",
     }),
   ],
   "cluster-api-operator": [keys("infrastructure", "immediately", { removal: "the provider's CRDs stay" })],

@@ -181,7 +181,7 @@ export const clusterSchema = z.strictObject({
       /** NTP servers for the nodes, or PTP devices such as `/dev/ptp0`. @default `ntpServers` of `orrery:shared` */
       ntpServers: z.array(timeServer).min(1).optional(),
       /**
-       * How long a booting node [waits for an NTP server](hosts.md#start-without-a-time-server), in seconds. With 0, it
+       * How long a booting node [waits for an NTP server](hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
        * waits indefinitely. A change needs no reboot.
        * @default 120; imported nodes, and deployed nodes until their next change, keep what they have
        */

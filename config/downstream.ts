@@ -160,7 +160,7 @@ const downstreamCluster = z.strictObject({
   /** Timeout for a machine to join as a node, in seconds. @default 1200 */
   startTimeoutSeconds: z.number().int().min(60).default(1200),
   /**
-   * How long a booting machine [waits for an NTP server](hosts.md#start-without-a-time-server), in seconds. With 0, it
+   * How long a booting machine [waits for an NTP server](hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
    * waits indefinitely. Set it to 120 when you create the cluster, because a change replaces the machines.
    * @default 0, with a warning
    */

@@ -294,7 +294,7 @@ export const sharedSchema = z.strictObject({
     insecure: false,
   }),
   /**
-   * What to do with images that no release uses anymore. `remove` deletes them as soon as no VM has them in its drive.
+   * Policy for images that no release uses anymore. `remove` deletes them as soon as no VM has them in its drive.
    * @default keep
    */
   retiredImages: z.enum(["keep", "remove"]).default("keep"),

@@ -281,7 +281,7 @@ export interface DeployedNode {
   bootAddresses?: string[];
   /** Address that the last `up` has started to give it. @default none */
   nextAddress?: string;
-  /** Whether it gets Talos' own time server if the stack file names none. @default only if it has no configuration yet */
+  /** Whether it gets Talos' own NTP server if the stack file names none. @default only if it has no configuration yet */
   allowsDefaultTime?: true;
   /** Whether an `up` has started to enlarge a disk while it had a volume with `maxSizeGiB`. @default false */
   growsVolumes?: true;

@@ -1,4 +1,4 @@
-/** Versions with a known security fault, or without support. */
+/** Versions with a known vulnerability, or without support. */
 import { compareVersions } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
 import { inRange } from "../charts/version-range.ts";

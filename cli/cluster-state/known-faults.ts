@@ -1,4 +1,4 @@
-/** The known security faults of what a cluster runs, and its versions without support, for commands that do not change it. */
+/** The known vulnerabilities of what a cluster runs, and its versions without support, for commands that do not change it. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { StackFiles } from "../../config/index.ts";

@@ -3,7 +3,7 @@ import { commonOptions, defineCommand, verbose } from "../command-line/command.t
 
 export default defineCommand({
   names: "<host>",
-  details: `Takes a host out of maintenance. It starts and uncordons the nodes that \`maintain\` shut down, and
+  details: `Ends a host's maintenance. It starts and uncordons the nodes that \`maintain\` shut down, and
 migrates the others back one at a time.
 
 If you name a downstream cluster instead, it updates the Machine objects to match the existing VMs, and unpauses

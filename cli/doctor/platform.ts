@@ -70,7 +70,7 @@ export async function checkRepository({ config }: ClusterPlan, files: Probes["fi
   }
 }
 
-/** Checks that this machine reaches a deployed cluster and its name server. */
+/** Checks that this machine reaches a deployed cluster and its nameserver. */
 export async function checkDeployed(plan: ClusterPlan, { port, ask }: Probes): Promise<Diagnosis[]> {
   const { name, nodes } = plan.facts;
   const answers = await Promise.all(nodes.map(({ addresses: [address = ""] }) => port(address)));

@@ -38,7 +38,7 @@ export interface Drift {
   /** Credentials that expire within 60 days, and certificates of add-ons that must be renewed within 90. */
   certificates: string[];
   newerVersions: string[];
-  /** Deployed versions with a known security fault or without support. They do not change the exit code. Absent if there are none. */
+  /** Deployed versions with a known vulnerability or without support. They do not change the exit code. Absent if there are none. */
   knownFaults?: string[];
   /** Absent if no checked cluster is deployed. */
   health?: ClusterHealth[];

@@ -18,7 +18,7 @@ export function plannedConfiguration(plan: ClusterPlan, name: string, form: Part
   return printedConfiguration(context, node, installerOf(plan.facts.release, node));
 }
 
-/** Returns the record for the state with which a node keeps Talos' default time server, if its configuration names it. */
+/** Returns the record for the state with which a node keeps Talos' default NTP server, if its configuration names it. */
 export function timeRecordOf(configuration: string): Pick<DeployedNode, "allowsDefaultTime"> {
   const servers = listAt<string>(mainDocumentOf(configuration), "machine.time.servers");
   return servers.includes(defaultTimeServer) ? {} : { allowsDefaultTime: true };

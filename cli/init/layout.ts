@@ -72,7 +72,7 @@ export function foundLayout(
     }),
     imageStorage: usual("image-storage"),
     diskStorage: usual("disk-storage"),
-    // From another network, the nodes may not reach the name servers of the hosts.
+    // From another network, the nodes may not reach the nameservers of the hosts.
     nameServers: ofHosts?.gateway ? hosts[0]?.nameServers : undefined,
     link: {
       bridge: usual("bridge"),

@@ -26,7 +26,7 @@ export interface DefaultsRow {
   changes: string[];
   /** Notes to read before these changes. */
   preparations: string[];
-  /** Versions with a known security fault or without support. */
+  /** Versions with a known vulnerability or without support. */
   warnings: string[];
 }
 

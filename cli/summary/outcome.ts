@@ -22,7 +22,7 @@ export interface StackOutcome extends Plan {
   definedByProgram?: true;
   /** Version of Orrery and commit of the last `up`; only in a status. @default not recorded */
   deployedFrom?: Checkout;
-  /** Only for `status`: its warnings about security faults. Absent if there are none. */
+  /** Only for `status`: its warnings about vulnerabilities. Absent if there are none. */
   knownFaults?: string[];
   unchangedResources: number;
   /** Existing resources that were adopted, because a run was interrupted or the response to their creation was lost. */

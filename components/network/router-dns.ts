@@ -8,7 +8,7 @@ export interface Forwarding {
   zones: readonly string[];
   /** Fixed address of PowerDNS. */
   address: string | undefined;
-  /** Addresses of the router that nodes use as name servers. */
+  /** Addresses of the router that nodes use as nameservers. */
   servers: readonly string[];
   /** Ranges that can ask the router. */
   clients: readonly string[];

@@ -57,7 +57,7 @@ interface Configurations {
 
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Configurations {
   const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
-  // Without `deployed`, any node can be one that must keep its time server.
+  // Without `deployed`, any node can be one that must keep its NTP server.
   const shared = deployed
     ? args.shared
     : { ...args.shared, ntpServers: namedTimeServers(args.shared) ?? [defaultTimeServer] };

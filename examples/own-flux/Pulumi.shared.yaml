@@ -12,7 +12,7 @@ config:
       imageStorage: local
       diskStorage: local-lvm
 
-    # The router. If you add a name server that runs in the cluster, keep this one too.
+    # The router. If you add a nameserver that runs in the cluster, keep this one too.
     dns: { servers: [192.168.1.1] }
 
     releases:

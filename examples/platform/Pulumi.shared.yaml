@@ -15,7 +15,7 @@ config:
       diskStorage: rbd-vm
       pool: orrery
 
-    # The router. Public name servers do not know the zone of PowerDNS.
+    # The router. Public nameservers do not know the zone of PowerDNS.
     dns: { servers: [10.255.0.254] }
 
     releases:

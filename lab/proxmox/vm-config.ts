@@ -107,7 +107,7 @@ export function hardwareSettings({ agent, cpu, memory, scsiHardware, hostpcis = 
   return Object.fromEntries(set.map(([key, value]) => [key, String(value)])) as Record<string, string>;
 }
 
-/** Returns the devices of the configuration file, except disks and network cards. */
+/** Returns the devices of the configuration file, except disks and NICs. */
 export function deviceSettings(config: Properties): Record<string, string> {
   const { hostpcis = [], usbs = [], serialDevices = [], virtiofs = [], audioDevice, watchdog } = config;
   const source = ({ mapping, id, host }: Properties): string => (mapping ? `mapping=${mapping}` : `host=${id ?? host}`);

@@ -162,7 +162,7 @@ export interface Machine {
   waitsForTime?: boolean;
   /** Configuration that becomes active again when a trial ends. @default none */
   beforeTrial?: ConfigurationFacts;
-  /** Time at which its name servers have changed after its boot. @default they have not */
+  /** Time at which its nameservers have changed after its boot. @default they have not */
   resolversChangedMs?: number;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
@@ -233,7 +233,7 @@ export interface TalosPart {
   schematics: Record<string, string>;
   /** Names of the nodes that reach no server outside their network, or `*` for all. @default none */
   withoutUplink?: string[];
-  /** Gateways, name servers and time servers that do not exist or do not answer. @default none */
+  /** Gateways, nameservers and NTP servers that do not exist or do not answer. @default none */
   deadServers?: string[];
   /** Versions of Talos or Kubernetes with which no API server starts, such as `v1.13.3`. @default none */
   badReleases?: string[];

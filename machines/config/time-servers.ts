@@ -1,5 +1,5 @@
 /**
- * The time servers of a node. From 1.14 on, Talos authenticates its default server with NTS, but only if the configuration
+ * The NTP servers of a node. From 1.14 on, Talos authenticates its default server with NTS, but only if the configuration
  * names no server. NTS needs TCP port 4460, and without the time, neither etcd nor the kubelet starts.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/timeserver_config.go and
  * internal/pkg/ntp/ntp.go, which never falls back to plain NTP.

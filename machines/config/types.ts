@@ -94,11 +94,11 @@ export interface PatchContext {
   requirements: readonly MachineRequirement[];
   /** Cluster in the state of the stack. @default none */
   deployed?: MaybeObserved;
-  /** Whether VMs install to `/dev/sda`, name servers keep their order, and lists keep harmless double entries. @default false */
+  /** Whether VMs install to `/dev/sda`, nameservers keep their order, and lists keep harmless double entries. @default false */
   isFirstForm?: boolean;
   /** Whether links accept router advertisements, and etcd can use automatic addresses, as up to Orrery 1.0. @default false */
   acceptsAdvertisements?: boolean;
-  /** Whether a boot waits for a time server without a limit, as up to Orrery 1.3. @default false */
+  /** Whether a boot waits for an NTP server without a limit, as up to Orrery 1.3. @default false */
   waitsForTime?: boolean;
   /** Whether volumes with `maxSizeGiB` keep their first size, as up to Orrery 1.4. @default false */
   hasFixedVolumes?: boolean;

@@ -77,7 +77,7 @@ function hugePagesOf(documents: Documents): Map<string, string> {
   return new Map(counts.map(([name, value]) => [name, String(value)]));
 }
 
-/** CoreDNS keeps the name server with which its pod has started, even after controllers/network has removed that address. */
+/** CoreDNS keeps the nameserver with which its pod has started, even after controllers/network has removed that address. */
 function forwardsDnsToHost(documents: Documents): boolean {
   return settingAt(mainOf(documents), "machine.features.hostDNS.forwardKubeDNSToHost") === true;
 }

@@ -17,7 +17,7 @@ interface Document {
 const uplinkKinds =
   /^((Dummy)?Link|LinkAlias|Bond|Bridge|VLAN|DHCPv[46]|Layer2VIP|Resolver|StaticHost|TimeSync)Config$/;
 
-/** Returns the keys of the stack file for the gateways, name servers and time servers that differ. */
+/** Returns the keys of the stack file for the gateways, nameservers and NTP servers that differ. */
 export function changedUplinkKeys(running: string, next: string): string[] {
   const [before, after] = [uplinkOf(running), uplinkOf(next)];
   return Object.keys(after).filter((key) => !isDeepStrictEqual(before[key], after[key]));
@@ -42,7 +42,7 @@ export function synchronizesTime(configuration: string): boolean {
   return settingAt(mainDocumentOf(configuration), "machine.time.disabled") !== true;
 }
 
-/** Returns the running configuration with the links, host entries, name servers and time servers of the next one. */
+/** Returns the running configuration with the links, host entries, nameservers and NTP servers of the next one. */
 export function withUplinkOf(running: string, next: string): string {
   const [before = [], after = []]: Document[][] = [running, next].map(parseDocuments);
   const [old = {}, wanted = {}] = [before, after].map((all) => all.find(({ kind }) => kind === undefined)?.machine);

@@ -43,7 +43,7 @@ export class RolloutState {
   readonly inProgress = new Map<string, NodeUpdate>();
   /** Changed nodes that are not known to be healthy. */
   readonly unhealthy = new Map<string, NodeUpdate>();
-  /** Broken nodes whose changes can repair them. They do not wait for each other, except for the quorum of etcd. */
+  /** Broken nodes whose changes can repair them. They do not wait for each other, except to keep etcd quorum. */
   readonly broken = new Set<string>();
   private readonly options: GateOptions;
   private readonly tolerance: Tolerance;

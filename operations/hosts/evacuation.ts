@@ -139,7 +139,7 @@ export class Evacuation extends HostOperation {
         if (alarm) return `cluster ${cluster.name} cannot drain a node: ${alarm.message}`;
         const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
         if (2 * left <= etcd.length) {
-          return `cluster ${cluster.name} would lose the quorum of etcd: ${without}, ${left} of ${etcd.length} members would be healthy; ${hint}`;
+          return `cluster ${cluster.name} would lose etcd quorum: ${without}, ${left} of ${etcd.length} members would be healthy; ${hint}`;
         }
       }
       const takesPods = ({ role }: HostedNode) => role === "worker" || podsOnControlPlanes;

@@ -33,7 +33,7 @@ import {
 /** Kubelets and controllers change their nodes too, so a write can meet a conflict. */
 const attempts = 4;
 
-/** Number of pods that a warning names. */
+/** Number of pods that a warning lists. */
 const namedPods = 8;
 
 export interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" | "lock"> {

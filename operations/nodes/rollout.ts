@@ -49,7 +49,7 @@ export function rolloutPredecessors(waves: NodePlan[][], deployed?: Deployed): M
 
 /**
  * Returns the control plane that must be healthy before another one can change, by its name; nothing for a new cluster.
- * A control plane that joins others also waits, because it changes the quorum of etcd.
+ * A control plane that joins others also waits, because it changes the etcd quorum.
  * @param holder of the VIP, which changes after all other running control planes. @default unknown
  */
 export function controlPlanePredecessors(

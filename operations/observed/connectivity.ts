@@ -1,5 +1,5 @@
 /**
- * Probes whether a node reaches its DNS servers, its time servers and its registry. Its status does not show that:
+ * Probes whether a node reaches its DNS servers, its NTP servers and its registry. Its status does not show that:
  * after one successful time sync, it counts as synchronized, and any default route counts as connectivity.
  * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_time.go (`TimeCheck`), controllers/time/sync.go and
  * internal/pkg/dns.
@@ -26,7 +26,7 @@ export async function dnsProblem(node: NodeAddress, talosctl: Talosctl): Promise
 }
 
 /**
- * Returns why a node reaches no time server; undefined if it reaches one.
+ * Returns why a node reaches no NTP server; undefined if it reaches one.
  * @throws ToolError if the node itself does not answer
  */
 export async function timeProblem(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {

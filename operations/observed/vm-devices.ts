@@ -1,6 +1,6 @@
 /**
- * Finds disks and network cards that were added to a VM by hand. When the provider changes one disk, it detaches all that
- * are not in its inputs, and takes over one at the interface of a new disk. It does the same with network cards.
+ * Finds disks and NICs that were added to a VM by hand. When the provider changes one disk, it detaches all that
+ * are not in its inputs, and takes over one at the interface of a new disk. It does the same with NICs.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`), disk/disk.go.
  */
 
@@ -44,7 +44,7 @@ function describes({ interface: name, datastoreId, size, pathInDatastore }: VmDi
     : datastoreId === disk.storage && size === disk.sizeGiB;
 }
 
-/** Returns the additional network cards that are not wanted. The state cannot tell: the provider reads all cards into it. */
+/** Returns the additional NICs that are not wanted. The state cannot tell: the provider reads all cards into it. */
 export function foreignCards(config: VmConfig, wanted?: VmValues): { name: string; bridge?: string }[] {
   const cards = (wanted?.networkDevices ?? []) as { bridge?: string }[];
   const names = Object.keys(config).filter((name) => /^net[1-9]\d*$/.test(name));

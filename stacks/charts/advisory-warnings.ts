@@ -1,4 +1,4 @@
-/** Warns about versions with a known security fault or without support, and names the line that fixes each. Pure functions. */
+/** Warns about versions with a known vulnerability or without support, and names the line that fixes each. Pure functions. */
 
 import { hasAddonFile } from "../../catalogue/plan/addon-folder.ts";
 import { type Advisory, advisories, faultsOf, fixOf } from "../../catalogue/versions/advisories.ts";

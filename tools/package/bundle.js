@@ -68,7 +68,7 @@ function entryText(modules, libraries) {
 }
 
 /**
- * Lets each module find its data files, and load other modules on demand. The lines keep their numbers.
+ * Allows each module to find its data files, and to load other modules on demand. The lines keep their numbers.
  * @type {Plugin}
  */
 const keepLocations = {

@@ -4,7 +4,7 @@ import { connectionError, registryError, timeError, timeServersOf } from "../../
 import { timestamp } from "../../world/clock.ts";
 import type { Session } from "./client.ts";
 
-/** `talosctl dmesg`, with only the lines that Talos 1.14.1 logs if it cannot reach its time servers or its registry. */
+/** `talosctl dmesg`, with only the lines that Talos 1.14.1 logs if it cannot reach its NTP servers or its registry. */
 export function kernelLog({ part, world }: TalosApi, { node, machine }: Session): string {
   const time = timeError(part, machine);
   const pull = machine.phase === "installing" && registryError(part, machine, machine.persisted?.installImage ?? "");
@@ -15,7 +15,7 @@ export function kernelLog({ part, world }: TalosApi, { node, machine }: Session)
     .join("");
 }
 
-/** `talosctl logs`. It has failed mounts, and the requests that no name server answers. Only tests write the other logs. */
+/** `talosctl logs`. It has failed mounts, and the requests that no nameserver answers. Only tests write the other logs. */
 export function serviceLog({ part, world }: TalosApi, { node, machine }: Session, service = ""): string {
   const mount = service === "controller-runtime" && mountLog(machine);
   if (mount) return `${node}: ${timestamp(world.clock.nowMs)} ERROR ${mount}\n`;

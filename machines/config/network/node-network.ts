@@ -1,4 +1,4 @@
-/** Addresses, host name and name servers of a node. */
+/** Addresses, host name and nameservers of a node. */
 import { minorNumber } from "../../../config/compatibility.ts";
 import { additionalMacAddress, addressInRange, otherSubnetsOf, subnetOf } from "../../../model/addressing.ts";
 import type { ClusterFacts, DeployedNode, NodePlan } from "../../../model/facts.ts";
@@ -97,7 +97,7 @@ export function hostnamePatch(
 }
 
 /**
- * Returns name servers and search domains: those of the cluster, or of the shared stack file. Shared name
+ * Returns nameservers and search domains: those of the cluster, or of the shared stack file. Shared name
  * servers of another address family would time out.
  */
 export function resolverOf({ facts, config, shared, isFirstForm }: PatchContext) {

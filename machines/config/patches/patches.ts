@@ -77,7 +77,7 @@ export function finalPatches(
 }
 
 /**
- * Returns the merged patches: those of the stack file replace the default name and time servers, add to the
+ * Returns the merged patches: those of the stack file replace the default DNS and NTP servers, add to the
  * settings of containerd, double no entry of a list, and use the flag of their family for the size of pod ranges.
  */
 export function mergedPatches(

@@ -83,7 +83,7 @@ export async function observeDiskUse(
 
   const longhornReason = (disk: SeenDisk): string | undefined => {
     if (replicas instanceof Error) {
-      // As for Ceph, the disk gate handles a Kubernetes API that answers nothing.
+      // As for Ceph, the disk gate handles a Kubernetes API that does not respond.
       if (osds instanceof Error && !deployed.chartOf?.("longhorn")) return undefined;
       return `cannot check whether it has Longhorn replicas: ${replicas.message}; keep the disk until Kubernetes answers`;
     }

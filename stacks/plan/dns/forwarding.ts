@@ -5,7 +5,7 @@ import type { ClusterPlan } from "../plan.ts";
 import { isPrivateRange, privateRanges } from "./local-names.ts";
 import { nameServersOf } from "./lookups.ts";
 
-/** Returns what the name server of the nodes must forward. Hosts translate addresses, so all private ranges can ask. */
+/** Returns what the nameserver of the nodes must forward. Hosts translate addresses, so all private ranges can ask. */
 export function forwardingOf(plan: ClusterPlan): Forwarding {
   const { zones = [], address } = offersOf(plan.config).powerdns ?? {};
   const { own, ofDownstream } = nameServersOf(plan);

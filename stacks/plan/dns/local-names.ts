@@ -1,4 +1,4 @@
-/** Names that only a name server of the platform or of the local network has. */
+/** Names that only a nameserver of the platform or of the local network has. */
 import type { ClusterConfig } from "../../../config/index.ts";
 import { isInZone } from "../../../model/dns-zones.ts";
 import type { AddressPlan } from "../../../model/facts.ts";
@@ -32,7 +32,7 @@ export function serviceNamesOf(offers: Offers, domain: string | undefined): Reco
   };
 }
 
-/** Returns the names of a cluster that no public name server gets, each with the server that has it. */
+/** Returns the names of a cluster that no public nameserver gets, each with the server that has it. */
 export function localNamesOf(config: ClusterConfig, addresses: AddressPlan): [name: string, server: string][] {
   if (!config.addons["external-dns-powerdns"] && !config.addons["external-dns-pihole"]) return [];
   const offers = offersOf(config);

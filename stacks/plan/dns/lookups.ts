@@ -29,7 +29,7 @@ export interface Lookup {
   user: string;
   /** Name servers that get the question. Pods ask those of their nodes. */
   servers: string[];
-  /** Setting that overrides the shared name servers for this user. */
+  /** Setting that overrides the shared nameservers for this user. */
   serversPath: "machine.dnsServers" | "downstream.network.dnsServers";
 }
 
@@ -38,7 +38,7 @@ type Target = { target: string | undefined } & Pick<Lookup, "path" | "user">;
 
 export const nodesUser = "the nodes";
 
-/** Returns the name servers of the cluster's nodes, and of those of its downstream clusters. */
+/** Returns the nameservers of the cluster's nodes, and of those of its downstream clusters. */
 export function nameServersOf({ facts, config, shared }: PlannedCluster): { own: string[]; ofDownstream: string[] } {
   return {
     own: resolverOf({ facts, config, shared, requirements: [] }).nameservers,

@@ -82,11 +82,8 @@ describe("the maintenance of a host", () => {
   it("refuses what would cost the cluster, and changes nothing", async () => {
     const problems = async (migrates = false) => (await plan(migrates)).problems.join("\n");
     rig.vmOf("node12").host = "pve01";
-    assert.match(
-      await problems(),
-      /^cluster luna would lose the quorum of etcd: without node21, node12, node11, 1 of 3/,
-    );
-    await assert.rejects(maintain(false), /would lose the quorum of etcd.* shutdown luna` first$/);
+    assert.match(await problems(), /^cluster luna would lose etcd quorum: without node21, node12, node11, 1 of 3/);
+    await assert.rejects(maintain(false), /would lose etcd quorum.* shutdown luna` first$/);
     assert.equal(await problems(true), "");
     rig.vmOf("node12").host = "pve02";
     rig.vmOf("node22").host = "pve01";
