@@ -64,21 +64,21 @@ async function outdatedClaims(
   return claims.flatMap(({ metadata, spec = {} }): Finding | [] => {
     if (/^(.*)-\d+$/.exec(metadata.name)?.[1] !== prefix || metadata.deletionTimestamp) return [];
     const about = { kind: "volume-parameters", subject: `PVC ${namespace}/${metadata.name}` };
-    const next = `${step}: docs/volumes.md#change-a-storage-setting`;
+    const hint = `${step}: docs/volumes.md#change-a-storage-setting`;
     const { storageClassName: own, resources } = spec;
     if (storageClass && own && own !== storageClass) {
       const reason = `the volume keeps the storage class ${own} instead of ${storageClass}`;
-      return { ...about, reason, next: () => `restore the setting, or ${next}` };
+      return { ...about, reason, next: () => `restore the setting, or ${hint}` };
     }
     const requested = resources?.requests?.storage;
     if (!resizes) {
       if (!size || !requested || quantityOf(requested) === quantityOf(size)) return [];
       const reason = `the volume keeps ${requested} instead of ${size}`;
-      return { ...about, reason, next: () => `set \`storageGiB\` to its size, or ${next}` };
+      return { ...about, reason, next: () => `set \`storageGiB\` to its size, or ${hint}` };
     }
     const canGrow = classes.some((each) => each.metadata.name === own && each.allowVolumeExpansion);
     if (canGrow || (quantityOf(requested) ?? Infinity) >= (quantityOf(size) ?? 0)) return [];
     const reason = `the volume keeps ${requested} instead of ${size}, because its storage class cannot expand volumes`;
-    return { ...about, reason, next: () => next };
+    return { ...about, reason, next: () => hint };
   });
 }

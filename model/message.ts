@@ -3,10 +3,10 @@ export function messageOf(error: unknown): string {
 }
 
 /** An error whose message ends with a hint. A caller with its own hint uses {@link withoutHint}. */
-export class AdvisedError extends Error {
+export class HintedError extends Error {
   readonly problem: string;
 
-  /** @param advice the end of the message, with its punctuation: `; wait for it` */
+  /** @param hint the end of the message, with its punctuation: `; wait for it` */
   constructor(problem: string, hint: string) {
     super(problem + hint);
     this.problem = problem;
@@ -14,5 +14,5 @@ export class AdvisedError extends Error {
 }
 
 export function withoutHint(error: unknown): string {
-  return error instanceof AdvisedError ? error.problem : messageOf(error);
+  return error instanceof HintedError ? error.problem : messageOf(error);
 }

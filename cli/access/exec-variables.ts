@@ -38,16 +38,16 @@ export async function withToolAccess(
   };
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
-    const next = `run ${orrery(`up ${name}`)}`;
+    const hint = `run ${orrery(`up ${name}`)}`;
     if (credentials.talosconfig) {
-      throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${next}`);
+      throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${hint}`);
     }
     const lab = foldersOf(engine.folders.project, true);
     if (engine.folders.root !== lab.root && stacksInBackend(lab.state).includes(name)) {
       throw new Error(`cluster "${name}" is only deployed in the lab; put --lab before the word ${program}`);
     }
     const note = await backendNote(engine.folders.project, engine.settings.lab !== undefined);
-    throw new Error(`cluster "${name}" is not deployed${note}; ${next}`);
+    throw new Error(`cluster "${name}" is not deployed${note}; ${hint}`);
   }
   // Other commands take the usual files as a sign that the cluster is deployed.
   return withPrivateFolder(async ({ write }) =>

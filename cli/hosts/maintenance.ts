@@ -62,8 +62,8 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
     return { ...outcome, ok: true };
   } catch (error) {
     if (isBadInput(error)) throw error;
-    const next = `${host} is not empty; run \`${orrery(`maintain ${host}`)}\` again, or undo it with \`${orrery(`resume ${host}`)}\``;
-    return { ...outcome, error: `${messageOf(error)}\n${hasStarted ? next : "nothing was changed"}` };
+    const hint = `${host} is not empty; run \`${orrery(`maintain ${host}`)}\` again, or undo it with \`${orrery(`resume ${host}`)}\``;
+    return { ...outcome, error: `${messageOf(error)}\n${hasStarted ? hint : "nothing was changed"}` };
   }
 }
 
@@ -96,8 +96,8 @@ export async function resumeHost(
     remaining: marked.filter((node) => !returned.includes(node)),
   };
   if (outcome.ok) return outcome;
-  const next = `fix the cause, then run \`${orrery(`resume ${host}`)}\` again; if the host or a node cannot return, add --abandon`;
-  return { ...outcome, error: [...errors, next].join("\n") };
+  const hint = `fix the cause, then run \`${orrery(`resume ${host}`)}\` again; if the host or a node cannot return, add --abandon`;
+  return { ...outcome, error: [...errors, hint].join("\n") };
 }
 
 /** Only `up` tells Cluster API which hosts it can use. */

@@ -33,11 +33,11 @@ export interface Assessment {
   step: ClusterStep;
   warnings: string[];
   /** @default the step changes nothing */
-  findings?: Findings;
+  findings?: RecoveryInputs;
 }
 
 /** Observations on which a recovery rests. */
-export interface Findings {
+export interface RecoveryInputs {
   loss: Loss;
   journal: Journal;
   /** @default its settings are not readable */
@@ -52,7 +52,7 @@ export interface Findings {
   snapshot?: StoredSnapshot;
 }
 
-export interface Wishes {
+export interface RecoveryTarget {
   /** Value of `--etcd`. @default none */
   etcd?: string;
   /** Value of `--at` in ISO 8601. @default none */
@@ -69,7 +69,7 @@ export interface Wishes {
 export async function assess(
   clusterState: ClusterState,
   site: StackFiles,
-  wishes: Wishes,
+  target: RecoveryTarget,
   saved?: SavedStack,
 ): Promise<Assessment> {
   const { stored, deployed } = clusterState;
@@ -96,7 +96,7 @@ export async function assess(
     (saved ? saved.journal : readRecord(engine.folders, name, "recovering")) ??
     (isRebuilt && { etcd: noSnapshot, hasEtcd: true, lostNodes: [], backups: {} });
   const step = clusterStep(remains, {
-    etcd: wishes.etcd,
+    etcd: target.etcd,
     offline,
     journal: earlier,
     isUnstarted: !isBootstrapped,
@@ -124,7 +124,7 @@ export async function assess(
     const store = await storeFor(clusterState, plan);
     const begun = journalFor(step, {
       earlier,
-      wishes,
+      target,
       loss,
       remains,
       stored,

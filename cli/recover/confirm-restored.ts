@@ -12,7 +12,7 @@ import type { DataReport } from "../recovery-file/records.ts";
 import { itemWith, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";
 
-type Observation = ItemObservation | { state: "unknown"; reason: string };
+type ItemResult = ItemObservation | { state: "unknown"; reason: string };
 
 export interface Confirmed extends Required<Pick<DataReport, "restored" | "kept" | "missing">> {
   /** Whether all that had a backup has come back. */
@@ -31,7 +31,7 @@ export async function confirmRestored(session: Session, stack: string, planned: 
 export function compare(
   stack: string,
   planned: DataReport,
-  seen: ReadonlyMap<string, Observation>,
+  seen: ReadonlyMap<string, ItemResult>,
 ): Omit<Confirmed, "isComplete"> {
   const { identities = {} } = planned;
   const observations = new Map(seen);
@@ -68,8 +68,8 @@ async function observeItems(
   { request, terminal }: Session,
   stack: string,
   ids: string[],
-): Promise<Map<string, Observation>> {
-  const observations = new Map<string, Observation>();
+): Promise<Map<string, ItemResult>> {
+  const observations = new Map<string, ItemResult>();
   const all = ids.flatMap((id) => itemWith(id) ?? []);
   for (const [name, items] of Map.groupBy(all, ({ downstream }) => downstream)) {
     const seen = await observe(() =>

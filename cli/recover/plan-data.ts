@@ -18,7 +18,7 @@ import { type Loss, restoreStepsIn } from "./prune-state.ts";
 interface Situation {
   /** @default no recovery was interrupted */
   earlier?: Journal;
-  wishes: Pick<Journal, "until" | "line">;
+  target: Pick<Journal, "until" | "line">;
   loss: Loss;
   remains: Remains;
   stored: StoredCluster;
@@ -32,7 +32,7 @@ interface Situation {
  * @throws Error if the time differs from that of data that can be restored already
  */
 export function journalFor(step: Extract<ClusterStep, { lostNodes: string[] }>, situation: Situation): Journal {
-  const { earlier, wishes, state } = situation;
+  const { earlier, target, state } = situation;
   const { lostNodes } = step;
   const wiped = wipedNodesOf(situation);
   // Once the cluster has run again, a reinstalled node can have new data. Any `up` brings the steps back.
@@ -44,16 +44,16 @@ export function journalFor(step: Extract<ClusterStep, { lostNodes: string[] }>, 
     // The journal of an earlier release has no backups with which to replace a volume.
     const current = earlier.points && !earlier.fates && { wipedNodes };
     const problem = `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`;
-    enforceGuard("recover-time", (wishes.until ?? earlier.until) === earlier.until ? undefined : problem);
-    return { line: wishes.line, ...earlier, ...current };
+    enforceGuard("recover-time", (target.until ?? earlier.until) === earlier.until ? undefined : problem);
+    return { line: target.line, ...earlier, ...current };
   }
   return {
     etcd: etcd ?? earlier?.etcd,
     hasEtcd: !etcd,
     lostNodes,
     wipedNodes,
-    until: wishes.until ?? earlier?.until,
-    line: wishes.line ?? earlier?.line,
+    until: target.until ?? earlier?.until,
+    line: target.line ?? earlier?.line,
     backups: {},
     ...(earlier?.scheduled && { scheduled: earlier.scheduled }),
   };

@@ -24,7 +24,7 @@ import type { ExportedState } from "../state/format.ts";
 import { asSecret } from "../state/secrets.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { readNotes, withNotes, writeNotes } from "../state-repair/pending-creations.ts";
-import type { Findings } from "./assess.ts";
+import type { RecoveryInputs } from "./assess.ts";
 import { deployStack, renewCredentials } from "./deploy.ts";
 import { dataReportOf, itemsIn } from "./losses.ts";
 import { clearLost, erasedItems, type Running, restoreErased } from "./lost-data.ts";
@@ -33,7 +33,7 @@ import { editSecrets } from "./new-keys/steps.ts";
 import { withOutputs, withoutLost, withoutNodeOrder, withoutRestoreSteps } from "./prune-state.ts";
 import type { Session } from "./session.ts";
 
-interface Work extends Findings {
+interface Work extends RecoveryInputs {
   cluster: string;
   /** Value for `restore --from`. @default etcd runs */
   etcd?: string;

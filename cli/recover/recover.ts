@@ -28,7 +28,7 @@ import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
 import { deleteRecord, readRecord, recordFile } from "../recovery-file/records.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { assess, type Wishes } from "./assess.ts";
+import { assess, type RecoveryTarget } from "./assess.ts";
 import { confirmRestored } from "./confirm-restored.ts";
 import { damageWarning, newerCopies } from "./damaged-state.ts";
 import { backendVerdict, removalHint, stateStep } from "./decide.ts";
@@ -60,7 +60,7 @@ type Confirm = () => Promise<boolean>;
 export async function recover(request: RecoverRequest, terminal: Terminal, confirm: Confirm): Promise<Recovery> {
   const project = projectFolder(request);
   for (const name of request.clusters) requireCluster(project, name);
-  const wishes = wishesIn(request);
+  const target = targetIn(request);
   const files = readStackFiles(project);
   if (request.rehearsal || isRehearsal()) beginRehearsal(request, files);
   const identities = readIdentities(request.key && resolve(request.key));
@@ -76,7 +76,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     const opened = await openRecoveryFile(engine, source);
     const file = isRehearsal() ? forRehearsal(opened, request.clusters) : opened;
     const saveCredentials = useCredentials(engine, file);
-    return { file, saveCredentials, recovery: await plan(session, engine, file, wishes) };
+    return { file, saveCredentials, recovery: await plan(session, engine, file, target) };
   });
   for (const line of planLines(recovery, !request.dryRun)) terminal.log(line);
   if (request.dryRun) return recovery;
@@ -134,7 +134,7 @@ function isFine({ action, error, isComplete }: ClusterRecovery): boolean {
   return action !== "blocked" && error === undefined && isComplete !== false;
 }
 
-function wishesIn({ etcd, line, at = "latest" }: RecoverRequest): Wishes {
+function targetIn({ etcd, line, at = "latest" }: RecoverRequest): RecoveryTarget {
   return { etcd, line, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
 }
 
@@ -155,7 +155,7 @@ function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: Keys
   return { cluster, ...step, warnings, newKeys, planned };
 }
 
-async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: Wishes): Promise<Recovery> {
+async function plan(session: Session, engine: Engine, file: OpenedFile, target: RecoveryTarget): Promise<Recovery> {
   const { request, files } = session;
   const { project } = engine.folders;
   const damages = await damagesIn(engine);
@@ -196,7 +196,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
           ? new ClusterState(stack, await revealedState(state, file))
           : await ClusterState.read(stack);
       const assessment = async () =>
-        withNewKeys(await assess(clusterState, files, wishes, fromFile), clusterState, session);
+        withNewKeys(await assess(clusterState, files, target, fromFile), clusterState, session);
       clusters.push(recoveryOf(name, await aboutStack({ name }, assessment)));
     } else if (!file.stacks[name]) {
       const problem = `neither the recovery file nor the backend has cluster ${name}`;
@@ -211,7 +211,7 @@ async function plan(session: Session, engine: Engine, file: OpenedFile, wishes: 
   const current = states.flatMap(({ stack, action }) => (action === "current" ? stack : []));
   if (isRehearsal()) {
     const unchanged = [...written, ...current];
-    warnings.push(await checkRehearsal(engine, file, files, unchanged, wishes));
+    warnings.push(await checkRehearsal(engine, file, files, unchanged, target));
     warnings.push(...keptKeysWarnings(file, unchanged, clusters));
   }
   const about = { file: file.location, time: file.time, backend };
@@ -261,7 +261,7 @@ async function recoverCluster(
         const clusterState = await ClusterState.read(await engine.openOrCreate(cluster));
         await clusterState.saveCredentials();
         const assessment = await withNewKeys(
-          await assess(clusterState, files, wishesIn(request)),
+          await assess(clusterState, files, targetIn(request)),
           clusterState,
           session,
         );

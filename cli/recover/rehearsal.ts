@@ -23,7 +23,7 @@ import type { OpenedFile } from "../recovery-file/open.ts";
 import { revealedState } from "../recovery-file/saved-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import { assess, type Wishes } from "./assess.ts";
+import { assess, type RecoveryTarget } from "./assess.ts";
 import type { ClusterStep } from "./decide.ts";
 import type { ClusterRecovery } from "./outcome.ts";
 import type { RecoverRequest } from "./session.ts";
@@ -55,7 +55,7 @@ export async function checkRehearsal(
   file: OpenedFile,
   files: StackFiles,
   unchanged: readonly string[],
-  wishes: Wishes,
+  target: RecoveryTarget,
 ): Promise<string> {
   for (const [name, saved] of Object.entries(file.stacks)) {
     if (!unchanged.includes(name)) continue;
@@ -66,7 +66,7 @@ export async function checkRehearsal(
       await revealedState(saved.state, file),
     );
     const { step, findings } = await aboutStack({ name }, () =>
-      assess(clusterState, files, { ...wishes, etcd: undefined }, saved),
+      assess(clusterState, files, { ...target, etcd: undefined }, saved),
     );
     const problem = findings?.plan && rehearsalProblem(findings.plan);
     requireAll([

@@ -245,10 +245,10 @@ function controlPlaneWarnings(stack: string, { downstream, earlier }: RenderPlan
   const before = Object.entries(earlier).flatMap(([path, text]) =>
     path.includes("/downstream/") ? objectsIn(text) : [],
   );
-  const next = `when the commit has been applied, run \`${orrery(`up ${stack}`)}\``;
+  const hint = `when the commit has been applied, run \`${orrery(`up ${stack}`)}\``;
   return [
     ...downstream.warnings.filter((text) => text === providerWarning),
-    ...waitingClusters(before, downstream).map((name) => `the control planes of ${name} must be replaced; ${next}`),
+    ...waitingClusters(before, downstream).map((name) => `the control planes of ${name} must be replaced; ${hint}`),
   ];
 }
 

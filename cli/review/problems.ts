@@ -1,7 +1,9 @@
 /** Formats what has stopped a review before any stack. */
+
 import { withSiteLocations } from "../../config/locations.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
 import { messageOf } from "../../model/message.ts";
+import { truncateList } from "../../model/truncate-list.ts";
 import { item } from "./markdown-text.ts";
 
 export function problemMarkdown(error: unknown): string {
@@ -17,7 +19,6 @@ export function problemsMarkdown(lines: string[]): string {
 }
 
 function listed(title: string, lines: string[]): string {
-  const items = lines.slice(0, 50).map((line) => item(withSiteLocations(line).slice(0, 500)));
-  const more = lines.length > items.length ? [`- ${lines.length - items.length} more`] : [];
-  return `## Orrery: ❌ ${title}\n\n${[...items, ...more].join("\n")}\n`;
+  const items = lines.map((line) => item(withSiteLocations(line).slice(0, 500)));
+  return `## Orrery: ❌ ${title}\n\n${truncateList(items, 50, { label: (more) => `- ${more}` }).join("\n")}\n`;
 }

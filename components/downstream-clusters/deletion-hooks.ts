@@ -26,7 +26,7 @@ import { type ClusterHooks, clusterHooks } from "./cluster-migration.ts";
 import { type DownstreamObjects, repositoryObjects } from "./cluster-plan.ts";
 import { controlPlaneHooks, type RolloutArgs } from "./control-plane-hooks.ts";
 import { takenBackHook } from "./gitops-handover.ts";
-import { machinesHook, type PreflightArgs } from "./machines-hook.ts";
+import { type MachinePreflightArgs, machinesHook } from "./machines-hook.ts";
 import { type SecondClusterArgs, secondClusterHook } from "./second-cluster.ts";
 import { StepInputs } from "./step-inputs.ts";
 import { workerHooks } from "./worker-hooks.ts";
@@ -45,7 +45,7 @@ export type RemovalHooks = ClusterHooks &
  */
 export function removalHooks(
   name: string,
-  args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs & PreflightArgs,
+  args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs & MachinePreflightArgs,
 ): RemovalHooks {
   const { downstream, addons, kubeconfig, deployed } = args;
   const clusters = downstream?.clusters ?? [];

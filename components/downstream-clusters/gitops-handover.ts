@@ -9,6 +9,7 @@ import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { joinTruncated } from "../../model/truncate-list.ts";
 import { readOnce, refusalHook } from "../../operations/hooks/guard-hooks.ts";
 import {
   engineNames,
@@ -73,11 +74,12 @@ export function takeBackProblem(
     return reader && found && !isPruneDisabled(reader.engine, found) ? [{ object: found, reader }] : [];
   });
   // The message lists the most important objects.
-  const [worst] = [...inDanger].sort((a, b) => Number(isCluster(b.object)) - Number(isCluster(a.object)));
+  const sorted = inDanger.toSorted((a, b) => Number(isCluster(b.object)) - Number(isCluster(a.object)));
+  const [worst] = sorted;
   if (!worst) return undefined;
   const { engine, name: place } = worst.reader;
-  const others = inDanger.length > 1 ? ` and ${inDanger.length - 1} more` : "";
-  return `the ${worst.object.kind} ${placeOf(worst.object)}${others}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run ${stackFileCommand(`up ${hintedStack(name)} --push`)}. Or run ${stackFileCommand(`render ${hintedStack(name)} --to <folder>`)}, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
+  const names = sorted.map(({ object }) => `${object.kind} ${placeOf(object)}`);
+  return `the ${joinTruncated(names, 1)}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run ${stackFileCommand(`up ${hintedStack(name)} --push`)}. Or run ${stackFileCommand(`render ${hintedStack(name)} --to <folder>`)}, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
 }
 
 function isCluster({ kind }: KubernetesObject): boolean {

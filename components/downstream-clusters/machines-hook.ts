@@ -43,14 +43,14 @@ import type { StepInputs } from "./step-inputs.ts";
 /** Time for the API of a cluster to answer again after an earlier step has replaced its control plane. */
 const answerSeconds = 90;
 
-export interface PreflightArgs extends Partial<Pick<PreflightRequest, "proxmox" | "templateHosts">> {
+export interface MachinePreflightArgs extends Partial<Pick<PreflightRequest, "proxmox" | "templateHosts">> {
   /** Whether the run waits for the machines. @default false */
   wait?: boolean;
 }
 
 export function machinesHook(
   name: string,
-  args: DeletionArgs & LossSettings & RolloutArgs & PreflightArgs,
+  args: DeletionArgs & LossSettings & RolloutArgs & MachinePreflightArgs,
   inputs: StepInputs,
 ): pulumi.ResourceHook {
   const plans = (args.downstream?.clusters ?? []).filter(({ isParked }) => !isParked);

@@ -7,7 +7,7 @@ import { waitForWorkersWith } from "../../operations/downstream/worker-rollout.t
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { statusLog } from "../../operations/hooks/status-log.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
-import type { PreflightArgs } from "./machines-hook.ts";
+import type { MachinePreflightArgs } from "./machines-hook.ts";
 import type { Inputs } from "./new-machines.ts";
 import { timeoutSeconds } from "./readiness.ts";
 
@@ -18,7 +18,7 @@ import { timeoutSeconds } from "./readiness.ts";
  */
 export function workerHooks(
   name: string,
-  { downstream, kubeconfig, component, wait }: DeletionArgs & PreflightArgs,
+  { downstream, kubeconfig, component, wait }: DeletionArgs & MachinePreflightArgs,
 ): Record<"after" | "finish", pulumi.ResourceHook> {
   const applied = wait && downstream?.delivery === "direct" ? downstream.clusters : [];
   const plans = applied.filter(({ isByTenant, isParked }) => !isByTenant && !isParked);

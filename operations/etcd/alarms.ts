@@ -1,7 +1,7 @@
 /** Refuses work during an alarm of etcd, and disarms the alarm NOSPACE. */
 
 import { pause } from "../../machines/wait.ts";
-import { AdvisedError } from "../../model/message.ts";
+import { HintedError } from "../../model/message.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
@@ -14,7 +14,7 @@ type Cluster = Pick<RunningCluster, "name" | "nodes" | "offline">;
 const writeSeconds = 10;
 
 /** An alarm never ends automatically, so nothing waits for that. */
-export class AlarmError extends AdvisedError {}
+export class AlarmError extends HintedError {}
 
 export function alarmIn(state: EtcdState, cluster: string): AlarmError | undefined {
   const advice = alarmTypes(state.members).length > 0 ? adviceFor(state, cluster) : undefined;

@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { stopSignal, throwIfStopped } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import { AdvisedError } from "../../model/message.ts";
+import { HintedError } from "../../model/message.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
@@ -30,7 +30,7 @@ export interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "
   command: string;
 }
 
-export class LockedError extends AdvisedError {}
+export class LockedError extends HintedError {}
 
 export class ClusterLock {
   private readonly options: ClusterLockOptions;

@@ -5,7 +5,7 @@ import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { describeUnmet, tryUntil, waitUntil } from "../../machines/wait.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
-import { AdvisedError } from "../../model/message.ts";
+import { HintedError } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { queryControlPlanes } from "../clients/cluster-nodes.ts";
@@ -118,7 +118,7 @@ export async function waitForKubernetes(
   });
   const missing = await tryUntil(reporting("waiting for Kubernetes", progress, poll), request.timeoutSeconds);
   if (missing.length === 0) return;
-  throw new AdvisedError(
+  throw new HintedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
       `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control planes`,
     ", then run `up` again",
@@ -155,7 +155,7 @@ export async function waitForVoters(
     }, timeoutSeconds);
   }
   if (missing.length === 0) return;
-  throw new AdvisedError(
+  throw new HintedError(
     `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +
       `${missing.join("; ")}; check \`${cli("talosctl")} logs etcd\` on them`,
     ", then run `up` again",

@@ -53,8 +53,8 @@ export async function withNewKeys(
     const site = withSettings(clusterState, files);
     const { plan, problems } = checkCluster(name, site);
     if (!plan) throw new ConfigError(problems);
-    const doubts = assessment.step.action === "blocked" ? [assessment.step.reason] : [];
-    const left = [...doubts, `changes since its backups of ${time} are lost`];
+    const blockers = assessment.step.action === "blocked" ? [assessment.step.reason] : [];
+    const left = [...blockers, `changes since its backups of ${time} are lost`];
     if (step === "delete") return { step: deletion, newKeys: "delete", warnings: left, running: { plan } };
     const all = plan.facts.nodes.map(({ name, role }) => ({ name, role, state: "lost" as const }));
     const found = await readDeletion(clusterState, plan, request.discard ?? []);

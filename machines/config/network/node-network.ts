@@ -97,8 +97,8 @@ export function hostnamePatch(
 }
 
 /**
- * Returns nameservers and search domains: those of the cluster, or of the shared stack file. Shared name
- * servers of another address family would time out.
+ * Returns nameservers and search domains: those of the cluster, or of the shared stack file. Shared
+ * nameservers of another address family would time out.
  */
 export function resolverOf({ facts, config, shared, isFirstForm }: PatchContext) {
   const searchDomains = config.machine.searchDomains ?? shared.dns.searchDomains;

@@ -38,12 +38,12 @@ export function observationsOf(items: readonly BackupItem[], kubeconfig: Kubecon
       if (await isKept(item, kubectl)) return "kept";
       return existing.includes(itemId(item)) ? "unrestored" : "absent";
     };
-    const sightOf = async (item: BackupItem): Promise<ItemObservation> => ({
+    const observeItem = async (item: BackupItem): Promise<ItemObservation> => ({
       state: await stateOf(item),
       identity: present[itemId(item)],
       isHeld: (await readHold(item, { kubectl })) !== undefined,
     });
-    return Promise.all(items.map(sightOf));
+    return Promise.all(items.map(observeItem));
   });
 }
 

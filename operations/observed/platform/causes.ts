@@ -1,5 +1,6 @@
 /** Derives the states of a cluster's add-ons, and the root causes of their problems. Pure functions. */
 
+import { truncateList } from "../../../model/truncate-list.ts";
 import { lostDnsFinding } from "./cluster-dns.ts";
 import { absenceFindings, memberFindings, nodeFindings, type PlatformFault, unpushed } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
@@ -132,9 +133,9 @@ function merged(findings: readonly PlatformFault[]): Cause[] {
 
 /** Describes a cause on one line. */
 export function causeLine({ object, others = [], addons, reason, cluster }: Cause): string {
-  const more = others.length > 1 ? ` and ${others.length} more` : others.map((other) => ` and ${other}`).join("");
+  const objects = truncateList([object, ...others], 2, { keep: 1 }).join(" and ");
   const owner = addons.length === 1 && !object.startsWith("add-on ") ? `add-on ${addons[0]}: ` : "";
-  return `${cluster ? `downstream cluster ${cluster}: ` : ""}${owner}${object}${more}: ${reason}`;
+  return `${cluster ? `downstream cluster ${cluster}: ` : ""}${owner}${objects}: ${reason}`;
 }
 
 /** Describes a cause with its log and its next step, on several lines. */

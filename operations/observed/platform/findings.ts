@@ -5,7 +5,7 @@ import { appsApplication, appsKustomization, platformApplication } from "../../.
 import { conditionOf, failed, type Unready } from "./conditions.ts";
 import { builtInKinds, chartTypes, hasOnlyStatus, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
-import { applyChartAgain, deployAgain, hintOf, lookAt } from "./next-steps.ts";
+import { applyChartAgain, deployAgain, hintOf, inspectionHint } from "./next-steps.ts";
 import { claimReason, reasonIn } from "./pod-reasons.ts";
 import {
   downNodes,
@@ -49,7 +49,7 @@ export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }
   const nodes = objects.filter((each) => isNode(each) && !absentNodes.includes(each.metadata.name));
   return nodes.flatMap((node) =>
     nodeProblems(node).map((reason): PlatformFault => {
-      const next = hintOf(reason, node) ?? lookAt(reason, node);
+      const next = hintOf(reason, node) ?? inspectionHint(reason, node);
       return { layer: "node", object: labelOf(node), state: "failed", reason, next };
     }),
   );
@@ -72,7 +72,7 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
     object: labelOf(object),
     state,
     reason: evidence.failure ? `${reason}; further details cannot be read: ${evidence.failure}` : reason,
-    next: hint ?? lookAt(reason, object, evidence),
+    next: hint ?? inspectionHint(reason, object, evidence),
     log: evidence.log?.split("\n"),
     isApplication: !isPlatform || (layer === "git" && !isOwnFolder && isAboutContent(object, reason)),
     isFirst: hint !== undefined,

@@ -54,7 +54,7 @@ const hints: [RegExp, string][] = [
 ];
 
 /** Returns the command that shows more about a problem. */
-export function lookAt(reason: string, object: ObjectName, { pod, claim }: Evidence = {}): string {
+export function inspectionHint(reason: string, object: ObjectName, { pod, claim }: Evidence = {}): string {
   const place = object.metadata.namespace ? ` --namespace ${object.metadata.namespace}` : "";
   const command = (words: string): string => `\`${cli("kubectl")} ${words}${place}\``;
   const crash = pod && crashOf(pod);

@@ -1,7 +1,9 @@
 /** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
+
 import { cli } from "../../../config/command-name.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
+import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { deployedReleaseNames, unfinishedReleases } from "../../clients/helm-storage.ts";
 import { type Kubectl, listObjects, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
@@ -100,11 +102,9 @@ export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform)
     nowMs: Date.now(),
   };
   const members = membersOf(expected, seen.objects);
-  const queue = suspectsOf(members).values();
-  const examine = async (): Promise<void> => {
-    for (const each of queue) seen.evidence[labelOf(each.object)] = await readEvidence(kubectl, each, seen.objects);
-  };
-  await Promise.all(Array.from({ length: examined.atOnce }, examine));
+  await mapConcurrently(suspectsOf(members), examined.atOnce, async (each) => {
+    seen.evidence[labelOf(each.object)] = await readEvidence(kubectl, each, seen.objects);
+  });
   const byAddon = Map.groupBy(members, ({ addon }) => addon);
   const hasUnseen = addons.some((addon) => needsRecord(addon, byAddon.get(addon)?.map(({ object }) => object) ?? []));
   if (hasUnseen && !isInstalling) seen.releases = await deployedReleaseNames(kubectl);

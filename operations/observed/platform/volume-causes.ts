@@ -3,8 +3,10 @@
  * the system disk.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/runtime/machine_status.go and system/services/kubelet.go.
  */
+
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
+import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { readUserVolumes, type UserVolume } from "../storage/volume-mounts.ts";
@@ -18,15 +20,10 @@ const answerMs = 60_000;
 export async function readVolumeCauses(cluster: RunningCluster, names: readonly string[]): Promise<Cause[]> {
   const nodes = cluster.nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return [];
-  const found: Cause[][] = [];
-  const queue = nodes.entries();
-  const ask = async (talosctl: Talosctl): Promise<void> => {
-    for (const [index, node] of queue) found[index] = await volumeCausesOf(node, talosctl);
-  };
   return new ClusterTools(cluster, AbortSignal.timeout(answerMs))
-    .use(({ talosctl }) => Promise.all(Array.from({ length: nodesAtOnce }, () => ask(talosctl))))
+    .use(({ talosctl }) => mapConcurrently(nodes, nodesAtOnce, (node) => volumeCausesOf(node, talosctl)))
     .then(
-      () => found.flat(),
+      (found) => found.flat(),
       (error: unknown) => nodes.map((node) => unread(node, error)),
     );
 }

@@ -2,8 +2,10 @@
  * Observes bound PVCs of which no copy is left. Kubernetes does not notice that: it keeps the PVC bound, also to a node that
  * was installed again with the same name, and only the pods fail.
  */
+
 import { posix } from "node:path";
 import { shortName } from "../../../model/node-names.ts";
+import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
@@ -115,15 +117,11 @@ async function readMissing(cluster: RunningCluster, copies: Copy[]): Promise<Map
   const asked = cluster.nodes.filter(({ name }) => byNode.has(name));
   const seen = new Map<string, Observation<Missing>>();
   if (asked.length === 0) return seen;
-  const queue = asked.values();
-  const ask = async (talosctl: Talosctl): Promise<void> => {
-    for (const node of queue) {
+  await new ClusterTools(cluster, AbortSignal.timeout(answerMs)).use(({ talosctl }) =>
+    mapConcurrently(asked, nodesAtOnce, async (node) => {
       const folders = byNode.get(node.name)?.flatMap(({ folder }) => folder ?? []) ?? [];
       seen.set(node.name, await observe(() => missingOn(node, folders, talosctl)));
-    }
-  };
-  await new ClusterTools(cluster, AbortSignal.timeout(answerMs)).use(({ talosctl }) =>
-    Promise.all(Array.from({ length: nodesAtOnce }, () => ask(talosctl))),
+    }),
   );
   return seen;
 }

@@ -27,7 +27,7 @@ export interface Lookup {
   path: string;
   /** Client: `the nodes`, `the API server`, `the add-on argocd`, `the downstream cluster media`. */
   user: string;
-  /** Name servers that get the question. Pods ask those of their nodes. */
+  /** Nameservers that receive the query. Pods use those of their nodes. */
   servers: string[];
   /** Setting that overrides the shared nameservers for this user. */
   serversPath: "machine.dnsServers" | "downstream.network.dnsServers";

@@ -51,7 +51,7 @@ describe("the decisions of recover", () => {
       { action: "deploy", lostNodes: [] },
       {
         earlier: { lostNodes: [] },
-        wishes: isHarmful ? { until: "2026-03-02T00:00:00Z" } : {},
+        target: isHarmful ? { until: "2026-03-02T00:00:00Z" } : {},
         stored: { nodes: [] },
         state: {},
       },

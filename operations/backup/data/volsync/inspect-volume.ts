@@ -14,7 +14,7 @@ import { Mover } from "./mover.ts";
 import { prepareNamespace } from "./schedule.ts";
 
 const hasFilesCode = 3;
-const lookSeconds = 900;
+const inspectionSeconds = 900;
 
 /**
  * Returns whether the target has files; undefined if it was replaced in the meantime.
@@ -30,7 +30,7 @@ export async function hasFiles(filling: Filling, context: DataContext): Promise<
   context.progress(`checking that ${itemId(item)} is empty`);
   await createMissing(kubectl, { apiVersion: "batch/v1", kind: "Job", metadata, spec: await specOf(filling, context) });
   try {
-    await tryUntil(async () => (!(await isCurrent()) || endOf(await read()) ? [] : [metadata.name]), lookSeconds);
+    await tryUntil(async () => (!(await isCurrent()) || endOf(await read()) ? [] : [metadata.name]), inspectionSeconds);
     if (!(await isCurrent())) return undefined;
     const end = endOf(await read());
     if (end?.type === "Complete" || end?.reason === "PodFailurePolicy") return end.type === "Failed";

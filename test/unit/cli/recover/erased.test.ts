@@ -33,7 +33,7 @@ function wipedNodes(given: {
     { action: "deploy", lostNodes: ["wk"] },
     {
       earlier: given.earlier,
-      wishes: {},
+      target: {},
       loss: { vms: isLost ? ["wk"] : [], nodes: [], isEmpty: false },
       remains: { hasQuorum: true, nodes: [{ name: "wk", role: "worker", state: isLost ? "lost" : "alive" }] },
       stored: { name: "x", nodes: [node], hasDownstream: false, hasOutputs: true },
