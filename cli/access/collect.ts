@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { messageOf } from "../../model/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
-import { backendNote } from "../backend/asked-backend.ts";
+import { backendNote } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { select } from "../cluster-state/stack-selection.ts";

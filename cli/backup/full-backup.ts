@@ -5,7 +5,7 @@ import { lossOf, readLosses } from "../../operations/backup/data/lost-causes.ts"
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
-import { NotDeployed } from "../backend/asked-backend.ts";
+import { NotDeployed } from "../backend/missing-stack.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
 import { type ClusterCommand, withStoredCluster } from "../context/with-cluster.ts";

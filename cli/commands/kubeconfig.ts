@@ -6,7 +6,7 @@ import { resultJson } from "../../config/locations.ts";
 import { collectAccess } from "../access/collect.ts";
 import { canBeConfig, editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
-import { backendNote } from "../backend/asked-backend.ts";
+import { backendNote } from "../backend/missing-stack.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { interruptible } from "../progress/result.ts";
 import { openTerminal, print } from "../progress/terminal.ts";

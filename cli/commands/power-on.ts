@@ -1,4 +1,4 @@
-import { backendNote } from "../backend/asked-backend.ts";
+import { backendNote } from "../backend/missing-stack.ts";
 import { commonOptions, defineCommand, verbose } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
 

@@ -4,7 +4,7 @@ import { orrery } from "../../config/command-name.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { messageOf } from "../../model/message.ts";
 import { shellWord } from "../../model/shell-word.ts";
-import { describeBackend } from "../backend/asked-backend.ts";
+import { describeBackend } from "../backend/missing-stack.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";

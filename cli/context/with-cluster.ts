@@ -15,7 +15,7 @@ import { identityIn } from "../../operations/backup/identity.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { NotDeployed } from "../backend/asked-backend.ts";
+import { NotDeployed } from "../backend/missing-stack.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import { storeOf } from "../cluster-state/cluster-files.ts";
 import { downstreamCommand } from "../cluster-state/downstream-command.ts";

@@ -6,7 +6,7 @@ import { ConfigError } from "../../config/problems.ts";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
 import { projectFolder } from "../../setup/places.js";
 import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
-import { backendNote, NotDeployed } from "../backend/asked-backend.ts";
+import { backendNote, NotDeployed } from "../backend/missing-stack.ts";
 import { type EngineRequest, UsageError } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { printError } from "../command-line/screen-text.ts";

@@ -2,7 +2,7 @@
 import { describeCause } from "../../operations/observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/observed/platform/types.ts";
 import { describeRemaining } from "../../operations/pending-settings/finding.ts";
-import type { AskedBackend } from "../backend/asked-backend.ts";
+import type { AskedBackend } from "../backend/missing-stack.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { runFleet } from "../run/run.ts";

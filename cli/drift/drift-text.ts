@@ -1,5 +1,5 @@
 import { printable } from "../../config/printable.ts";
-import { describeBackend } from "../backend/asked-backend.ts";
+import { describeBackend } from "../backend/missing-stack.ts";
 import { item } from "../review/markdown-text.ts";
 import { type ClusterHealth, healthLines } from "./cluster-health.ts";
 import type { Drift } from "./find-drift.ts";

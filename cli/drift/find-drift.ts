@@ -4,7 +4,7 @@ import { refusalOf } from "../../operations/conditions/table.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
-import type { AskedBackend } from "../backend/asked-backend.ts";
+import type { AskedBackend } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../cluster-state/expiry.ts";

@@ -27,7 +27,7 @@ import { adoptedNodes, findStrayVms, withoutCopies } from "../../operations/host
 import type { StoredNode } from "../../operations/observed/stored-state.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { NotDeployed } from "../backend/asked-backend.ts";
+import { NotDeployed } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { listStacks, readClusterStates, timeLimit } from "../cluster-state/many-stacks.ts";

@@ -1,8 +1,8 @@
 /** Finds the VMs of running nodes on the Proxmox hosts. All requests only read. */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
-import { sizeGiBIn } from "../../machines/proxmox/vms/vm-kept.ts";
 import type { NodePlan } from "../../model/facts.ts";
 
 export interface ListedGuest {

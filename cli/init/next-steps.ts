@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { invocation } from "../../config/hint-context.ts";
 import { shellWord } from "../../model/shell-word.ts";
-import { backendSource } from "../backend/asked-backend.ts";
 import { fileBackend } from "../backend/cli.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, canBeCloud, hasLogin, shownUrl } from "../backend/login.ts";
+import { backendSource } from "../backend/missing-stack.ts";
 import type { NewSite } from "./interview.ts";
 
 /** The work that `init` does itself if it has an endpoint. */

@@ -21,10 +21,10 @@ import { caveatOf } from "./known-compatible.ts";
 import { type DefaultsRow, defaultsRows } from "./newer-defaults.ts";
 import { preparations } from "./preparations.ts";
 import { type Choice, newerOf, Proposal, type Reach } from "./proposal.ts";
-import { defaultsUpdates } from "./raise-defaults.ts";
 import { runningVersion } from "./running.ts";
 import { VersionSources } from "./sources.ts";
 import { clusterOf, clustersOf, planIn, type Survey, type Update, withUpdate } from "./survey.ts";
+import { defaultsUpdates } from "./upgrade-defaults.ts";
 import type { Part } from "./versioned-parts.ts";
 
 export interface VersionRow {

@@ -8,7 +8,7 @@ import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { messageOf } from "../../model/message.ts";
 import { fileTime } from "../../operations/backup/backup.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
-import { NotDeployed } from "../backend/asked-backend.ts";
+import { NotDeployed } from "../backend/missing-stack.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";

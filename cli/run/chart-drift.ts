@@ -14,7 +14,7 @@ import {
 import { readRevisions } from "../../operations/addons/revisions.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
-import { readKubeconfig } from "../../operations/downstream/reach.ts";
+import { readKubeconfig } from "../../operations/downstream/connect.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";

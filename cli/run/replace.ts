@@ -2,7 +2,7 @@ import { orrery } from "../../config/command-name.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../model/urn.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { backendNote } from "../backend/asked-backend.ts";
+import { backendNote } from "../backend/missing-stack.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import type { FleetRequest, ReplaceRequest } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";

@@ -7,7 +7,7 @@ import type { Condition } from "../../operations/conditions/conditions.ts";
 import { findingLines, isRefused } from "../../stacks/summary/findings-text.ts";
 import { labelOf } from "../../stacks/summary/labels.ts";
 import { countChanges, planLines, refusedHeadline } from "../../stacks/summary/plan-text.ts";
-import { describeBackend } from "../backend/asked-backend.ts";
+import { describeBackend } from "../backend/missing-stack.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";

@@ -2,7 +2,7 @@ import type { Checkout } from "../../model/checkout.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { type Plan, reported } from "../../stacks/summary/plan.ts";
 import { countChanges } from "../../stacks/summary/plan-text.ts";
-import type { AskedBackend } from "../backend/asked-backend.ts";
+import type { AskedBackend } from "../backend/missing-stack.ts";
 import type { Verb } from "../command-line/arguments.ts";
 import type { RecoveryStatus } from "../recovery-file/status.ts";
 import type { ClusterDetails } from "./cluster-details.ts";

@@ -1,7 +1,7 @@
 /** Runs the steps that hold, restore and back up data in a downstream cluster. */
 import * as pulumi from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
-import { readClusterUid, waitForClusterUid } from "../../operations/downstream/reach.ts";
+import { readClusterUid, waitForClusterUid } from "../../operations/downstream/connect.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { BackupSteps, type BackupStepsArgs } from "../platform-addons/backup-steps.ts";

@@ -16,7 +16,7 @@ import { type DataBackups, dataOwner, itemId, restoreNotice } from "../../operat
 import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
-import { waitForApi } from "../../operations/downstream/reach.ts";
+import { waitForApi } from "../../operations/downstream/connect.ts";
 import { changeLog, hookLog, progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
 export interface BackupHooksArgs {

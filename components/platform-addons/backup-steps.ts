@@ -18,7 +18,7 @@ import { awaitedItems, presentItems } from "../../operations/backup/data/presenc
 import { itemId } from "../../operations/backup/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
-import { readKubeconfig } from "../../operations/downstream/reach.ts";
+import { readKubeconfig } from "../../operations/downstream/connect.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";

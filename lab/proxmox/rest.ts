@@ -1,7 +1,7 @@
 /** The part of Proxmox' REST API that the program calls without its provider. Source: pve.proxmox.com/pve-docs/api-viewer. */
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
-import { speedOptions } from "../../machines/proxmox/vms/vm-kept.ts";
+import { speedOptions } from "../../machines/proxmox/vms/manual-settings.ts";
 import { messageOf } from "../../model/message.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";

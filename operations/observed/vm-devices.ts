@@ -5,9 +5,9 @@
  */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
-import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/vm-kept.ts";
 import { disksOf, type VmDisk, type VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";
 import { additionalMacPrefix } from "../../model/addressing.ts";
 import { type Observation, observe } from "./observation.ts";

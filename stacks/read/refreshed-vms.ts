@@ -4,8 +4,8 @@
  */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
-import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/vm-kept.ts";
 import type { Observed, ObservedNode } from "../../model/observed.ts";
 
 /** The refresh itself reports a VM that cannot be read. */

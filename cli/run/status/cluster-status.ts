@@ -12,7 +12,7 @@ import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
-import { knownFaults } from "../../cluster-state/known-faults.ts";
+import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
 import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";

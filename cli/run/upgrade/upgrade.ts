@@ -7,7 +7,7 @@ import { releaseProblem } from "../../../stacks/checks/staging/staging-health.ts
 import { versionsInState } from "../../../stacks/checks/upgrades/irreversible-steps.ts";
 import { announcedSteps } from "../../../stacks/checks/upgrades/upgrade-notes.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
-import { NotDeployed } from "../../backend/asked-backend.ts";
+import { NotDeployed } from "../../backend/missing-stack.ts";
 import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { select } from "../../cluster-state/stack-selection.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../../command-line/arguments.ts";

@@ -7,7 +7,7 @@
  * (`computeIgnoreChanges`).
  */
 import type { VmPlan } from "../../../model/facts.ts";
-import { speedOptions } from "./vm-kept.ts";
+import { speedOptions } from "./manual-settings.ts";
 import { disksOf, type VmDisk, type VmValues } from "./vm-volumes.ts";
 
 type Disks = VmPlan["disks"];

@@ -5,9 +5,9 @@
  * and `vmPowerOffForPendingChanges`) and disk/disk.go (`Update`).
  */
 import { isObject } from "../../../config/is-object.ts";
+import { optionsIn } from "./manual-settings.ts";
 import { disksGrow, isPodVolume } from "./vm-changes.ts";
 import type { VmConfig } from "./vm-control.ts";
-import { optionsIn } from "./vm-kept.ts";
 import { disksOf, movedVolumes, type VmValues } from "./vm-volumes.ts";
 
 const restarting = [

@@ -5,8 +5,8 @@
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
+import { optionsIn } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
-import { optionsIn } from "../../../machines/proxmox/vms/vm-kept.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { VmUpdate } from "./update-blockers.ts";
 

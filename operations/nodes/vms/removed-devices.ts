@@ -6,9 +6,9 @@
  */
 
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
+import { optionsIn } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { devicesDiffer } from "../../../machines/proxmox/vms/vm-changes.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
-import { optionsIn } from "../../../machines/proxmox/vms/vm-kept.ts";
 import { restartingInputs } from "../../../machines/proxmox/vms/vm-restarts.ts";
 import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Warning } from "../../../model/effects.ts";

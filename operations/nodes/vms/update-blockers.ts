@@ -7,9 +7,9 @@ import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-order.ts";
+import { revertedSettings } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { devicesDiffer, isEmptied, mtuProblem } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { type VmAddress, type VmConfig, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
-import { revertedSettings } from "../../../machines/proxmox/vms/vm-kept.ts";
 import { lockProblem } from "../../../machines/proxmox/vms/vm-lock.ts";
 import { localSnapshots, snapshotsOf } from "../../../machines/proxmox/vms/vm-snapshots.ts";
 import {

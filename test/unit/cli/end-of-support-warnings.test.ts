@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { supportWarnings } from "../../../cli/cluster-state/end-of-support-warnings.ts";
-import { knownFaults } from "../../../cli/cluster-state/known-faults.ts";
+import { knownFaults } from "../../../cli/cluster-state/vulnerabilities.ts";
 import { defaultsRows } from "../../../cli/outdated/newer-defaults.ts";
 import type { Survey } from "../../../cli/outdated/survey.ts";
 import { kubernetesRange, supportedTalos } from "../../../config/compatibility.ts";

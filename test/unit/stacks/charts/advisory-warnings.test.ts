@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { advisories, faultsOf, fixOf } from "../../../../catalogue/versions/advisories.ts";
-import { knownFaults } from "../../../../cli/cluster-state/known-faults.ts";
+import { knownFaults } from "../../../../cli/cluster-state/vulnerabilities.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { advisoryWarnings } from "../../../../stacks/charts/advisory-warnings.ts";
 import { chartStepProblems } from "../../../../stacks/charts/chart-steps.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { revertedSettings } from "../../../../../machines/proxmox/vms/vm-kept.ts";
+import { revertedSettings } from "../../../../../machines/proxmox/vms/manual-settings.ts";
 
 describe("settings of an administrator that an update of an imported VM would revert", () => {
   const cpu = { cores: 2, sockets: 1, type: "qemu64", flags: [], numa: false, limit: 0, hotplugged: 0, units: 1024 };
