@@ -44,7 +44,7 @@ export function asTransformation(transform: ResourceTransform): pulumi.ResourceT
     const result = transform({ type, name, stack, props, custom, opts: { ignoreChanges: [...ignored] } });
     if (!result) return undefined;
     if (result instanceof Promise) {
-      warn("has no effect, because it is async and the guards need its result at once; remove `async`");
+      warn("has no effect, because it is async and the guards need its result immediately; remove `async`");
       return undefined;
     }
     const { ignoreChanges: inOptions = [], ...others } = result.opts ?? {};

@@ -157,12 +157,12 @@ const machineSettings = z.strictObject({
 
 /** Settings of nodes. Those of a node override those of its pool; patches, volumes, extensions, kernel arguments and tags add up. */
 export const nodeSettings = machineSettings.extend({
-  /** CPU cores of the VM. @default 2 for control planes, 4 for workers */
+  /** CPU cores of the VM. @default 2 for control plane nodes, 4 for workers */
   cores: z.number().int().min(1).max(512).optional(),
-  /** Memory of the VM, in MiB. @default 4096 for control planes, 8192 for workers */
+  /** Memory of the VM, in MiB. @default 4096 for control plane nodes, 8192 for workers */
   memoryMiB: z.number().int().min(1).max(4_194_304).optional(),
   // The upper bound catches sizes in MiB, because Talos needs 10 GiB.
-  /** System disk, in GiB. @default 32 for control planes, 64 for workers */
+  /** System disk, in GiB. @default 32 for control plane nodes, 64 for workers */
   diskGiB: z.number().int().min(1).max(9999).optional(),
   /**
    * Additional disks for the interfaces scsi1, scsi2, and so on: `[100, { sizeGiB: 400, storage: tank }]`. `none` leaves an

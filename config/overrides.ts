@@ -52,7 +52,7 @@ const overrides: Rule[] = [
     allows: "changes to this many workers at the same time",
   },
   { paths: ["overrides.*.offline", "metal.*.offline"], allows: "changes to the other nodes while this one is down" },
-  { paths: ["controlPlanes.allowEvenCount"], allows: "an even number of control planes" },
+  { paths: ["controlPlanes.allowEvenCount"], allows: "an even number of control plane nodes" },
   {
     paths: ["nodes", "controlPlanes", "workers.*", "overrides.*"].map((nodes) => `${nodes}.ha.replicated`),
     allows: "high availability with disks on a local storage",

@@ -81,7 +81,7 @@ export const guardGroups = {
       "a new control plane node that would install another network plugin, kube-proxy or CoreDNS",
     ),
     "chart-versions": inWholeUpdates(fails(strict, "a chart version outside its upgrade path or limits")),
-    hazards: fails(strict, "a change that would break running pods or downstream control planes"),
+    hazards: fails(strict, "a change that would break running pods or downstream control plane nodes"),
     storage: inWholeUpdates(fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas")),
     disks: inWholeUpdates(
       fails(strict, "deleting a disk that Talos or Ceph may be using, or that was attached manually"),

@@ -164,7 +164,7 @@ function unusedDiskWarnings(facts: ClusterFacts, { disks, onControlPlanes }: Set
   const unused = namedNodes(facts, disks).flatMap((node) => (isReserved(facts, node) ? node.name : []));
   if (onControlPlanes || unused.length === 0) return [];
   return [
-    `by default, Ceph does not start on ${unused.join(", ")}, because the control planes only run system pods; to use their disks, set \`settings.onControlPlanes: true\``,
+    `by default, Ceph does not start on ${unused.join(", ")}, because the control plane nodes only run system pods; to use their disks, set \`settings.onControlPlanes: true\``,
   ];
 }
 

@@ -40,7 +40,7 @@ export async function withToolAccess(
   if (program !== "talosctl" && !credentials.kubeconfig) {
     const hint = `run ${orrery(`up ${name}`)}`;
     if (credentials.talosconfig) {
-      throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${hint}`);
+      throw new Error(`stack ${name} has no kubeconfig yet, because none of its control plane nodes answers; ${hint}`);
     }
     const lab = foldersOf(engine.folders.project, true);
     if (engine.folders.root !== lab.root && stacksInBackend(lab.state).includes(name)) {

@@ -72,7 +72,7 @@ export function checkReach(planned: Planned, plan: ClusterPlan, { key, account }
       ...(hasNodes(templatePool) ? ["downstream.proxmox.templatePool"] : []),
     ];
     if (settings.length === 0) return [];
-    const message = `Cluster API's token ${account} can copy the disks of Orrery's own control planes, which contain their keys`;
+    const message = `Cluster API's token ${account} can copy the disks of Orrery's own control plane nodes, which contain their keys`;
     return [warning(message, `name a separate pool in ${settings.join(" and in ")}, and follow ${section}`)];
   }
   if (key !== "downstreamProxmoxCsiToken") return [];

@@ -33,7 +33,7 @@ export function mixedVersionWarnings(stack: string, nodes: readonly RunningNode[
         `\`${cli("talosctl", stack)} upgrade --nodes ${node?.address} --image <installer>\``;
       const ofPair = controlPlanesOf([...nodes]).length === 2 && controlPlanesOf(group)[0];
       if (part === "talos" && ofPair) {
-        return `${found}; ${up} reboots neither of two control planes, so first upgrade these nodes, one minor version at a time, with ${upgrade(ofPair)}, which interrupts the Kubernetes API; save an etcd snapshot before, and add --force if Talos refuses two members`;
+        return `${found}; ${up} reboots neither node of a two-node control plane, so first upgrade these nodes, one minor version at a time, with ${upgrade(ofPair)}, which interrupts the Kubernetes API; save an etcd snapshot before, and add --force if Talos refuses two members`;
       }
       if (minorNumber(version) >= previous) return `${found}; ${up} brings all nodes to the versions of the release`;
       const way = part === "talos" ? `with ${upgrade(group[0])}` : "with your old tool";

@@ -47,7 +47,7 @@ export async function describeCluster(request: Request, found: FoundNode[]): Pro
   if (request.files.shared.backup) {
     Object.assign(settings, { backup: false });
     warnings.push(
-      "the cluster has no backups yet, because they change the configuration of its control planes; remove `backup: false` from its stack file after the first `up`",
+      "the cluster has no backups yet, because they change the configuration of its control plane nodes; remove `backup: false` from its stack file after the first `up`",
     );
   }
   const secrets = new Map<string, string>();

@@ -103,7 +103,7 @@ function entriesOf(value: object): string[] {
 export function sharedText({ pool }: Answers, layout: Layout): string {
   const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks, nameServers = [] } = layout;
   const dns =
-    nameServers.length > 0 ? `\n    # Name servers of the nodes.\n    dns: ${inline({ servers: nameServers })}\n` : "";
+    nameServers.length > 0 ? `\n    # DNS servers for the nodes.\n    dns: ${inline({ servers: nameServers })}\n` : "";
   return `${schemaLine}
 config:
   orrery:shared:

@@ -98,7 +98,7 @@ async function withoutEtcd({ request, terminal }: Session, stack: string): Promi
       const describe = async (name: string): Promise<Confirmed["missing"]> => {
         if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];
         const next = orrery(`restore ${stack}/${name} --from latest --key <file>`);
-        const reason = `the downstream cluster ${name} has not come back, because it has lost its control planes; run ${next}`;
+        const reason = `the downstream cluster ${name} has not come back, because it has lost its control plane nodes; run ${next}`;
         return [{ item: `etcd of ${name}`, reason, isFailure: true }];
       };
       return (await Promise.all([...(await readClusters(kubectl)).keys()].map(describe))).flat();

@@ -248,7 +248,9 @@ function controlPlaneWarnings(stack: string, { downstream, earlier }: RenderPlan
   const hint = `when the commit has been applied, run \`${orrery(`up ${stack}`)}\``;
   return [
     ...downstream.warnings.filter((text) => text === providerWarning),
-    ...waitingClusters(before, downstream).map((name) => `the control planes of ${name} must be replaced; ${hint}`),
+    ...waitingClusters(before, downstream).map(
+      (name) => `the control plane nodes of ${name} must be replaced; ${hint}`,
+    ),
   ];
 }
 

@@ -67,7 +67,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ["Applications", summary ? causesOf(summary, "applications").map(causeLine) : []],
     ["Certificates", expiries],
     ["etcd", summary?.etcd ? [etcdText(summary.etcd)] : []],
-    ["Backup of etcd", summary ? [etcdBackup(summary)] : []],
+    ["etcd backup", summary ? [etcdBackup(summary)] : []],
     ["Backups of data", summary?.data?.problem ? [summary.data.problem] : []],
     ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],
     ["Owner", [summary?.owner, ...(summary?.contacts ?? [])].filter(Boolean)],

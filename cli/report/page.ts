@@ -45,7 +45,7 @@ export function renderPage(status: Pick<FleetOutcome, "stacks" | "lab" | "recove
       </search>
     </div></header>
     <main>${overviewSection(view)}${clustersSection(view)}${hostsSection(view)}${addressesSection(view)}</main>
-    <footer class="dim">Soak time is the time since a cluster got its release. Pending changes cover releases, nodes and their sizes, add-ons and downstream clusters; <code>orrery preview</code> shows all changes. Round marks are control planes.</footer>
+    <footer class="dim">Soak time is the time since a cluster got its release. Pending changes cover releases, nodes and their sizes, add-ons and downstream clusters; <code>orrery preview</code> shows all changes. Round marks are control plane nodes.</footer>
     <script type="application/json" id="index">${new Html(index)}</script>
     <script type="module">${new Html(script)}</script>
   </body></html>`.source

@@ -135,7 +135,7 @@ async function prepare(
     // An interrupted run can have started a reboot.
     record ? rollout.healthTimeoutSeconds : 0,
   );
-  if (controlPlanesOf(nodes).length === 0) throw new UsageError("--without must not name all control planes");
+  if (controlPlanesOf(nodes).length === 0) throw new UsageError("--without must not name all control plane nodes");
   const options = {
     ...rollout,
     cluster: { name, talos, nodes, talosconfig: async () => first },

@@ -30,7 +30,7 @@ export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, depl
   if (!(await refreshAll(run, stack))) {
     throw new Error(
       `cannot refresh the add-ons of ${run.stack}, because its Kubernetes API is not available; ` +
-        `start its control planes, or if etcd has lost its quorum, run \`${orrery(`restore ${run.stack} --from <snapshot>`)}\``,
+        `start its control plane nodes, or if etcd has lost its quorum, run \`${orrery(`restore ${run.stack} --from <snapshot>`)}\``,
     );
   }
   const result = await deploy();

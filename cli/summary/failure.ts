@@ -89,11 +89,11 @@ const hints = (): { type?: string; pattern: RegExp; hint: string }[] => [
   },
   {
     pattern: /etcdserver: mvcc: database space exceeded/,
-    hint: `end the alarm NOSPACE of etcd (${orrery(`defragment ${hintedStack()}`)})`,
+    hint: `clear etcd's NOSPACE alarm (${orrery(`defragment ${hintedStack()}`)})`,
   },
   {
     pattern: /etcdserver: corrupt cluster/,
-    hint: `end the alarm CORRUPT of etcd (${orrery(`status ${hintedStack()}`)} names the steps)`,
+    hint: `clear etcd's CORRUPT alarm (${orrery(`status ${hintedStack()}`)} shows the steps)`,
   },
   {
     pattern: /A region must be set when sending requests to S3/,

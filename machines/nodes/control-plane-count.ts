@@ -30,5 +30,5 @@ function countOf(nodes: Nodes): number {
 }
 
 function drawbackOf(count: number): string {
-  return `${count} control planes tolerate no more failures than ${count - 1}, and lose quorum more easily`;
+  return `${count} control plane nodes tolerate no more failures than ${count - 1}, and lose quorum more easily`;
 }

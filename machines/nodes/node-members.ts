@@ -176,7 +176,7 @@ function rangeProblems(members: Member[]): Problem[] {
     return problemIf(!inRange(member), {
       path: member.path,
       value: member.suffix,
-      message: `suffix ${member.suffix} is outside the range of ${member.role === "controlplane" ? "control planes" : "workers"}`,
+      message: `suffix ${member.suffix} is outside the range of ${member.role === "controlplane" ? "control plane nodes" : "workers"}`,
       allowed: `${first} to ${last}`,
     });
   });

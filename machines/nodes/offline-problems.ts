@@ -11,8 +11,8 @@ export function offlineProblems(config: ClusterConfig, all: readonly NodePlan[])
     problemIf(offline.length >= nodes.length, {
       path: `${settingsLayers(config, node).at(-1)?.path}.offline`,
       value: true,
-      message: `leaves ${nodes.length} of ${nodes.length + offline.length} control planes, and etcd needs more than half`,
-      hint: "remove it; if the control planes are lost, see docs/recovery.md#etcd-has-no-quorum",
+      message: `leaves ${nodes.length} of ${nodes.length + offline.length} control plane nodes, and etcd needs more than half`,
+      hint: "remove it; if the control plane nodes are lost, see docs/recovery.md#etcd-has-no-quorum",
     }),
   );
   const canaries = (config.rollout.canaries ?? []).flatMap((name, index) =>

@@ -31,7 +31,7 @@ export async function endpointNameProblem(
   const known = resolved.value;
   const lost = changes.find(({ from, to = "" }) => known.includes(from) && !known.includes(to));
   if (!lost) return undefined;
-  const step = lost.to ? `add ${lost.to} to its DNS record` : "point its DNS record to the control planes";
+  const step = lost.to ? `add ${lost.to} to its DNS record` : "point its DNS record to the control plane nodes";
   return `the endpoint ${host} resolves to ${lost.from}, which would no longer answer; first ${step}, and wait until cached answers have expired`;
 }
 

@@ -77,7 +77,7 @@ export async function rollControlPlanes(
   if (!owner.status?.initialized) {
     if (request.wanted || request.replace || !waitsForUp(owner.spec)) return true;
     throw new Error(
-      `control planes of the cluster ${cluster}: they have not started yet; run \`up\` again when they have, or delete the cluster and create it again`,
+      `control plane nodes of the cluster ${cluster}: they have not started yet; run \`up\` again when they have, or delete the cluster and create it again`,
     );
   }
   const rollout = new Rollout(management, owner, request);
@@ -86,7 +86,7 @@ export async function rollControlPlanes(
   } catch (error) {
     await release(kubectl, cluster).catch(() => false);
     throw new Error(
-      `control planes of the cluster ${cluster}: ${messageOf(error)}; fix the cause or revert the change, then run \`up\` again`,
+      `control plane nodes of the cluster ${cluster}: ${messageOf(error)}; fix the cause or revert the change, then run \`up\` again`,
     );
   }
   return release(kubectl, cluster, request.wanted?.replicas);
@@ -128,7 +128,7 @@ class Rollout {
     const { isOptional } = this.request;
     if (isHeld(this.owner) || !(isOptional || machines.every(({ ready }) => ready))) return false;
     if (await this.steps.reaches(machines)) return false;
-    const reason = "this computer does not reach the port 50000 of the control planes";
+    const reason = "this computer cannot reach port 50000 on the control plane nodes";
     const unchecked = "without a snapshot and without the health gate";
     if (waitsForUp(this.wanted))
       throw new Error(`${reason} (with \`downstream.controlPlaneUpdates: provider\`, it replaces them ${unchecked})`);
@@ -158,7 +158,7 @@ class Rollout {
     const { snapshotFolder: folder, store } = this.request;
     const location = await this.steps.snapshot(machines, { folder, store }).catch((error: unknown) => {
       const hint =
-        "etcd must have its quorum, and this computer must reach the ports 50000 and 6443 of the control planes";
+        "etcd must have its quorum, and this computer must reach ports 50000 and 6443 on the control plane nodes";
       throw new Error(`cannot save an etcd snapshot: ${messageOf(error)}; ${hint}`);
     });
     this.options.log(`saved an etcd snapshot of the cluster ${this.cluster} as ${location}`);

@@ -47,5 +47,5 @@ export function describeWait(stack: string, { cluster, cause, isUnfinished, chan
   const state = isUnfinished
     ? "has not finished, and their provider is paused"
     : `waits for \`up\` (${cause})${workers}`;
-  return `the replacement of control planes in the downstream cluster ${cluster} ${state}; run \`${orrery(`up ${stack}`)}\``;
+  return `the replacement of control plane nodes in the downstream cluster ${cluster} ${state}; run \`${orrery(`up ${stack}`)}\``;
 }

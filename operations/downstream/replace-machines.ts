@@ -148,7 +148,7 @@ export function refusal(
   const quorum = Math.floor(planes.length / 2) + 1;
   const healthy = planes.filter(({ name, ready }) => ready && name !== machine.name).length;
   if (healthy < quorum) {
-    return `${healthy} of the other control planes ${healthy === 1 ? "is" : "are"} ready, but etcd needs ${quorum} of ${planes.length}`;
+    return `${healthy} of the other control plane nodes ${healthy === 1 ? "is" : "are"} ready, but etcd needs ${quorum} of ${planes.length}`;
   }
   const unhealthy = planes.find(({ name }) => name !== machine.name && etcdProblem?.includes(`"${name}"`));
   return unhealthy ? `etcd is also unhealthy on ${unhealthy.name}: ${etcdProblem}` : undefined;

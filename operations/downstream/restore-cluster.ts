@@ -71,18 +71,18 @@ async function withControlPlanes(options: DownstreamRestoreOptions): Promise<Run
   const missing = async (): Promise<string[]> => {
     cluster = await readDownstreamCluster(management, name);
     const count = controlPlanesOf(cluster.nodes).length;
-    return count >= wanted ? [] : [`Cluster API has created ${count} of ${wanted} control planes of ${name}`];
+    return count >= wanted ? [] : [`Cluster API has created ${count} of ${wanted} control plane nodes of ${name}`];
   };
   if ((await missing()).length === 0) return cluster;
   if ((await readPause(kubectl, name)) === "other") {
     throw new Error(
-      `${name} needs new control planes, but is paused; run \`${orrery(`resume ${hintedStack(name)}`)}\` first`,
+      `${name} needs new control plane nodes, but is paused; run \`${orrery(`resume ${hintedStack(name)}`)}\` first`,
     );
   }
   await setPause(kubectl, name, undefined);
   // The control planes can have been lost during their replacement.
   await release(kubectl, name);
-  await requireWithin(healthTimeoutSeconds, reporting("waiting for new control planes", log, missing));
+  await requireWithin(healthTimeoutSeconds, reporting("waiting for new control plane nodes", log, missing));
   return cluster;
 }
 
@@ -96,7 +96,7 @@ async function forgetLost({
   const { name } = cluster;
   if (!isOnProxmox((await readClusters(kubectl)).get(name))) return;
   const seen = await observe(async () => matchVms(kubectl, name, await proxmox()));
-  if (!seen.isKnown) return log(`warning: cannot check whether control planes are lost: ${seen.reason}`);
+  if (!seen.isKnown) return log(`warning: cannot check whether control plane nodes are lost: ${seen.reason}`);
   const { matched, stale, unknown } = seen.value;
   // A machine without an address is still being created.
   const lost = stale.filter(

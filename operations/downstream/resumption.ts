@@ -125,7 +125,7 @@ export class Resumption {
     }
     if (!match.matched.some(isControlPlane) && !complete.some(({ setup }) => setup?.controlPlane)) {
       log(
-        `warning: ${name} has lost its control planes; to start etcd on the new ones, run ${orrery(`restore ${stack}/${name} --from <snapshot>`)}`,
+        `warning: ${name} has lost its control plane nodes; to start etcd on the new ones, run ${orrery(`restore ${stack}/${name} --from <snapshot>`)}`,
       );
     }
     return { forgotten: match.stale.map(({ metadata }) => metadata.name), adopted: complete.map((vm) => vm.name) };

@@ -35,9 +35,7 @@ export function handOver(kubeconfig: KubeconfigText, cluster: string, replicas: 
       throwIfStopped();
       if (await release(kubectl, cluster, replicas).catch(() => false)) return;
     }
-    throw new Error(
-      `the TalosControlPlane of the cluster ${cluster} has not got its new specification; run \`up\` again`,
-    );
+    throw new Error(`the TalosControlPlane of the cluster ${cluster} does not have its new spec yet; run \`up\` again`);
   });
 }
 

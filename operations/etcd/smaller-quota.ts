@@ -18,14 +18,14 @@ export async function smallerQuotaProblem(
   const status = await statusOf(node, talosctl);
   if (!status) {
     return (
-      `its member of etcd does not answer, so it is unknown whether the database fits a quota of ${sizeText(quotaBytes)}; ` +
-      `keep ${quotaSetting} at "${Number.isFinite(currentBytes) ? currentBytes : -1}" until it answers`
+      `its etcd member does not respond, so it is unknown whether the database fits a quota of ${sizeText(quotaBytes)}; ` +
+      `keep ${quotaSetting} at "${Number.isFinite(currentBytes) ? currentBytes : -1}" until it responds`
     );
   }
   if (fits(status.sizeBytes, quotaBytes)) return undefined;
   const defragment = `, or first run \`${orrery(`defragment ${hintedStack()}`)}\``;
   return (
-    `its database of etcd has ${sizeText(status.sizeBytes)}, so a quota of ${sizeText(quotaBytes)} would raise the alarm NOSPACE; ` +
+    `its etcd database is ${sizeText(status.sizeBytes)}, so a quota of ${sizeText(quotaBytes)} would raise the NOSPACE alarm; ` +
     `set ${quotaSetting} to more bytes${fits(status.usedBytes, quotaBytes) ? defragment : ""}`
   );
 }

@@ -37,7 +37,7 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
   const problem =
     cluster.isNew || sameVersions(versionsIn(running), versionsIn(next))
       ? await configurationProblem(node, running, next, cluster, talosctl)
-      : "an upgrade needs a running etcd; restore the previous release, and run `up` with only the change of etcd";
+      : "an upgrade needs a running etcd; restore the previous release, and run `up` with only the etcd change";
   if (problem) throw new Error(`${node.name} was not changed: ${problem}`);
 
   log(`etcd does not run on ${node.name}: \`up\` reboots it with its new settings, without a drain`);

@@ -180,7 +180,7 @@ export function describeAbsence({ node: { name, address }, remedy, problem, disk
   if (remedy === "wipe" || remedy === "wipe-etcd") {
     const [label, more] = remedy === "wipe" ? ["EPHEMERAL", ", and all volumes on its system disk"] : ["ETCD", ""];
     return (
-      `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
+      `${name} is not an etcd member in cluster ${cluster}, and cannot join with its old data: ` +
       `\`${cli("talosctl")} -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +
       "then run `up` again"
     );

@@ -56,9 +56,7 @@ async function quorumProblems(
   const members = all.filter(({ learner }) => !learner);
   // Once the learners vote, the cluster survives the absence of its first member.
   if (members.length === 1 && all.length > 1 && witness.name === leaving.name) {
-    return all
-      .filter(({ learner }) => learner)
-      .map(({ hostname, id }) => `${hostname || id} is still a learner of etcd`);
+    return all.filter(({ learner }) => learner).map(({ hostname, id }) => `${hostname || id} is still an etcd learner`);
   }
   const needed = Math.floor(members.length / 2) + 1;
   // A node that is no longer planned is a member until it is removed.
@@ -77,7 +75,7 @@ async function quorumProblems(
       (isPair && isPlanned ? "; revert this change, and first add or remove a control plane" : "") +
       (isPlanned
         ? ""
-        : "; to add and remove control planes first, restore the previous settings of all others and run `up`"),
+        : "; to add and remove control plane nodes first, restore the previous settings of all others and run `up`"),
   ];
 }
 
@@ -89,7 +87,7 @@ export async function pairProblem(nodes: GateNode[], name: string, talosctl: Tal
   if ((await memberStates(members, talosctl)).some(({ healthy }) => !healthy)) return undefined;
   return (
     "etcd has two members, and would lose its quorum without one of them; " +
-    "revert the changes of the control planes, add or remove a control plane with `up`, and then repeat them"
+    "revert the changes of the control plane nodes, add or remove a control plane with `up`, and then repeat them"
   );
 }
 

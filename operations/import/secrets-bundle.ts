@@ -15,7 +15,7 @@ export function secretsBundleOf(configuration: string, node: string): string {
   const main = mainDocumentOf(configuration);
   if (settingAt(main, "machine.type") === "worker") {
     throw new Error(
-      `cannot read the cluster's secrets from ${node}: it is a worker, and only control planes have them`,
+      `cannot read the cluster's secrets from ${node}: it is a worker, and only control plane nodes have them`,
     );
   }
   // Talos generates configurations with one of the two keys, so etcd would lose the key of its older Secrets.
@@ -68,7 +68,7 @@ function requireOlderEtcdKeys(configuration: string, node: string): void {
   if (lost.length === 0) return;
   throw new Error(
     `cannot import ${node}: Orrery cannot keep ${lost.join(" and ")}; ` +
-      "finish any change of etcd's CA or members, then remove what is named here from the configurations of all control planes",
+      "finish any change of etcd's CA or members, then remove what is named here from the configurations of all control plane nodes",
   );
 }
 

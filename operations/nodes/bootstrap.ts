@@ -54,9 +54,9 @@ async function ensureEtcd(
   if (exists) return "exists";
   if (joining) {
     throw new Error(
-      `cluster ${request.cluster} was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n` +
+      `cluster ${request.cluster} was bootstrapped before, but none of its control plane nodes is a member of its etcd cluster:\n` +
         `${missing.map((line) => `  ${line}`).join("\n")}\n` +
-        "start the control planes that existed before, then run `up` again; if they are lost, " +
+        "start the control plane nodes that existed before, then run `up` again; if they are lost, " +
         "revert your changes, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     );
   }
@@ -67,7 +67,7 @@ async function ensureEtcd(
 /** @param missing what each control plane lacks */
 export function notAvailable(cluster: string, missing: string[]): string {
   return (
-    `cluster ${cluster} was not bootstrapped, because not all control planes are available:\n` +
+    `cluster ${cluster} was not bootstrapped, because not all control plane nodes are available:\n` +
     `${missing.map((line) => `  ${line}`).join("\n")}\n` +
     "ensure that these nodes run and are reachable, then run `up` again"
   );
@@ -120,7 +120,7 @@ export async function waitForKubernetes(
   if (missing.length === 0) return;
   throw new HintedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
-      `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control planes`,
+      `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control plane nodes`,
     ", then run `up` again",
   );
 }
@@ -156,7 +156,7 @@ export async function waitForVoters(
   }
   if (missing.length === 0) return;
   throw new HintedError(
-    `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +
+    `cluster ${cluster} is bootstrapped, but not all control plane nodes are voting etcd members after ${timeoutSeconds} seconds: ` +
       `${missing.join("; ")}; check \`${cli("talosctl")} logs etcd\` on them`,
     ", then run `up` again",
   );

@@ -296,7 +296,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (2 * lost.length + offlineMembers(cluster).length < controlPlanesOf(cluster.nodes).length) {
       throw new RunError(
         `cannot restore ${lost.map(({ node }) => node.name).join(", ")} in cluster ${cluster.name}: ${reasons.join("; ")}; ` +
-          "ensure that the other control planes run, then run `up` again",
+          "ensure that the other control plane nodes run, then run `up` again",
       );
     }
     await this.options.beforeRepair?.();
@@ -305,7 +305,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
     const loss = failureMessage("lost-etcd", "has lost its data: no control plane has a working etcd member");
     throw new RunError(
-      `cluster ${cluster.name} ${loss}; the control planes have their ` +
+      `cluster ${cluster.name} ${loss}; the control plane nodes have their ` +
         `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
         "and `--from none` starts an empty cluster",
     );

@@ -358,7 +358,7 @@ async function quorumProblems(
 ): Promise<string[]> {
   if (leaving.learner) return [];
   const staying = members.filter(({ id, learner }) => !learner && id !== leaving.id);
-  if (staying.length === 0) return [`${leaving.hostname} is the only member of etcd`];
+  if (staying.length === 0) return [`${leaving.hostname} is the only etcd member`];
   const unhealthy = (await memberStates(staying, talosctl, offlineMembers(cluster))).flatMap(({ name, healthy }) =>
     healthy ? [] : name,
   );

@@ -175,7 +175,7 @@ export class RolloutEnd {
     const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];
     if (members.length === 0 || !(await rule.isSuspended())) return [];
     if (this.args.isPreview) {
-      options.log("the rule that keeps the control planes on different hosts is disabled: `up` enables it");
+      options.log("the rule that keeps the control plane nodes on different hosts is disabled: `up` enables it");
     } else {
       await this.args.repairs.requireUpdate();
       await rule.resume(members);

@@ -37,7 +37,11 @@ export class Arrival extends Operation<ArrivalOptions> {
           state === "not-ready" ? [exists ? { node } : { node, reason }] : [],
         );
       };
-      const missing = await installations.wait("waiting for Talos", unready, `${controlPlanes.length} control planes`);
+      const missing = await installations.wait(
+        "waiting for Talos",
+        unready,
+        `${controlPlanes.length} control plane nodes`,
+      );
       if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
     });
   }

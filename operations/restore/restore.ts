@@ -110,7 +110,7 @@ export class Restore extends Operation<RestoreOptions> {
             log,
           );
           await restartWorkers(workers, tools, this.options);
-          if (configured.length > 1) log("waiting for the other control planes to join etcd");
+          if (configured.length > 1) log("waiting for the other control plane nodes to join etcd");
           await waitForVoters(request, tools.talosctl);
         });
       } catch (error) {
@@ -137,7 +137,7 @@ export class Restore extends Operation<RestoreOptions> {
     const alarm = await readAlarm(this.options.cluster, talosctl);
     return new Error(
       `cannot restore cluster ${this.options.cluster.name}: etcd has a quorum on ${namesOf(working)}, ` +
-        `and a restore would discard its data; ${alarm?.message ?? "`up` replaces single control planes"}`,
+        `and a restore would discard its data; ${alarm?.message ?? "`up` replaces individual control plane nodes"}`,
     );
   }
 
@@ -167,7 +167,7 @@ export class Restore extends Operation<RestoreOptions> {
     );
     if (reasons.flat().length === 0) return found;
     throw new Error(
-      `cannot restore cluster ${cluster.name}, because not all control planes are available: ${reasons.flat().join("; ")}; ` +
+      `cannot restore cluster ${cluster.name}, because not all control plane nodes are available: ${reasons.flat().join("; ")}; ` +
         `start them, or create lost ones again with ${orrery(`up ${hintedStack(cluster.name)} --refresh`)}`,
     );
   }
@@ -197,7 +197,7 @@ export class Restore extends Operation<RestoreOptions> {
     const loss =
       shared.length > 0 ? `deleting it also deletes all volumes on the system disk${found}` : "the restore deletes it";
     throw new Error(
-      `cannot restore cluster ${cluster.name}: old data of etcd is on ${namesOf(used)}; ${loss}; ` +
+      `cannot restore cluster ${cluster.name}: old etcd data is on ${namesOf(used)}; ${loss}; ` +
         `to allow this, add ${used.map(({ name }) => `--wipe ${name}`).join(" ")}`,
     );
   }

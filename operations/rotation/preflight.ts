@@ -57,7 +57,7 @@ export async function requireLost(cluster: RunningCluster, leftOut: AnyNode[]): 
   const [staying, lost] = [cluster.nodes, leftOut].map((nodes) => controlPlanesOf(nodes).length) as [number, number];
   if (staying <= lost) {
     throw new Error(
-      `--without leaves ${staying} of ${staying + lost} control planes, and etcd needs a majority to replace the others; ` +
+      `--without leaves ${staying} of ${staying + lost} control plane nodes, and etcd needs a majority to replace the others; ` +
         "start them, or restore the cluster first (docs/recovery.md)",
     );
   }

@@ -150,7 +150,7 @@ export class TalosUpgrade {
 /** The boot loader counts no attempts. Talos itself returns to the previous system, if it gets as far as its disks. */
 function notBooting(node: string): string {
   return (
-    `if the console shows that the new system does not boot, ${node} does not return to the previous one by itself: ` +
+    `if the console shows that the new system does not boot, ${node} does not return to the previous one automatically: ` +
     "see docs/troubleshooting.md#a-node-does-not-boot-after-an-upgrade"
   );
 }

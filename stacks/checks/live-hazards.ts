@@ -21,7 +21,7 @@ const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
   if (claims instanceof Error) return claims;
   const problem = {
     path: "machine.scheduleOnControlPlanes",
-    message: `becomes false with the first workers, so the pods of ${claims.join(", ")} could not start again: their volumes are on control planes`,
+    message: `becomes false with the first workers, so the pods of ${claims.join(", ")} could not start again: their volumes are on control plane nodes`,
     hint: "set it to true, or to false to confirm the change",
   };
   return claims.length > 0 ? [{ problem, isNew: true }] : [];
@@ -49,8 +49,8 @@ const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) =
 const checks: Record<string, Check> = {
   "whether a removed chart is the network plugin": unknownPluginHazards,
   "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
-  "the volumes on control planes before the first workers join": firstWorkerHazards,
-  "the names of downstream control planes before they are replaced": renameHazards,
+  "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
+  "the names of downstream control plane nodes before they are replaced": renameHazards,
 };
 
 /** Refuses a run that would do harm, and an `up` that cannot check that. A preview can run without access to the cluster. */

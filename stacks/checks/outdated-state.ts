@@ -41,7 +41,7 @@ export async function stateVerdict({ facts }: ClusterPlan, deployed: Deployed, g
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
   if (others.length === 0) return allowed;
   return refused(
-    `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor ${settingsPlace()} has ` +
+    `the state of this stack is older than cluster ${facts.name}, which runs on control plane nodes that neither the state nor ${settingsPlace()} has ` +
       `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${hint()}, and use the current stack file`,
   );
 }

@@ -29,14 +29,16 @@ export async function controlPlaneRound({
   if (destroying || !config.downstream || !hasOtherWriters(config.downstream) || !deployed.kubeconfig) return stored;
   const [kubeconfig, listed, warn] = [deployed.kubeconfig(), Object.keys(config.downstream.clusters), hookLog("warn")];
   const seen = await observe(() => waitsIn(kubeconfig, listed));
-  if (!seen.isKnown) warn(`cannot check whether downstream control planes wait for \`up\`: ${seen.reason}`);
+  if (!seen.isKnown) warn(`cannot check whether downstream control plane nodes wait for \`up\`: ${seen.reason}`);
   const parked = downstream?.clusters.flatMap(({ name, isParked }) => (isParked ? name : []));
   const waits = seen.isKnown ? seen.value.filter(({ cluster }) => !parked?.includes(cluster)) : [];
   if (waits.length === 0) return stored;
   for (const wait of waits) {
     const { cluster, machines, isUnfinished } = wait;
     if (isUnfinished) {
-      warn(`the cluster ${cluster} finishes or undoes a replacement of control planes`, { effects: ["new-machine"] });
+      warn(`the cluster ${cluster} finishes or undoes a replacement of control plane nodes`, {
+        effects: ["new-machine"],
+      });
       continue;
     }
     warn(describeMachineDeletion(cluster, wait), { effects: ["new-machine"], nodes: machines.map(({ name }) => name) });

@@ -33,7 +33,7 @@ export function withParkedClusters(
     if (!isParked) return withDeployedDrains(cluster, stored, warn);
     const isApplied = downstream.delivery === "direct" && !cluster.isByTenant;
     if (isApplied && !hasWorked(cluster, stored)) return cluster;
-    const text = `the control planes of the downstream cluster ${cluster.name} are off, so \`up\` leaves its machines unchanged; start its VMs, then run \`up\` again`;
+    const text = `the control plane nodes of the downstream cluster ${cluster.name} are off, so \`up\` leaves its machines unchanged; start its VMs, then run \`up\` again`;
     warn(text, { reason: "postponed" });
     return { ...cluster, ...(isApplied && asDeployed(cluster, stored)), replace: undefined, isParked: true as const };
   });

@@ -121,7 +121,7 @@ function ownRefusals({ facts }: Cluster, node: NodePlan): Refusal[] {
   return [
     ...refusalIf(
       node.role === "controlplane",
-      "cannot be the machine's own stack, because control planes are installed before Tinkerbell",
+      "cannot be the machine's own stack, because control plane nodes are installed before Tinkerbell",
       `name another stack, or ${fromImage}`,
     ),
     ...refusalIf(

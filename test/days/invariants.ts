@@ -163,7 +163,7 @@ export function unfinished({ parts }: WorldState, planned: Record<number, string
     const machine = machines[`vm/${id}`];
     if (machine?.active?.nodeName !== name || machine.phase !== "running") return [`${name} does not run`];
     const isMember = members.some(({ id: member }) => member === machine.etcd?.memberId);
-    if (machine.active.role === "controlplane" && !isMember) return [`${name} is not a member of etcd`];
+    if (machine.active.role === "controlplane" && !isMember) return [`${name} is not an etcd member`];
     return cordoned.includes(name) ? [`${name} is cordoned`] : [];
   });
   const versions = new Set(

@@ -9,7 +9,7 @@ function setFlag(flag: string, timeoutSeconds?: number): void {
   cluster.setHealthTimeout(timeoutSeconds);
 }
 
-(cluster.driver.canReboot ? describe : describe.skip)("the only member of etcd on real Talos", () => {
+(cluster.driver.canReboot ? describe : describe.skip)("the only etcd member on real Talos", () => {
   deployForSuite(cluster, [], async () => {
     // The first up must also be repairable.
     setFlag("election-timout", 90);

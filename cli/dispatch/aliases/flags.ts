@@ -55,7 +55,7 @@ export const flagPointers: readonly FlagPointer[] = [
   ],
   [["c", "config", "set", "var"], () => "put the setting into Pulumi.<stack>.yaml: docs/configuration.md"],
   [["m", "message"], inDeployments(() => "Orrery records your Git commit instead: docs/ci.md#see-what-is-deployed")],
-  [["force"], () => "each refusal names its own way out: docs/guards.md#override-a-guard"],
+  [["force"], () => "each refusal explains how to proceed: docs/guards.md#override-a-guard"],
   [["lock", "lock-timeout"], () => "Orrery always locks the state: docs/troubleshooting.md#an-interrupted-run"],
   [["non-interactive", "input"], () => "Orrery only asks questions in a terminal, so omit it"],
   [["no-color", "color"], () => "to disable colors, set NO_COLOR=1"],

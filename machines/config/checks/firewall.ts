@@ -133,7 +133,7 @@ function nodeSubnetOf({ addresses }: Subject): Range {
 }
 
 function closes(closed: readonly Port[], { role }: Subject): string {
-  return `closes TCP ports that the cluster needs on ${role === "worker" ? "workers" : "control planes"}: ${namesOf(closed)}`;
+  return `closes TCP ports that the cluster needs on ${role === "worker" ? "workers" : "control plane nodes"}: ${namesOf(closed)}`;
 }
 
 function namesOf(listed: readonly Port[]): string {

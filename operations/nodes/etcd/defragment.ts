@@ -60,7 +60,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     const { name } = this.options.cluster;
     const alarm = isOnlyFull(state) ? undefined : alarmIn(state, name);
     if (!alarm && state.members.some(({ votes }) => votes)) return state;
-    const reason = alarm?.message ?? "no member of etcd reports a leader; see docs/recovery.md#etcd-has-no-quorum";
+    const reason = alarm?.message ?? "no etcd member reports a leader; see docs/recovery.md#etcd-has-no-quorum";
     throw new Error(`cannot defragment cluster ${name}: ${reason}`);
   }
 

@@ -49,7 +49,7 @@ export class MemberRemovals {
     await requireWithin(healthTimeoutSeconds, async () => {
       if (!(await isMember())) return [];
       if (mustRemove) await talosctl.removeEtcdMember(witness, id);
-      return (await isMember()) ? [`${node.name} is still a member of etcd`] : [];
+      return (await isMember()) ? [`${node.name} is still an etcd member`] : [];
     });
     this.lastLeftMs = performance.now();
   }

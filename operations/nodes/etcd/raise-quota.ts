@@ -58,7 +58,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       if (!members) throw alarm;
       await this.repair(members, tools).catch((error: unknown) => {
         throw new AlarmError(
-          `the repair of etcd's alarm NOSPACE has stopped: ${messageOf(error)}`,
+          `the repair of etcd's NOSPACE alarm has stopped: ${messageOf(error)}`,
           "; fix the cause and run `up` again, or see docs/recovery.md#raise-the-quota-by-hand",
         );
       });
@@ -117,7 +117,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const { cluster, log } = this.options;
     for (const member of members.filter(grows)) await this.reboot(member, tools);
     const alarm = alarmIn(await disarmNoSpace(cluster, tools.talosctl), cluster.name);
-    if (alarm) return log(`the control planes have the larger quota, but ${alarm.message}`);
+    if (alarm) return log(`the control plane nodes have the larger quota, but ${alarm.message}`);
     for (const { node } of members) {
       await this.waitFor(node, async () => nodeReasons(node, undefined, false, tools.talosctl, await tools.kubectl()));
     }

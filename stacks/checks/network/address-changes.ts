@@ -188,7 +188,7 @@ function vipProblems(deployed: MaybeObserved, config: ClusterConfig, { addresses
     ...problemIf(first && !deployed.nodes.has(first.name), {
       ...at,
       message: `${first?.name} would join through a new endpoint that no running control plane has`,
-      hint: "with the previous control planes, set network.vip to a free address and deploy the cluster first",
+      hint: "with the previous control plane nodes, set network.vip to a free address and deploy the cluster first",
     }),
     ...taken,
     ...problemIf(heir, {

@@ -77,7 +77,7 @@ export function joiningProblems(plan: ClusterPlan, running: ReadonlyMap<string, 
     const text = stringify(patch, { collectionStyle: "flow", lineWidth: 0 }).trim();
     return {
       path: "machine.controlPlanePatches",
-      message: `${node.name} would join with other settings for ${different.map(({ name }) => name).join(" and ")} than the running control planes, and apply them to the whole cluster`,
+      message: `${node.name} would join with other settings for ${different.map(({ name }) => name).join(" and ")} than the running control plane nodes, and apply them to the whole cluster`,
       hint: `add ${text} as the last patch, and remove other values from the node's own patches; for an intended change, set allowNetworkPluginChange: true`,
     };
   });
@@ -92,7 +92,7 @@ export function onlyKeptWarnings({ config, facts }: ClusterPlan): string[] {
       return components.flatMap((each) => {
         const last = patches.findLast(({ content }) => settingAt(content, each.path) !== undefined);
         if (!last || isWritten(last) || valueIn(last.content, each) === each.byDefault) return [];
-        return `only a patch in \`kept\` sets ${each.path}, so new and reinstalled control planes would not get it; move the settings that Orrery does not manage from there to machine.controlPlanePatches`;
+        return `only a patch in \`kept\` sets ${each.path}, so new and reinstalled control plane nodes would not get it; move the settings that Orrery does not manage from there to machine.controlPlanePatches`;
       });
     });
   return [...new Set(warnings)];

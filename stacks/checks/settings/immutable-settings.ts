@@ -227,7 +227,7 @@ export function schedulingWarnings({ nodes: before }: Deployed, { machine }: Clu
   if (!hadNone || machine.scheduleOnControlPlanes !== undefined || !nodes.some(({ role }) => role === "worker"))
     return [];
   return [
-    "the cluster gets its first workers, so its control planes no longer accept ordinary pods; those with volumes on a control plane " +
+    "the cluster gets its first workers, so its control plane nodes no longer accept ordinary pods; those with volumes on a control plane " +
       "could not start again: set `machine.scheduleOnControlPlanes: true` to keep them there",
   ];
 }

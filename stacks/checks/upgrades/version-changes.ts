@@ -137,8 +137,8 @@ export function replacementProblems(
   );
   return problemIf(added.length > 0 && removed.length > 0 && names.length - added.length <= 2, {
     path: "controlPlanes",
-    message: `control planes cannot be replaced during an upgrade, because too few members of etcd would be left (new: ${added.join(", ")})`,
-    hint: "restore the control planes or the release, run `up`, then make the other change",
+    message: `control plane nodes cannot be replaced during an upgrade, because too few etcd members would be left (new: ${added.join(", ")})`,
+    hint: "restore the control plane nodes or the release, run `up`, then make the other change",
   });
 }
 

@@ -117,7 +117,7 @@ function roomProblems(cluster: DownstreamCluster): Problem[] {
   ].filter(({ room }) => room < needed);
   return problemIf(limits.length > 0, {
     path: pathIn(cluster, "workers"),
-    message: `together with its control planes and ${spare} for replacements, the cluster would have ${needed} nodes, but it has ${limits.map(({ room, what }) => `${room} ${what}`).join(" and ")}`,
+    message: `together with its control plane nodes and ${spare} for replacements, the cluster would have ${needed} nodes, but it has ${limits.map(({ room, what }) => `${room} ${what}`).join(" and ")}`,
     hint: `use fewer nodes, or give the cluster a larger ${limits.map(({ key }) => key).join(" and ")}`,
   });
 }
@@ -166,6 +166,6 @@ function hostWarnings(cluster: DownstreamCluster, shared: SharedConfig): string[
     cluster.config.infrastructure === "proxmox" && machineHosts(cluster.downstream, shared).isLocal(storage);
   if (!isLocal || replicas === 1 || settings.hosts?.length === 1) return [];
   return [
-    `cluster ${cluster.name}: all control planes run on ${hosts[0]}, because Cluster API needs shared storage to spread them; use a cluster with its own stack, or accept it with controlPlanes.hosts: [${hosts[0]}]`,
+    `cluster ${cluster.name}: all control plane nodes run on ${hosts[0]}, because Cluster API needs shared storage to spread them; use a cluster with its own stack, or accept it with controlPlanes.hosts: [${hosts[0]}]`,
   ];
 }

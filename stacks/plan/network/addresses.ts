@@ -58,7 +58,7 @@ export function planAddresses(
     ...problemIf(network.mode === "external" && !vip && !endpoint && controlPlanesOf(config, stack).length > 1, {
       path: "network.vip",
       message: "is missing",
-      allowed: "a free address in the node subnets, because the cluster has several control planes",
+      allowed: "a free address in the node subnets, because the cluster has several control plane nodes",
     }),
     ...problemIf(network.mode === "sdn" && !shared.sdn, {
       path: "network.mode",

@@ -65,7 +65,7 @@ describe("the control planes of a downstream cluster", () => {
     await failure({ kind: "kill", provider: "kubectl", argument: "create --filename", skip: 2, times: 1 });
     await site.pass(600);
     assert.equal(planes().length, 2);
-    const unfinished = /replacement of control planes in the downstream cluster media has not finished.* up sol/;
+    const unfinished = /replacement of control plane nodes in the downstream cluster media has not finished.* up sol/;
     assert.match(String((await site.succeed("status sol")).sol?.warnings), unfinished);
     assert.match(String((await driftOf(site, "sol")).drift), unfinished);
     const [added = ""] = planes().filter((name) => !old.includes(name));
@@ -117,7 +117,7 @@ describe("the control planes of a downstream cluster", () => {
     const requireReady = (value: boolean): void =>
       site.edit("sol", (config) => Object.assign(config, { rollout: { ...config.rollout, requireReady: value } }));
     define({ ...flag("event-ttl"), cores: 2 });
-    assert.match(await failure(closed), /does not reach the port 50000.*rollout.requireReady: false/);
+    assert.match(await failure(closed), /cannot reach port 50000.*rollout.requireReady: false/);
     await assertSettled(old);
     requireReady(false);
     const unread: FaultRule = { ...closed, provider: "kubectl", argument: "get persistentvolumes" };

@@ -51,7 +51,7 @@ describe("import of four control planes and a worker with older versions", funct
   it("changes nothing, and warns of both", async () => {
     const mark = site.mark();
     const { warnings } = await importOf(site, "home", { talosconfig: join(cwd, "new.talosconfig"), nodes });
-    assert.match(warnings.join("\n"), /4 control planes tolerate no more failures than 3.*; add or remove one/);
+    assert.match(warnings.join("\n"), /4 control plane nodes tolerate no more failures than 3.*; add or remove one/);
     assert.match(warnings.join("\n"), /Talos v1\.13\.9 runs on \S+, and v1\.14\.\d+ on other nodes; `.*up home/);
     assert.match(warnings.join("\n"), /Kubernetes 1\.34\.3 runs on/);
     assert.deepEqual(events(site, mark), []);
@@ -93,7 +93,7 @@ describe("import of two control planes, and a worker that is two minor versions 
       machine("worker", 60, { talos: "v1.12.0" }),
     ]);
     const { warnings } = await importOf(site, "home", { talosconfig, nodes });
-    assert.match(warnings.join("\n"), /2 control planes .* reboots and upgrades neither/);
+    assert.match(warnings.join("\n"), /2 control plane nodes .* reboots and upgrades neither/);
     assert.doesNotMatch(warnings.join("\n"), /the first `up` changes (?!machine\.install\.image)/);
     assert.match(JSON.stringify(await site.run("preview home --only")), /first upgrade only \S+ with .*talosctl/);
   });

@@ -92,7 +92,7 @@ describe("runs beside `up` in the lab", () => {
     const mark = site.mark();
     const rotate = (without: string[], faults?: FaultRule[]) =>
       rotateLuna(site, { apis: ["talos"], without }, { faults });
-    await assert.rejects(rotate(["lunacp02", "lunacp03"]), /--without leaves 1 of 3 control planes/);
+    await assert.rejects(rotate(["lunacp02", "lunacp03"]), /--without leaves 1 of 3 control plane nodes/);
     await assert.rejects(rotate(["lunacp02"]), /only for lost nodes, but lunacp02 answers/);
     const unreachable: FaultRule[] = [{ provider: "talosctl", subject: "::21", kind: "error" }];
     await assert.rejects(rotate(["lunawk01"], unreachable), /but lunawk01 is ready in Kubernetes/);

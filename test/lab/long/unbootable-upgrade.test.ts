@@ -16,7 +16,7 @@ describe("an upgrade to a system whose kernel does not boot, in the lab", () => 
     });
     setTalos(site, "v1.14.1");
     const { stacks } = await site.run("up luna", undefined, { previewFirst: false });
-    assert.match(JSON.stringify(stacks.at(-1)?.failure), /lunawk01 does not return to the previous one by itself/);
+    assert.match(JSON.stringify(stacks.at(-1)?.failure), /lunawk01 does not return to the previous one automatically/);
     assert.deepEqual(systems().sort(), ["booting v1.14.1", "running v1.14.1"]);
 
     setTalos(site, "v1.14.0");

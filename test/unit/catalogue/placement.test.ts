@@ -17,9 +17,9 @@ function tainted(node: NodePlan, effect: "NoSchedule" | "PreferNoSchedule" = "No
 
 describe("placement", () => {
   const table: { title: string; facts: ClusterFacts; places: number; copies: number }[] = [
-    { title: "three control planes and three workers", facts: sol, places: 3, copies: 2 },
+    { title: "three control plane nodes and three workers", facts: sol, places: 3, copies: 2 },
     {
-      title: "the same, with pods on control planes",
+      title: "the same, with pods on control plane nodes",
       facts: { ...sol, podsOnControlPlanes: true },
       places: 6,
       copies: 2,
@@ -32,7 +32,7 @@ describe("placement", () => {
       copies: 1,
     },
     { title: "a single node", facts: { ...sol, nodes: [first] }, places: 1, copies: 1 },
-    { title: "control planes only", facts: { ...sol, nodes: sol.nodes.slice(0, 3) }, places: 3, copies: 2 },
+    { title: "control plane nodes only", facts: { ...sol, nodes: sol.nodes.slice(0, 3) }, places: 3, copies: 2 },
   ];
   for (const { title, facts, places, copies } of table) {
     it(`${title}: ${places} for pods, ${copies} of a workload`, () => {

@@ -82,7 +82,7 @@ describe("the page of the report", () => {
   it("shows the age of the newest backup", () => {
     const status = statusOf(1);
     clusterIn(status, "luna").summary.backup = { location: "s3://b/etcd/luna/", newest: { ageSeconds: 720 } };
-    assert.match(renderPage(status, now), /Backup of etcd.*12 min old, in s3:\/\/b\/etcd\/luna\//);
+    assert.match(renderPage(status, now), /etcd backup.*12 min old, in s3:\/\/b\/etcd\/luna\//);
   });
 
   it("marks a cluster without a backup, but not one whose bucket was not checked", () => {
@@ -90,7 +90,7 @@ describe("the page of the report", () => {
       const status = statusOf(1);
       Object.assign(clusterIn(status, "luna").summary, change);
       const page = renderPage(status, now);
-      return [page.includes("No backup"), /Backup of etcd<\/dt><dd>(?:<[^>]+>)?([^<]+)/.exec(page)?.[1]];
+      return [page.includes("No backup"), /etcd backup<\/dt><dd>(?:<[^>]+>)?([^<]+)/.exec(page)?.[1]];
     };
     const location = "s3://b/etcd/luna/";
     assert.deepEqual(shown({ addons: [] }), [true, "none scheduled; see docs/backups.md"]);

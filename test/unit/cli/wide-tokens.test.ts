@@ -68,7 +68,7 @@ describe("doctor, about tokens that are wider than necessary", () => {
     assert.match(found.join("\n"), /their volumes are also on rbd-vm/);
     assert.match(
       found.join("\n"),
-      /own control planes.*downstream\.proxmox\.pool .* and in downstream\.proxmox\.templatePool/,
+      /own control plane nodes.*downstream\.proxmox\.pool .* and in downstream\.proxmox\.templatePool/,
     );
   });
 });

@@ -200,7 +200,7 @@ describe("the guards of a cluster's plan", () => {
     }),
   );
 
-  testGuard("hazards", /cannot check the volumes on control planes/, (isHarmful) => {
+  testGuard("hazards", /cannot check the volumes on control plane nodes/, (isHarmful) => {
     if (isHarmful) replies.set(/persistentvolumes/, new Error("forbidden"));
     return up({ next: worker, state: credentials });
   });

@@ -64,7 +64,7 @@ describe("the resource options of the four components, with mocks", () => {
     const transforms = [async () => undefined, ({ props }) => ({ props, opts: { retainOnDelete: true } })];
     const { resources, warnings } = await composed(() => ({ cluster: { transforms } }));
     assert.deepEqual(warnings, [
-      "warning: [runtime] a function in `transforms` has no effect, because it is async and the guards need its result at once; remove `async`",
+      "warning: [runtime] a function in `transforms` has no effect, because it is async and the guards need its result immediately; remove `async`",
       "warning: [runtime] a function in `transforms` cannot set the option retainOnDelete, because the options guard the cluster; only ignoreChanges has an effect",
     ]);
     assert.ok(!resources.some(({ retainOnDelete, type }) => retainOnDelete && type === types.vm));

@@ -75,7 +75,7 @@ describe("examples/sveltos-flux, deployed by commits", function () {
     await site.merge();
     await site.wait("hub", 1200);
     assert.deepEqual(planes(), old);
-    assert.doesNotMatch(await status(), /control planes/);
+    assert.doesNotMatch(await status(), /control plane(s| nodes)/);
   });
 
   it("upgrades a cluster in the first `up` after a push by hand, although no stack file has changed since the last one", async () => {

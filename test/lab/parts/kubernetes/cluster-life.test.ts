@@ -96,7 +96,7 @@ describe("operations on downstream clusters", () => {
       await rig.pass(60);
       for (const name of [first, second]) {
         await assert.rejects(replace(name), {
-          message: `${name}: 1 of the other control planes is ready, but etcd needs 2 of 3; it was not changed`,
+          message: `${name}: 1 of the other control plane nodes is ready, but etcd needs 2 of 3; it was not changed`,
         });
       }
       assert.deepEqual(rig.history("machine.delete"), []);

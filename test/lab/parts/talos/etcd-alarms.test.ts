@@ -100,7 +100,7 @@ describe("the space and the alarms of etcd", () => {
         .every(({ details }) => details?.quorum),
     );
     assert.equal(await remedy(), "");
-    await assert.rejects(rig.change("node12"), /a quota of 2.1 GB would raise the alarm NOSPACE/);
+    await assert.rejects(rig.change("node12"), /a quota of 2.1 GB would raise the NOSPACE alarm/);
   });
 
   it("keeps the quota of a member that does not answer", async () => {
@@ -108,7 +108,7 @@ describe("the space and the alarms of etcd", () => {
     const silent = { etcdStatus: () => Promise.reject(new Error("connection refused")) } as never;
     const text = (bytes: number) => JSON.stringify({ version: "v1alpha1", ...withQuota(bytes) });
     const problem = (bytes: number) => smallerQuotaProblem(node, text(2 ** 32), text(bytes), silent);
-    assert.match((await problem(2 ** 31)) ?? "", /does not answer.* at "4294967296"/);
+    assert.match((await problem(2 ** 31)) ?? "", /does not respond.* at "4294967296"/);
     assert.equal(await problem(2 ** 32), undefined);
     assert.match((await smallerQuotaProblem(node, text(-1), text(2 ** 31), silent)) ?? "", / at "-1"/);
   });

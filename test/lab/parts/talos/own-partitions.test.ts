@@ -31,7 +31,7 @@ describe("control planes with etcd on its own partition", () => {
     const restore = (wipe: string[]) => new Restore({ ...base, snapshot, identities: () => [], wipe, record }).run();
     await assert.rejects(restore([]), {
       message:
-        "cannot restore cluster luna: old data of etcd is on node11; the restore deletes it; to allow this, add --wipe node11",
+        "cannot restore cluster luna: old etcd data is on node11; the restore deletes it; to allow this, add --wipe node11",
     });
     await restore(["node11"]);
     assert.deepEqual([wiped(), rig.events("etcd.restore")], [["ETCD"], ["etcd.restore node11"]]);

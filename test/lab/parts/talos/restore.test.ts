@@ -65,7 +65,7 @@ describe("backup and restore of etcd", () => {
     await assert.rejects(restore({ wipe: names }), {
       message:
         "cannot restore cluster luna: etcd has a quorum on node11, node12, node13, and a restore would discard its data; " +
-        "`up` replaces single control planes",
+        "`up` replaces individual control plane nodes",
     });
     assert.deepEqual(changes(), []);
 
@@ -101,7 +101,7 @@ describe("backup and restore of etcd", () => {
     rig.machineOf("node11").systemFiles = { "/var/lib/longhorn/replicas/pvc-1-a": "pvc-1" };
     await assert.rejects(restore(), {
       message:
-        "cannot restore cluster luna: old data of etcd is on node11; deleting it also deletes all volumes on the system disk; " +
+        "cannot restore cluster luna: old etcd data is on node11; deleting it also deletes all volumes on the system disk; " +
         "on node11, these include /var/lib/longhorn/replicas/pvc-1-a; to allow this, add --wipe node11",
     });
     rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
@@ -109,7 +109,7 @@ describe("backup and restore of etcd", () => {
     const log = (message) => messages.push(message);
     await assert.rejects(
       restore({ wipe, log, healthTimeoutSeconds: 60 }),
-      /not all control planes are available: .*node13/,
+      /not all control plane nodes are available: .*node13/,
     );
     assert.match(messages.join("\n"), /waiting for node13/);
     assert.deepEqual(changesSince(), []);

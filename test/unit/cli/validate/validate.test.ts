@@ -67,7 +67,7 @@ describe("validate", () => {
 
   it("points a warning to the setting that its hint names", () => {
     writeCluster("luna", { controlPlanes: { count: 2, allowEvenCount: true } });
-    assert.match(lines(check().warnings).join("\n"), /^Pulumi.luna.yaml:10:7 .*allowEvenCount: 2 control planes/m);
+    assert.match(lines(check().warnings).join("\n"), /^Pulumi.luna.yaml:10:7 .*allowEvenCount: 2 control plane nodes/m);
   });
 
   it("warns of runtime options with which plain Pulumi fails", () => {

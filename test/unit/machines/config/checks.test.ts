@@ -215,7 +215,7 @@ describe("ingress firewalls", () => {
     [
       [block, rule("apid", [50000])],
       [
-        `[0].ingress: ${closes} control planes: 2379 (etcd), 2380 (etcd peers), 6443 (Kubernetes API), 10250 (kubelet), 50001 (trustd) ${hint}`,
+        `[0].ingress: ${closes} control plane nodes: 2379 (etcd), 2380 (etcd peers), 6443 (Kubernetes API), 10250 (kubelet), 50001 (trustd) ${hint}`,
         `[0].ingress: ${closes} workers: 10250 (kubelet) ${hint}`,
       ],
       nodes,
@@ -224,17 +224,17 @@ describe("ingress firewalls", () => {
     [
       [block, others, rule("kubelet", [10250], [{ subnet: "192.168.1.0/24", except: "192.168.1.12/32" }])],
       [
-        `[0].ingress: ${closes} control planes: 10250 (kubelet) ${hint}`,
+        `[0].ingress: ${closes} control plane nodes: 10250 (kubelet) ${hint}`,
         `[0].ingress: ${closes} workers: 10250 (kubelet) ${hint}`,
       ],
       nodes,
     ],
-    [[block], [`[0].ingress: ${closes} control planes: 6443 (Kubernetes API), 50000 (Talos API) ${hint}`]],
+    [[block], [`[0].ingress: ${closes} control plane nodes: 6443 (Kubernetes API), 50000 (Talos API) ${hint}`]],
     [[block, rule("apis", [6443, 50000], [{ subnet: "10.0.0.0/8" }])], []],
     [
       rule("api", [6443], [{ subnet: "10.0.0.0/8" }]),
       [
-        `[0].portSelector: ${closes} control planes: 6443 (Kubernetes API) (add the subnet 192.168.1.0/24 to its ingress)`,
+        `[0].portSelector: ${closes} control plane nodes: 6443 (Kubernetes API) (add the subnet 192.168.1.0/24 to its ingress)`,
       ],
       nodes,
     ],
@@ -244,7 +244,7 @@ describe("ingress firewalls", () => {
     const from = (...subnets: string[]) => subnets.map((subnet) => ({ subnet }));
     const apis = "6443 (Kubernetes API), 50000 (Talos API)";
     const lockedOut = (index: number, ports = "50000 (Talos API)") =>
-      `[${index}].portSelector: ${closes} control planes: ${ports} (add the subnet 192.168.1.0/24 to its ingress, and that from which Orrery runs)`;
+      `[${index}].portSelector: ${closes} control plane nodes: ${ports} (add the subnet 192.168.1.0/24 to its ingress, and that from which Orrery runs)`;
     const cases: [what: string, patches: object[], says: string[]][] = [
       [
         "refuses a rule that only allows pods",
@@ -264,7 +264,7 @@ describe("ingress firewalls", () => {
       [
         "refuses a default action with a rule that only allows pods",
         [block, rule("pods", ["1-65535"], from("172.16.0.0/16"))],
-        [`[0].ingress: ${closes} control planes: ${apis} ${hint}`],
+        [`[0].ingress: ${closes} control plane nodes: ${apis} ${hint}`],
       ],
       [
         "warns about a rule that only allows another network",

@@ -184,7 +184,7 @@ describe("errors in a node plan", () => {
       "an even number",
       { controlPlanes: { count: 2 } },
       [
-        "controlPlanes: 2 control planes tolerate no more failures than 1, and lose quorum more easily (an odd number: 1, 3, 5, 7 or 9)",
+        "controlPlanes: 2 control plane nodes tolerate no more failures than 1, and lose quorum more easily (an odd number: 1, 3, 5, 7 or 9)",
       ],
     ],
     [
@@ -195,7 +195,7 @@ describe("errors in a node plan", () => {
     [
       "a control plane outside its range",
       { controlPlanes: { suffixes: [11, 12, 21] }, workers: {} },
-      ["controlPlanes.suffixes[2]: suffix 21 is outside the range of control planes (11 to 20)"],
+      ["controlPlanes.suffixes[2]: suffix 21 is outside the range of control plane nodes (11 to 20)"],
     ],
     [
       "invalid suffixes for addresses",
@@ -362,7 +362,7 @@ describe("errors in a node plan", () => {
       ],
     ],
     [
-      "control planes that would share a host",
+      "control plane nodes that would share a host",
       { controlPlanes: { suffixes: [11, 12, 14] } },
       [
         "overrides.solcp04.host: solcp01 and solcp04 would run on pve01 together, so they would fail together (at most 1 control plane on each of pve01, pve02, pve03)",

@@ -14,7 +14,7 @@ describe("offline nodes in a stack file", () => {
   it("must leave a majority of the control planes", () => {
     assert.deepEqual(problemsOf(["solcp01", "solwk01", "solwk02"]), []);
     assert.deepEqual(problemsOf(["solcp01", "solcp02"]), [
-      "overrides.solcp02.offline: leaves 1 of 3 control planes, and etcd needs more than half",
+      "overrides.solcp02.offline: leaves 1 of 3 control plane nodes, and etcd needs more than half",
     ]);
   });
 

@@ -82,11 +82,11 @@ describe("the progress of a wait", () => {
       node,
       phase,
     }));
-    const poll = reporting("waiting", progress, async () => unmet.splice(0), "3 control planes");
+    const poll = reporting("waiting", progress, async () => unmet.splice(0), "3 control plane nodes");
     assert.deepEqual([await poll(), await poll(), await poll()], [["a", "b", "c"], [], []]);
     await during("draining a", progress, async () => messages.push("work"));
     assert.deepEqual(messages, [
-      "waiting: 2 of 3 control planes are installing; b is booting",
+      "waiting: 2 of 3 control plane nodes are installing; b is booting",
       "end of waiting",
       "draining a",
       "work",

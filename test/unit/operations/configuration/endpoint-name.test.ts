@@ -23,7 +23,7 @@ describe("the name of the endpoint", () => {
       const problem = async (next: string, ...hosts: number[]) =>
         (await endpointNameProblem(node, withVip("10.0.0.10"), next, record(...hosts))) ?? "";
       assert.match(await problem(withVip("10.0.0.9"), 10), /resolves to 10.0.0.10.*add 10.0.0.9 to its DNS record/);
-      assert.match(await problem(plain, 10), /point its DNS record to the control planes/);
+      assert.match(await problem(plain, 10), /point its DNS record to the control plane nodes/);
       assert.equal(await problem(withVip("10.0.0.9"), 9, 10), "");
       assert.equal(await problem(withVip("10.0.0.10"), 10), "");
       assert.equal(await problem(plain, 11), "");

@@ -62,6 +62,6 @@ describe("control planes on Harvester that this computer does not reach", () => 
       });
     assert.equal(await roll(true), true);
     assert.match(lines.join(), /so their provider replaces them/);
-    await assert.rejects(roll(false), /control planes of the cluster dev/);
+    await assert.rejects(roll(false), /control plane nodes of the cluster dev/);
   });
 });

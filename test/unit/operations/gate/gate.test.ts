@@ -261,7 +261,7 @@ describe("gate for changes to running nodes", () => {
     await assert.rejects(through.after("solcp03"), /etcd on solcp03 is not a healthy voting member/);
     tools.answer("10.0.0.12", "etcd status", etcdStatus("10.0.0.12").replace("false", "true "));
     tools.answer("10.0.0.11", "etcd members", members("10.0.0.11", 2));
-    await assert.rejects(gate().before("solcp01"), /solcp02 is still a learner of etcd/);
+    await assert.rejects(gate().before("solcp01"), /solcp02 is still an etcd learner/);
   });
 
   it("allows a change of the machine whose node is not ready, because it can repair the node", async () => {
@@ -400,7 +400,7 @@ describe("gate for changes to running nodes", () => {
     tools.answer("10.0.0.11", "etcd status", fails("rpc error"));
     await assert.rejects(
       gate({ cluster: planned }).before("solcp02"),
-      /without solcp02 only 1 would be healthy \(not healthy: solcp01\); to add and remove control planes first, restore the previous settings of all others and run `up`; fix/,
+      /without solcp02 only 1 would be healthy \(not healthy: solcp01\); to add and remove control plane nodes first, restore the previous settings of all others and run `up`; fix/,
     );
   });
 

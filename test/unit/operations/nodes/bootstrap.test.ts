@@ -59,7 +59,7 @@ describe("bootstrap", () => {
     tools.answer("10.0.0.11", "etcd members", members(false, true));
     await assert.rejects(bootstrap(request, "talosconfig-secret"), {
       message:
-        "cluster sol is bootstrapped, but not all control planes are voting members of etcd after 15 seconds: " +
+        "cluster sol is bootstrapped, but not all control plane nodes are voting etcd members after 15 seconds: " +
         "solcp02 is still a learner; solcp03 has not joined yet; check `talosctl logs etcd` on them, then run `up` again",
     });
   });
@@ -83,11 +83,11 @@ describe("bootstrap", () => {
     tools.answer("10.0.0.12", "service etcd", fails("rpc error: code = Unavailable desc = no route to host"));
     await assert.rejects(bootstrap(request, "talosconfig-secret", true), {
       message:
-        "cluster sol was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n" +
+        "cluster sol was bootstrapped before, but none of its control plane nodes is a member of its etcd cluster:\n" +
         "  solcp01: it has not joined yet\n" +
         "  solcp02: talosctl service etcd on solcp02 (10.0.0.12) failed: rpc error: code = Unavailable desc = no route to host\n" +
         "  solcp03: it has not joined yet\n" +
-        "start the control planes that existed before, then run `up` again; if they are lost, " +
+        "start the control plane nodes that existed before, then run `up` again; if they are lost, " +
         "revert your changes, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     });
     assert.deepEqual(tools.calls(bootstraps), []);
@@ -98,7 +98,7 @@ describe("bootstrap", () => {
     await assert.rejects(bootstrap(request, "talosconfig-secret"), (error: Error) => {
       assert.equal(
         error.message,
-        "cluster sol was not bootstrapped, because not all control planes are available:\n" +
+        "cluster sol was not bootstrapped, because not all control plane nodes are available:\n" +
           "  solcp02: talosctl service etcd on solcp02 (10.0.0.12) failed: rpc error: code = Unavailable desc = no route to host\n" +
           "ensure that these nodes run and are reachable, then run `up` again",
       );

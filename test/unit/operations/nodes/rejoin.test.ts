@@ -143,7 +143,7 @@ describe("nodes outside their cluster", () => {
     tools.answer(plane.address, "apply-config --insecure --file solcp01.yaml", "");
     await assert.rejects(rejoin().run(), {
       message:
-        "cluster sol has lost its data: no control plane has a working etcd member; the control planes have their configuration and wait for a snapshot: " +
+        "cluster sol has lost its data: no control plane has a working etcd member; the control plane nodes have their configuration and wait for a snapshot: " +
         "`npx orrery restore sol --from <snapshot>` restores it, and `--from none` starts an empty cluster",
     });
     assert.equal(tools.calls(/apply-config/).length, 1);
@@ -165,7 +165,7 @@ describe("nodes outside their cluster", () => {
     await assert.rejects(rejoin({}, false, [plane, ...others, worker]).run(), {
       message:
         "cannot restore solcp01 in cluster sol: talosctl etcd members on solcp03 (10.0.0.13) failed: no route to host; " +
-        "ensure that the other control planes run, then run `up` again",
+        "ensure that the other control plane nodes run, then run `up` again",
     });
     assert.deepEqual(tools.calls(changes), []);
   });

@@ -333,9 +333,9 @@ describe("removal of nodes", () => {
       reason: "etcd would have 2 members without solcp03 and needs 2 healthy ones (unhealthy: solcp02)",
     },
     {
-      name: "is the only member of etcd",
+      name: "is the only etcd member",
       prepare: () => tools.answer("10.0.0.11", "etcd members", members([13])),
-      reason: "solcp03 is the only member of etcd",
+      reason: "solcp03 is the only etcd member",
     },
     {
       name: "is the last available one",

@@ -63,7 +63,7 @@ describe("the order of a rollout", () => {
 
   const table: [string, string[], number, Record<string, string>][] = [
     [
-      "changes running control planes one at a time, then workers",
+      "changes running control plane nodes one at a time, then workers",
       [...controlPlanes, ...workers],
       1,
       { cp02: "cp01", cp03: "cp02", wk01: "cp01 cp02 cp03", wk02: "wk01", wk03: "wk02", wk04: "wk03" },
@@ -83,7 +83,7 @@ describe("the order of a rollout", () => {
     ],
     ["configures the nodes of a new cluster together", [], 1, {}],
     [
-      "lets only new control planes wait",
+      "lets only new control plane nodes wait",
       ["cp01", "wk01", "wk03"],
       1,
       { cp02: "cp01", cp03: "cp02", wk01: "cp01 cp02 cp03", wk03: "wk01" },

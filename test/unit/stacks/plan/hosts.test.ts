@@ -51,7 +51,7 @@ describe("VM IDs on the hosts", () => {
     const files = siteOf({ luna: { id: 102, controlPlanes: { count: 2 } } });
     const found = complaintsOf(files, "luna", [guest(102_012, "web")]);
     assert.equal(found.length, 2);
-    assert.match(found.join("\n"), /2 control planes tolerate/);
+    assert.match(found.join("\n"), /2 control plane nodes tolerate/);
     assert.match(found.join("\n"), /the VM ID of lunacp02 is used/);
   });
 

@@ -65,7 +65,7 @@ describe("machines that Tinkerbell boots", () => {
     ["is not available for a board with an overlay", home("proxy", { overlay })],
     ["has no Tinkerbell", home("proxy", {}, { addons: {} })],
     [
-      "cannot be the machine's own stack, because control planes are installed before Tinkerbell",
+      "cannot be the machine's own stack, because control plane nodes are installed before Tinkerbell",
       home("proxy", { role: "controlplane", suffix: 12 }),
     ],
     [

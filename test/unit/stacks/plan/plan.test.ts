@@ -165,7 +165,7 @@ describe("planCluster", () => {
       ],
     },
     {
-      name: "no workers, and control planes that do not accept pods",
+      name: "no workers, and control plane nodes that do not accept pods",
       clusters: { sol: { id: 101, workers: {}, machine: { scheduleOnControlPlanes: false } } },
       says: [
         "machine.scheduleOnControlPlanes: leaves no node for pods, because there are no workers (found false, expected true)",

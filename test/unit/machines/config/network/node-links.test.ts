@@ -144,7 +144,7 @@ describe("a single control plane", () => {
   it("is the only number that needs no vip", () => {
     assert.equal(
       planned({ network, controlPlanes: { count: 3 } }).problems[0],
-      "network.vip: is missing (expected a free address in the node subnets, because the cluster has several control planes)",
+      "network.vip: is missing (expected a free address in the node subnets, because the cluster has several control plane nodes)",
     );
   });
 

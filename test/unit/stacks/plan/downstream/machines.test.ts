@@ -170,7 +170,7 @@ describe("machines and networks of downstream clusters", () => {
     assert.deepEqual(vms(all).slice(0, 2), vms(one));
     const hostOf = (vm) => all.templates.find(({ tags }) => `${tags}` === `${vm.templateSelector.matchTags}`).host;
     assert.deepEqual(vms(all).map(hostOf), ["pve1", "pve1", "pve2", "pve3"]);
-    assert.match(String(all.warnings), /all control planes run on pve1/);
+    assert.match(String(all.warnings), /all control plane nodes run on pve1/);
   });
 
   it("overcommits memory on request", () => {
