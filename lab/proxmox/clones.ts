@@ -13,6 +13,7 @@ import type { WorldRecord } from "../world/state.ts";
 import type { DataCenter } from "./datacenter.ts";
 import type { VmState } from "./state.ts";
 import { detectedHardware, runningMemoryMiB } from "./vm-config.ts";
+import { copiedIdentity } from "./vm-identity.ts";
 
 export function proxmoxHypervisor(dataCenter: DataCenter, power?: MachinePower): Hypervisor {
   const { state, world } = dataCenter;
@@ -155,5 +156,6 @@ function clone(template: VmState, vmId: number, host: string, name: string, spec
       return { bridge, vlanId: vlan, ...(isKept && kept.firewall ? { firewall: true } : {}) };
     }) as Properties[],
   };
-  return { vmId, host, status: "running", config, volumes: structuredClone(template.volumes) };
+  const identity = copiedIdentity(template);
+  return { vmId, host, status: "running", config, volumes: structuredClone(template.volumes), identity };
 }

@@ -18,6 +18,7 @@ import type { VmState } from "./state.ts";
 import { listFiles } from "./storage.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { deviceSettings } from "./vm-config.ts";
+import { identitySettings } from "./vm-identity.ts";
 import { bridgeMtu } from "./vm-network.ts";
 import { optionsOf, respondVm, task } from "./vm-rest.ts";
 import { respondVolumes, volumeIdOf } from "./volumes.ts";
@@ -79,8 +80,12 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };
   const [, place] = /^\/api2\/json\/nodes\/([^/]+)\/qemu$/.exec(pathname) ?? [];
   if (method === "POST" && place) {
-    const { vmid, name, pool: poolId } = Object.fromEntries(new URLSearchParams(await text(request)));
-    await vms.create(Number(vmid), place, { name, ...(poolId ? { poolId } : {}) });
+    const { vmid, name, description, pool: poolId } = Object.fromEntries(new URLSearchParams(await text(request)));
+    await vms.create(Number(vmid), place, {
+      name,
+      ...(description ? { description } : {}),
+      ...(poolId ? { poolId } : {}),
+    });
     return upidOf(place, Number(vmid));
   }
   const vmId = Number(id);
@@ -122,7 +127,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (method === "GET" && rest === "/config") {
     const { faults, clock } = dataCenter.world;
     await faults.before({ provider: "proxmox-api", operation: "GET /config", token: "", subject: `vm/${vmId}` }, clock);
-    return { ...optionsOf(vm), ...configFile(vm) };
+    return { ...optionsOf(vm), ...identitySettings(vm), ...configFile(vm) };
   }
   if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId), ...vms.counters(vmId) };
   if (method === "POST" && rest === "/config") await vms.renewDisk(vmId, new URLSearchParams(await text(request)));
@@ -138,6 +143,7 @@ function configFile(vm: VmState) {
   const { volumes, config, plugged } = vm;
   const { cpu, memory, cdrom, initialization, bootOrders = [], networkDevices = [] } = config;
   const disks = Object.entries(volumes).map(([name, { sizeGiB }]) => {
+    if (name.startsWith("unused")) return [name, volumeIdOf(vm, name)];
     const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
     const { speed = {}, aio } = config.disks?.find((disk: Properties) => disk.interface === name) ?? {};
     const limits = Object.entries(speedOptions).flatMap(([key, option]) =>

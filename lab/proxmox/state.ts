@@ -71,6 +71,8 @@ export interface VmState {
   status: "running" | "stopped";
   /** Content of its configuration file, in the format of `VmLegacy`. */
   config: Properties;
+  /** Its SMBIOS UUID, and the time of its creation in seconds. The provider stores neither. @default see `identityOf` */
+  identity?: { uuid: string; ctime?: number };
   /** Memory since the last start; a change requires a power cycle. */
   running?: { memory?: Properties };
   /** Hardware that it still runs with, as in the configuration file. @default no change is pending */

@@ -5,6 +5,7 @@ import type { DataCenter } from "./datacenter.ts";
 import { mappingsOn } from "./endpoints.ts";
 import type { VmState, VolumeState } from "./state.ts";
 import { findFile } from "./storage.ts";
+import { identityOf } from "./vm-identity.ts";
 
 export function runningMemoryMiB({ running, config }: VmState): number {
   return (running ?? config).memory?.dedicated ?? 512;
@@ -38,6 +39,7 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
   const disks = [...(config.disks ?? []), ...pluggedDisks(dataCenter, vm)].toSorted((a, b) => order(a) - order(b));
   return {
     key: `vm/${vm.vmId}`,
+    uuid: identityOf(vm).uuid,
     cores: (cpu?.cores ?? 1) * (cpu?.sockets ?? 1),
     memoryMiB: memory?.dedicated ?? 512,
     // Linux names disks in the order in which they answer. In the lab, the system disk answers last.

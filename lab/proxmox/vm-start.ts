@@ -15,27 +15,28 @@ export function assertCanStart(dataCenter: DataCenter, vm: VmState): void {
   const { vms } = dataCenter.state;
   const others = Object.values(vms).filter(({ vmId, status }) => vmId !== vm.vmId && status === "running");
   const neighbors = others.filter(({ host }) => host === vm.host);
-  assertNetwork(dataCenter, vm, others);
+  assertNetwork(dataCenter, vm);
   assertDrives(dataCenter, vm);
   assertMemory(dataCenter, vm, neighbors);
   assertDevices(dataCenter, vm, neighbors);
 }
 
-function assertNetwork(dataCenter: DataCenter, vm: VmState, others: VmState[]): void {
+function assertNetwork(dataCenter: DataCenter, vm: VmState): void {
   for (const bridge of bridgesOf(vm.config)) {
     if (!hasBridge(dataCenter, vm.host, bridge)) throw new Error(`bridge '${bridge}' does not exist`);
   }
   const problem = mtuProblem(dataCenter, vm.config);
   if (problem) throw new Error(problem);
-  const addresses = new Set(cloudInitAddresses(vm.config));
-  const macs = new Set(macAddresses(vm.config).filter(Boolean));
-  for (const other of others) {
-    const address = cloudInitAddresses(other.config).find((candidate) => addresses.has(candidate));
-    const mac = macAddresses(other.config).find((candidate) => macs.has(candidate));
-    if (!address && !mac) continue;
-    // In a real network, both would run and lose packets; the lab reports the conflict.
-    throw new Error(`${address ? "address" : "MAC address"} ${address ?? mac} is in use by VM ${other.vmId}`);
-  }
+}
+
+/** Returns the running VMs that share an address with a VM. Proxmox VE starts it anyway, and both lose packets. */
+export function addressConflicts({ state }: DataCenter, vm: VmState): { address: string; other: number }[] {
+  const addressesOf = ({ config }: VmState) => [...cloudInitAddresses(config), ...macAddresses(config).filter(Boolean)];
+  const own = new Set(addressesOf(vm));
+  return Object.values(state.vms).flatMap((other) => {
+    const address = other !== vm && other.status === "running" && addressesOf(other).find((each) => own.has(each));
+    return address ? { address, other: other.vmId } : [];
+  });
 }
 
 function assertDrives(dataCenter: DataCenter, vm: VmState): void {

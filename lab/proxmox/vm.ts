@@ -7,8 +7,9 @@ import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.
 import type { VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
 import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
+import { newIdentity } from "./vm-identity.ts";
 import { interruptsNetwork, isIsolated, mtuProblem } from "./vm-network.ts";
-import { assertCanStart } from "./vm-start.ts";
+import { addressConflicts, assertCanStart } from "./vm-start.ts";
 import { driveName, freeVolumes, lockStorage, lockTimeout, newDrive, volumeIdOf, withUnused } from "./volumes.ts";
 
 /** Duration of tasks in seconds. */
@@ -99,7 +100,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
         const drive = config.initialization && {
           initialization: newDrive(state, { vmId, host }, config.initialization),
         };
-        state.vms[vmId] = { vmId, host, status: "stopped", config: { ...config, ...drive }, volumes };
+        const identity = newIdentity(world.clock.nowMs);
+        state.vms[vmId] = { vmId, host, status: "stopped", config: { ...config, ...drive }, volumes, identity };
         world.record("vm.create", `vm/${vmId}`, { host });
       });
     });
@@ -110,6 +112,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       requestState(state, vmId, "started");
       if (vm.status === "running") throw new Error(`VM ${vmId} already running`);
       assertCanStart(dataCenter, vm);
+      for (const conflict of addressConflicts(dataCenter, vm)) world.record("vm.conflict", `vm/${vmId}`, conflict);
       vm.status = "running";
       delete vm.applied;
       vm.running = { memory: vm.config.memory };

@@ -9,6 +9,8 @@ import type { ClientCredentials } from "./client-credentials.ts";
 export interface MachineHardware {
   /** `vm/102011` or `metal/<mac address>`. */
   key: string;
+  /** In its SMBIOS tables. @default it reports none */
+  uuid?: string;
   cores: number;
   memoryMiB: number;
   disks: LabDisk[];

@@ -1,4 +1,5 @@
 import { valueAt } from "../../config/schema-tree.ts";
+import { identityOf } from "../proxmox/vm-identity.ts";
 import type { WorldState } from "./state.ts";
 
 /** Adds what an earlier version of the lab did not store. Leaves a current state unchanged. */
@@ -12,6 +13,12 @@ export function migrate({ parts: { talos, proxmox } }: WorldState): void {
   for (const { vmId, config } of Object.values(proxmox?.vms ?? {})) {
     const { hardware } = talos?.machines[`vm/${vmId}`] ?? {};
     if (hardware && valueAt(config, ["agent", "enabled"])) hardware.devices ??= ["org.qemu.guest_agent.0"];
+  }
+  // VMs had no UUID.
+  for (const vm of Object.values(proxmox?.vms ?? {})) {
+    vm.identity = identityOf(vm);
+    const { hardware } = talos?.machines[`vm/${vm.vmId}`] ?? {};
+    if (hardware) hardware.uuid ??= vm.identity.uuid;
   }
   // Pools were stored with their members.
   if (proxmox && !Array.isArray(proxmox.pools)) proxmox.pools = Object.keys(proxmox.pools);

@@ -8,7 +8,7 @@ import { assertUnlocked, ProxmoxError } from "../errors.ts";
 import { haOf, purgeResource } from "../ha.ts";
 import type { VmState } from "../state.ts";
 import type { VirtualMachines } from "../vm.ts";
-import { kindOf } from "../volumes.ts";
+import { kindOf, volumeIdOf } from "../volumes.ts";
 import { changedInputs, define, hasValue } from "./define.ts";
 import { validateVm, vmDefaults, vmType } from "./vm-inputs.ts";
 
@@ -253,7 +253,10 @@ async function update(vms: VirtualMachines, vmId: number, olds: Properties, inpu
   if (disks.some((disk) => actual(disk).aio !== disk.aio)) changed.push("aio");
   await moveSmallVolumes(vms, vm, config, news);
   const unplugged = disksChange ? Object.keys(vm.plugged ?? {}).filter((name) => !wanted.includes(name)) : [];
+  const isConverted = news.template === true && vm.config.template !== true;
   if (changed.length > 0 || unplugged.length > 0) await vms.configure(vmId, config, unplugged);
+  if (isConverted && vm.status === "running") await shutDown(vms, vmId, news);
+  assertNoShrinking(vm, disks);
   // The provider does not resize attached volumes of other VMs, and reports no error.
   const grown = disks.filter(({ interface: name, size }) => {
     const volume = vm.volumes[name];
@@ -296,7 +299,7 @@ async function assertOnHost(vms: VirtualMachines, vmId: number, host: unknown): 
 /** @throws Error if the provider cannot make the change in the VM's current state */
 function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
   const blocked = vm.status === "running" && news.rebootAfterUpdate === false;
-  for (const [index, { interface: name, size, datastoreId }] of (news.disks ?? []).entries()) {
+  for (const [index, { interface: name, datastoreId }] of (news.disks ?? []).entries()) {
     const volume = vm.volumes[name];
     if (!volume) {
       // The provider would attach the old disk's volume to the new interface, because `path_in_datastore` is computed and
@@ -306,9 +309,6 @@ function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
         throw new Error(`the new disk ${name} would get the volume of ${old.interface}, and destroy its data`);
       continue;
     }
-    if (size < volume.sizeGiB) {
-      throw new Error(`Cannot shrink resize vm:${name} in VM ${vm.vmId}, it is not supported!`);
-    }
     if (volume.storage !== datastoreId && blocked) throw new Error(needsPowerOff("move disks between datastores"));
   }
   if (blocked && changedInputs(vm.config, news).includes("tpmState")) {
@@ -317,6 +317,15 @@ function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
   const [old, drive] = [vm.config.initialization, news.initialization];
   const isMoved = old && drive && (drive.interface !== old.interface || drive.datastoreId !== old.datastoreId);
   if (isMoved && blocked) throw new Error(needsPowerOff("move the Cloud-Init drive"));
+}
+
+/** The provider only compares the sizes after it has rewritten the configuration, and has converted the VM to a template. */
+function assertNoShrinking({ vmId, volumes }: VmState, disks: Properties[]): void {
+  const disk = disks.find(({ interface: name, size }) => {
+    const volume = volumes[name];
+    return volume && !volume.takenOver && size < volume.sizeGiB;
+  });
+  if (disk) throw new Error(`Cannot shrink resize vm:${disk.interface} in VM ${vmId}, it is not supported!`);
 }
 
 function needsPowerOff(operation: string): string {
@@ -413,6 +422,11 @@ function sizeOf(vm: VmState, disk: Properties): number {
   return vm.volumes[disk.interface]?.sizeGiB ?? disk.size;
 }
 
+/** Returns the name of the volume that is at an interface now. */
+function pathOf(vm: VmState, name: string): string {
+  return volumeIdOf(vm, name).replace(/^[^:]*:/, "");
+}
+
 /** Returns the state that the provider reads. */
 function outputsOf(vm: VmState, inputs: Properties): Properties {
   const providerSettings = Object.entries(inputs).filter(([name]) => providerOnly.includes(name));
@@ -422,8 +436,8 @@ function outputsOf(vm: VmState, inputs: Properties): Properties {
     nodeName: vm.host,
     vmId: vm.vmId,
     started: vm.status === "running",
-    disks: (withoutNotes(inputs).disks ?? []).map((disk: Properties, index: number) =>
-      disk.interface ? { pathInDatastore: `vm-${vm.vmId}-disk-${index}`, ...disk, size: sizeOf(vm, disk) } : {},
+    disks: (withoutNotes(inputs).disks ?? []).map((disk: Properties) =>
+      disk.interface ? { pathInDatastore: pathOf(vm, disk.interface), ...disk, size: sizeOf(vm, disk) } : {},
     ),
     __pulumi_raw_state_delta: remainingState,
   };

@@ -135,6 +135,11 @@ const kinds: Record<string, Kind> = {
     namespace: "runtime",
     items: (_api, { installed }) => (installed ? { platformmetadata: { platform: installed.platform } } : {}),
   },
+  systeminformation: {
+    type: "SystemInformations.hardware.talos.dev",
+    namespace: "hardware",
+    items: (_api, { hardware: { uuid } }) => (uuid ? { systeminformation: { uuid } } : {}),
+  },
   securitystate: {
     type: "SecurityStates.talos.dev",
     namespace: "runtime",

@@ -25,6 +25,7 @@ describe("virtual machines of the lab", () => {
     assert.equal(outputs.started, true);
     assert.deepEqual(dataCenter.hardware.get("vm/102011"), {
       key: "vm/102011",
+      uuid: dataCenter.dataCenter.state.vms[102_011].identity.uuid,
       cores: 2,
       memoryMiB: 4096,
       devices: [],
@@ -324,17 +325,33 @@ describe("virtual machines of the lab", () => {
     });
   }
 
-  it("do not start with an address or MAC address of another running VM", async () => {
+  it("start although another running VM has their address or MAC address", async () => {
     const dataCenter = await dataCenterWithIso();
     await dataCenter.create(tokens.vm, vmArgs(102_011));
-    const same = { initialization: vmArgs(102_011).initialization };
-    const failed = await partialState(dataCenter.create(tokens.vm, vmArgs(102_012, same)));
-    assert.match(failed.message, /address fd00:102::11 is in use by VM 102011/);
-    const mac = { networkDevices: [{ macAddress: "BC:24:11:00:00:11" }] };
-    assert.match(
-      (await partialState(dataCenter.create(tokens.vm, vmArgs(102_013, mac)))).message,
-      /MAC address bc:24:11:00:00:11 is in use by VM 102011/,
+    await dataCenter.create(tokens.vm, vmArgs(102_012, { initialization: vmArgs(102_011).initialization }));
+    await dataCenter.create(tokens.vm, vmArgs(102_013, { networkDevices: [{ macAddress: "BC:24:11:00:00:11" }] }));
+    const { state, world } = dataCenter.dataCenter;
+    assert.deepEqual(
+      Object.values(state.vms).map(({ status }) => status),
+      ["running", "running", "running"],
     );
+    assert.deepEqual(
+      world.state.records.flatMap(({ kind, details }) => (kind === "vm.conflict" ? details : [])),
+      [
+        { address: "fd00:102::11", other: 102_011 },
+        { address: "bc:24:11:00:00:11", other: 102_011 },
+      ],
+    );
+  });
+
+  it("are already converted to a template when an update fails because a disk would shrink", async () => {
+    const dataCenter = await dataCenterWithIso();
+    const state = await dataCenter.create(tokens.vm, vmArgs(102_011));
+    const disks = [{ interface: "scsi0", datastoreId: "rbd-vm", size: 1, fileFormat: "raw" }];
+    const template = vmArgs(102_011, { name: "other", template: true, started: false, disks });
+    await assert.rejects(dataCenter.update(tokens.vm, state, template), /Cannot shrink/);
+    const { config, status } = dataCenter.dataCenter.state.vms[102_011];
+    assert.deepEqual([config.name, config.template, status], ["other", true, "stopped"]);
   });
 
   it("continue to run after their ISO was deleted, but do not start again", async () => {
