@@ -4,9 +4,11 @@ import { join } from "node:path";
 import { readStackFiles } from "../../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import type { Properties } from "../../../lab/protocol/properties.ts";
+import { haOf } from "../../../lab/proxmox/ha.ts";
 import type { ProxmoxState, VmState } from "../../../lab/proxmox/state.ts";
-import { copiedIdentity } from "../../../lab/proxmox/vm-identity.ts";
+import { copiedIdentity, identityOf } from "../../../lab/proxmox/vm-identity.ts";
 import { volumeIdOf, withUnused } from "../../../lab/proxmox/volumes.ts";
+import { commit, save } from "../../../lab/vyos/router.ts";
 import { types } from "../../../model/resource-types.ts";
 
 export async function asAdministrator<T>(site: { folder: string }, work: (admin: Administrator) => T): Promise<T> {
@@ -99,6 +101,63 @@ export class Administrator {
     vm.volumes = withUnused(vm, { ...vm.volumes, [name]: { storage, sizeGiB } });
     vm.config.disks.push({ interface: name, datastoreId: storage, size: sizeGiB, fileFormat: "raw" });
     return volumeIdOf(vm, name);
+  }
+
+  /** Attaches an unused disk again. @param unused its key: `unused0` */
+  reattach(vmId: number, unused: string, name: string): void {
+    const vm = this.vm(vmId);
+    const { format = "raw", ...volume } = vm.volumes[unused] ?? assert.fail(`no ${unused}`);
+    delete vm.volumes[unused];
+    vm.volumes[name] = volume;
+    vm.config.disks.push({ interface: name, datastoreId: volume.storage, size: volume.sizeGiB, fileFormat: format });
+  }
+
+  /** Gives an attached or unused disk to another VM, like `qm disk move --target-vmid`. */
+  reassign(vmId: number, name: string, targetId: number): void {
+    const vm = this.vm(vmId);
+    const { sizeGiB } = vm.volumes[name] ?? assert.fail(`no ${name}`);
+    for (const [index, volume] of Object.values(vm.volumes).entries()) volume.number ??= index;
+    delete vm.volumes[name];
+    vm.config.disks = vm.config.disks.filter((disk: Properties) => disk.interface !== name);
+    this.attach(targetId, `scsi${this.vm(targetId).config.disks.length}`, sizeGiB);
+  }
+
+  /** Changes the UUID and the first MAC address, as `qm set` and a restart do. */
+  setIdentity(vmId: number, { uuid, macAddress }: { uuid: string; macAddress?: string }): void {
+    const vm = this.vm(vmId);
+    vm.identity = { ...identityOf(vm), uuid };
+    if (macAddress) vm.config.networkDevices[0].macAddress = macAddress;
+    const machine = this.lab.world.state.parts.talos?.machines[`vm/${vmId}`];
+    if (machine) machine.hardware.uuid = uuid;
+  }
+
+  /** Lets etcd find a control plane node whose VM was restored under another ID. */
+  moveEtcdMember(vmId: number, newId: number): void {
+    for (const { members } of Object.values(this.lab.world.state.parts.talos?.etcd ?? {})) {
+      for (const member of members) if (member.machine === `vm/${vmId}`) member.machine = `vm/${newId}`;
+    }
+  }
+
+  /** Adds a rule at the top of a VM's firewall, as the web interface does. */
+  addRule(vmId: number, rule: Properties): void {
+    const scope = `vm/${vmId}`;
+    this.state.firewall[scope] ??= { rules: [], ipsets: {} };
+    this.state.firewall[scope].rules.unshift(rule);
+  }
+
+  /** Puts a VM under high availability, in its current power state. */
+  manage(vmId: number): void {
+    const [resourceId, state] = [`vm:${vmId}`, this.vm(vmId).status === "running" ? "started" : "stopped"];
+    haOf(this.state).resources[resourceId] = { resourceId, state, comment: "by hand" };
+  }
+
+  /** Commits and saves changes on a router. @param commands `set ...` or `delete ...`, without quotes */
+  async configureRouter(host: string, commands: string[]): Promise<void> {
+    const { world } = this.lab;
+    const router = world.state.parts.routers?.[host] ?? assert.fail(`no router ${host}`);
+    const changes = commands.map((line) => line.split(" "));
+    assert.doesNotMatch(await commit(world, host, router, changes), /failed/);
+    save(world, host, router);
   }
 
   private get provider() {
