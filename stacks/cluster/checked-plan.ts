@@ -20,7 +20,7 @@ import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { checkRetiredKeys } from "../checks/backups/retired-keys.ts";
 import { withConfirmedSecureBoot } from "../checks/nodes/secure-boot.ts";
-import { reusedIdProblems } from "../checks/proxmox/vm-id-conflicts.ts";
+import { reusedIdProblems } from "../checks/proxmox/reused-vms.ts";
 import { settingsVerdict } from "../checks/settings/settings-verdict.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/staging/canaries.ts";
 import { holdRelease } from "../checks/staging/hold-release.ts";
@@ -71,7 +71,7 @@ export async function checkedPlan(
   const guests = args.importing ? [] : listed;
   const deployed = await withLocatedMachines(observed, stack, files);
   args.leftovers.nodes = deployed.nodes;
-  const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
+  const reused = args.importing ? [] : await reusedIdProblems(args.apiContext.api, deployed, own, stack);
   if (stopsRun(decided("reused-vms", settingsVerdict(stack, reused))))
     throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 

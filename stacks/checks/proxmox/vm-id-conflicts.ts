@@ -116,24 +116,6 @@ export function takenVmProblems(
   });
 }
 
-/**
- * Returns VM IDs in the state that other machines have taken. The provider finds VMs by their ID, so it would change or
- * delete these machines. A VM with the cluster's tag was only renamed.
- */
-export function reusedIdProblems(deployed: Pick<Deployed, "nodes">, clusterName: string, guests: Guest[]): Problem[] {
-  return vmsOf(deployed).flatMap(({ name, vmId }): Problem | [] => {
-    const guest = guests.find((each) => each.vmId === vmId);
-    const { vmName = name } = deployed.nodes.get(name) ?? {};
-    if (!guest || isVmOf(name, guest) || isVmOf(vmName, guest) || guest.tags?.includes(clusterName)) return [];
-    return {
-      path: "",
-      value: vmId,
-      message: `the VM ID of ${name} is now used by the ${guest.kind} "${guest.name}" on host ${guest.host}`,
-      hint: `give the ${guest.kind} another VM ID, so that Pulumi does not change or delete it; if it is this node, name it ${name} again`,
-    };
-  });
-}
-
 export function unknownVms(nodes: NodePlan[], guests: Guest[], deployed: Deployed): NodePlan[] {
   const byId = Map.groupBy(guests, ({ vmId }) => vmId);
   return nodes.filter(({ name, vm }) => {

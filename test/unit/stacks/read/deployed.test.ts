@@ -4,7 +4,6 @@ import {
   type Guest,
   lostVmWarnings,
   movedVmWarnings,
-  reusedIdProblems,
   templateWarnings,
 } from "../../../../stacks/checks/proxmox/vm-id-conflicts.ts";
 import { schedulingWarnings } from "../../../../stacks/checks/settings/immutable-settings.ts";
@@ -269,21 +268,7 @@ describe("fixed settings of a deployed cluster", () => {
 
 describe("the VM ID of a deployed node", () => {
   const deployed = deployedIn(stateOf(luna));
-  const nodes = new Map([...deployed.nodes].map(([name, node]) => [name, { ...node, host: "pve01" }]));
   const web: Guest = { kind: "VM", vmId: 102_021, name: "web", host: "pve02" };
-  const messages = (...guests: Guest[]) => reusedIdProblems({ nodes }, "luna", guests).map(({ message }) => message);
-
-  it("is reported if a VM of another cluster or tool has it", () => {
-    const message = 'the VM ID of lunawk01 is now used by the VM "web" on host pve02';
-    assert.deepEqual(messages(web), [message]);
-    assert.deepEqual(messages({ ...web, tags: ["sol", "talos"] }), [message]);
-  });
-
-  it("is not reported if the node's VM was moved, renamed or lost", () => {
-    assert.deepEqual(messages({ ...web, name: "lunawk01" }), []);
-    assert.deepEqual(messages({ ...web, tags: ["luna", "talos"] }), []);
-    assert.deepEqual(messages({ ...web, vmId: 100 }), []);
-  });
 
   it("must be unused after a refresh has removed the node's VM from the state", () => {
     const refreshed = { ...deployed, nodes: new Map(deployed.nodes).set("lunawk01", { address: "fd00:102::21" }) };

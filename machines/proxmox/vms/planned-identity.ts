@@ -1,0 +1,38 @@
+/** Recognizes a VM by what the stack file gives it. This is the proof for a VM whose UUID is not recorded. Pure functions. */
+import { tagPrefixes } from "../../../model/machine-groups.ts";
+import type { VmConfig } from "./vm-control.ts";
+import { tagsIn } from "./vm-marks.ts";
+
+/** What the stack file gives a VM. A refresh cannot change it. */
+export interface PlannedIdentity {
+  /** Of a node, in lower case: the one in the stack file, and the one that its deployed suffix implies. @default none */
+  macAddresses?: readonly string[];
+  /** Name of a VM template, from which its tags follow: `v1.11.5-a1b2c3d4e5f6`. @default it is a node */
+  template?: string;
+}
+
+export function hasPlannedIdentity({ macAddresses = [], template }: PlannedIdentity, config: VmConfig): boolean {
+  if (template !== undefined) return isTemplate(config) && hasTemplateTags(template, tagsIn(config.tags));
+  return !isTemplate(config) && macAddresses.includes(macAddressIn(config) ?? "");
+}
+
+/** Returns the MAC address of the first NIC, in lower case. */
+export function macAddressIn({ net0 }: VmConfig): string | undefined {
+  return /=((?:[\da-f]{2}:){5}[\da-f]{2})\b/.exec(String(net0).toLowerCase())?.[1];
+}
+
+function isTemplate({ template }: VmConfig): boolean {
+  return Number(template) === 1;
+}
+
+/**
+ * A template that an upgrade deletes is no longer planned, but its name consists of its tags: the image, and then the
+ * firewall and the host if it has them.
+ */
+function hasTemplateTags(name: string, tags: readonly string[]): boolean {
+  const others = tags.filter((tag) => !/^orrery-template(-\d+)?$/.test(tag));
+  const rank = (tag: string): number =>
+    ["firewall-", tagPrefixes.templateHost].findIndex((each) => tag.startsWith(each));
+  const parts = others.sort((a, b) => rank(a) - rank(b)).map((tag) => tag.replace(tagPrefixes.templateHost, ""));
+  return others.length === tags.length - 1 && parts.join("-").toLowerCase() === name.toLowerCase();
+}
