@@ -2,5 +2,5 @@
 import { describeTotalLoss } from "../support/stored-suites/total-loss.ts";
 import { describeUnchanged } from "../support/stored-suites/unchanged.ts";
 
-describeUnchanged("3e51836d");
-describeTotalLoss("3e51836d");
+describeUnchanged("69989fd8");
+describeTotalLoss("69989fd8");

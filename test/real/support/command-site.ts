@@ -103,14 +103,21 @@ export class CommandSite extends TestSite {
     mkdirSync(join(folder, "tmp"), { recursive: true });
     install(folder, tarball);
     this.copyLocalCharts();
-    const request = JSON.stringify(requestOf(["up", "luna", "--lab", "--folder", this.folder]));
-    const args = [join(import.meta.dirname, "previous-up.ts"), join(folder, "node_modules/orrery"), request];
+    const words = ["up", "luna", "--lab", "--folder", this.folder];
+    const args = existsSync(join(this.installed, "dist/bundle.cjs"))
+      ? [join(this.installed, "dist/cli/main.js"), ...words]
+      : [join(import.meta.dirname, "previous-up.ts"), this.installed, JSON.stringify(requestOf(words))];
     await this.program(process.execPath, args, { env: { TMPDIR: join(folder, "tmp") } });
   }
 
-  /** Runs a command of the release that {@link upWith} has installed. It cannot reach the cluster. */
+  /** Folder of the package that {@link upWith} installs. */
+  private get installed(): string {
+    return join(this.folder, "previous/node_modules/orrery");
+  }
+
+  /** Runs a command of 1.6 or earlier, which {@link upWith} has installed. It cannot reach the cluster. */
   previous(line: string): Promise<Output> {
-    const main = join(this.folder, "previous/node_modules/orrery/dist/fleet/main.js");
+    const main = join(this.installed, "dist/fleet/main.js");
     return this.program(process.execPath, [main, ...line.split(" "), "--folder", this.folder], {});
   }
 
