@@ -10,7 +10,7 @@ import { whenKnown } from "../operations/hooks/hooks.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { ApiContext } from "./network/api-resources.ts";
 import { foreignGroup, securityGroup } from "./network/firewall.ts";
-import { type RouterConfiguration, type RouterFacts, routerConfiguration, vyosPlan } from "./network/router.ts";
+import { type RouterConfiguration, type RouterFacts, routerConfiguration, routerSteps } from "./network/router.ts";
 import { configureRouter, type RouterAccess } from "./network/router-command.ts";
 import type { VyosPlan } from "./network/router-vyos.ts";
 import { planSdn } from "./network/sdn.ts";
@@ -157,18 +157,16 @@ export class Network extends pulumi.ComponentResource {
   /** Returns the resources for the routers of the cluster and of its downstream clusters, if Orrery configures them. */
   private configureRouters(
     name: string,
-    { router, downstreamRouter }: NetworkArgs,
+    { router, downstreamRouter, proxmox }: NetworkArgs,
     facts: RouterFacts,
   ): { own: pulumi.Resource[]; downstream: pulumi.Resource[] } {
-    const plan = router && vyosPlan(facts);
-    const own = router && plan ? [configureRouter(`${name}-router`, router, plan, { parent: this })] : [];
-    if (!downstreamRouter) return { own, downstream: [] };
+    const steps = routerSteps(name, facts, router?.config, downstreamRouter);
+    const opts = { parent: this, state: proxmox?.state };
+    const own = router && steps.own ? [configureRouter(steps.own, router.privateKey, opts)] : [];
+    if (!downstreamRouter || !steps.downstream) return { own, downstream: [] };
     // One at a time, because both can be the same router, which accepts one commit at a time.
-    const opts = { parent: this, dependsOn: own };
-    return {
-      own,
-      downstream: [configureRouter(`${name}-downstream-router`, downstreamRouter, downstreamRouter.plan, opts)],
-    };
+    const downstream = configureRouter(steps.downstream, downstreamRouter.privateKey, { ...opts, dependsOn: own });
+    return { own, downstream: [downstream] };
   }
 }
 

@@ -75,6 +75,8 @@ export const guardGroups = {
       warns(atStep, "an upgrade that needs an offline node, or bringing back a node that cannot rejoin"),
     ),
     "secure-boot": fails(strict, "an unsigned image on a machine with Secure Boot"),
+    "router-lines": inWholeUpdates(fails(atStep, "overwriting a VLAN or another line of a router's administrator")),
+    "router-script": fails(strict, "removing a router's configuration with a script that also deletes other lines"),
     owners: inWholeUpdates(fails(atStep, "taking over another tool's software")),
     "joining-control-planes": fails(
       strict,
@@ -109,6 +111,7 @@ export const guardGroups = {
     "record-replacement": ends(atStep, "`--replace` for the deletion guard, the firewall or the SDN"),
     "object-replacement": warns(atStep, "`--replace` for a namespace, a delivered add-on or a downstream cluster"),
     "network-replacement": warns(atStep, "`--replace` for a part of your own network plugin"),
+    "router-replacement": warns(atStep, "`--replace` for a router whose stored script also deletes other lines"),
     "vm-changes": warns(atStep, "a VM change that would fail or detach a disk"),
     "node-configuration": warns(atStep, "a machine configuration that cannot work on its node"),
     "node-removal": warns(atStep, "removing a node with the only copy of a volume"),

@@ -2,13 +2,24 @@
 import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../../config/index.ts";
+import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { previewHook } from "../../operations/hooks/hooks.ts";
-import { applyCommand, changedLines, removeCommand, routerScript } from "./router-script.ts";
-import type { VyosPlan } from "./router-vyos.ts";
+import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import { changedLines, isReplaced, nextScript, planIn, type RouterStep, storedRouters } from "./router-record.ts";
+import { updateScriptHint } from "./router-script.compat.ts";
+import { applyCommand, removeCommand } from "./router-script.ts";
 
 export interface RouterAccess {
   config: RouterConfig;
   privateKey: pulumi.Input<string>;
+}
+
+interface Placement {
+  parent: pulumi.Resource;
+  dependsOn?: pulumi.Resource[];
+  /** State before this run. @default it is read here, which is too late to guard a replacement */
+  state?: State;
 }
 
 /**
@@ -16,47 +27,56 @@ export interface RouterAccess {
  * readable.
  */
 export function configureRouter(
-  name: string,
-  { config, privateKey }: RouterAccess,
-  plan: VyosPlan,
-  { parent, dependsOn = [] }: { parent: pulumi.Resource; dependsOn?: pulumi.Resource[] },
+  step: RouterStep,
+  privateKey: pulumi.Input<string>,
+  { parent, dependsOn = [], state }: Placement,
 ): pulumi.Resource {
+  const { name, config, plan } = step;
   const { host, port, user, hostKey } = config;
+  const stored = Promise.resolve(state ?? (isMocked() ? {} : readOwnState())).then((all) =>
+    storedRouters(all).get(name),
+  );
+  const script = pulumi.output(privateKey).apply(async (key) => nextScript(step, key, await stored));
   const args = {
     connection: pulumi.secret({ host, port, user, hostKey, privateKey, dialErrorLimit: 3 }),
     create: applyCommand,
     delete: removeCommand,
-    stdin: routerScript(plan),
+    stdin: pulumi.unsecret(script),
     // SSH servers reject unknown variables.
     addPreviousOutputInEnv: false,
   };
-  const hooks: pulumi.ResourceHookBinding = pulumi.runtime.isDryRun()
-    ? { beforeUpdate: [describeLines(name, () => command)] }
-    : {};
+  const describe = async ({ newInputs }: pulumi.ResourceHookArgs) => {
+    const { stdin } = newInputs as { stdin?: unknown };
+    if (typeof stdin !== "string") return undefined;
+    const lines = changedLines(step, await stored, stdin);
+    const what = lines.length > 0 ? "lines of its configuration" : "its script, but not its configuration";
+    return { what: [what, ...lines].join("\n"), impact: "none" as const };
+  };
+  // The engine only reports a changed script.
+  const shown = pulumi.runtime.isDryRun() ? [previewHook(`${name}-what-changes`, describe, () => command)] : [];
+  const old = storedRouters(state ?? {}).get(name);
+  const guards = old?.plan.deletesPaths && !isReplaced(step, old) ? [refuseEarlierScript(name)] : [];
   const command: Command = new Command(name, args, {
     parent,
     // If the router or the VLAN changes, the old configuration is deleted first, because both can have parts in common.
     // Other changes keep the VLAN: without it, running nodes would have no gateway.
     replacementTrigger: [config.host, plan.own[0]],
-    deleteBeforeReplace: true,
+    // Only a creation has a hook that can refuse `--replace`, so it must come first.
+    deleteBeforeReplace: guards.length === 0,
     // Existing state contains all paths of the cluster.
     ignoreChanges: ["triggers"],
     dependsOn,
-    hooks,
+    hooks: { beforeCreate: [...guards, ...shown], beforeUpdate: [...guards, ...shown] },
   });
   return command;
 }
 
-/** Describes which lines of the router's configuration change. The engine only reports a changed script. */
-function describeLines(name: string, resourceOf: () => pulumi.Resource): pulumi.ResourceHook {
-  return previewHook(
-    `${name}-what-changes`,
-    async ({ oldInputs, newInputs }) => {
-      const [before, after] = [oldInputs, newInputs].map((inputs) => String((inputs as { stdin?: unknown }).stdin));
-      const lines = changedLines(before ?? "", after ?? "");
-      if (lines.length === 0) return { what: "its script, but not its configuration", impact: "none" };
-      return { what: ["lines of its configuration", ...lines].join("\n"), impact: "none" };
-    },
-    resourceOf,
-  );
+/** Refuses the steps that would run a script of version 1.7 or earlier, and that the plan does not show. */
+function refuseEarlierScript(name: string): pulumi.ResourceHook {
+  const problemOf = async ({ oldInputs, newInputs }: Step) => {
+    const { stdin } = newInputs as { stdin?: unknown };
+    if (oldInputs && !(typeof stdin === "string" && planIn(stdin).deletesPaths)) return undefined;
+    return `${name} would run the script of an earlier Orrery version, which also deletes the lines of others; ${updateScriptHint}`;
+  };
+  return refusalHook("router-replacement", `${name}-earlier-script`, problemOf);
 }

@@ -6,41 +6,40 @@
  * a failed commit keeps the parts that succeeded, and a commit is refused while another one is in progress.
  * The script reverts its own lines instead of loading a backup, which would contain passwords and undo the changes of
  * other users.
- * Each change deletes the lines that a user has added below the cluster's own paths.
  */
+import { targetProgram } from "./router-target.ts";
 import type { VyosPlan } from "./router-vyos.ts";
 
-/** Command on the router; the script is its standard input. Other groups cannot configure the router. */
-export const applyCommand = "sg vyattacfg -c 'vbash -s apply'";
-
-export const removeCommand = "sg vyattacfg -c 'vbash -s remove'";
-
-export function routerScript({ own, need, prefer, set }: VyosPlan): string {
-  const lines = [
-    ...own.map((line) => `own ${line}`),
-    ...need.map((line) => `need ${line}`),
-    ...prefer.map((line) => `prefer ${line}`),
-    ...set.map((line) => `set ${line}`),
-  ];
-  return `${script.replace("@PLAN@", () => lines.join("\n"))}`;
+export interface ScriptPlan extends Omit<VyosPlan, "notes"> {
+  /** Lines that Orrery has written, and that the plan no longer has. @default none */
+  drop?: string[];
+  /** Lines of `set` that Orrery has not written yet. @default all */
+  new?: string[];
 }
 
-/** Returns the lines that are added or removed between two scripts: `+ set protocols bgp ...`. */
-export function changedLines(before: string, after: string): string[] {
-  const [old, next] = [planIn(before), planIn(after)];
-  const lost = [...old].filter((line) => !next.has(line)).map((line) => `- ${line}`);
-  return [...lost, ...[...next].filter((line) => !old.has(line)).map((line) => `+ ${line}`)];
+/** Returns a command on the router; the script is its standard input. Other groups cannot configure the router. */
+export function routerCommand(mode: "apply" | "remove" | "check-apply" | "check-remove"): string {
+  return `sg vyattacfg -c 'vbash -s ${mode}'`;
 }
 
-function planIn(script: string): Set<string> {
-  const [, plan = ""] = script.match(/<<'PLAN'\n([\s\S]*?)\nPLAN$/m) ?? [];
-  return new Set(plan.split("\n").filter((line) => line !== ""));
+export const applyCommand = routerCommand("apply");
+
+export const removeCommand = routerCommand("remove");
+
+/** Shell filter for output that can contain the lines of others, such as the password of a BGP neighbor. */
+export const hideSecrets = String.raw`sed -E "s/ (password|secret|key) '.*/ \1 (hidden)/"`;
+
+export function routerScript({ own, need, prefer, set, drop = [], new: added = ["*"] }: ScriptPlan): string {
+  const lines = Object.entries({ format: ["2"], own, need, prefer, set, drop, new: added }).flatMap(([verb, list]) =>
+    list.map((line) => `${verb} ${line}`),
+  );
+  return script.replace("@PLAN@", () => lines.join("\n"));
 }
 
 /**
  * `target` returns the desired configuration, and `commands` the changes between two states. It only changes lines that
  * differ, and deletes nodes that would be empty. The configuration after a commit determines whether it succeeded.
- * After a failed commit, the same functions restore the previous state.
+ * After a failed commit, the same functions restore the previous state. A check only prints the notes of `target`.
  */
 const script = String.raw`source /opt/vyatta/etc/functions/script-template
 
@@ -55,48 +54,7 @@ running() {
 }
 
 target() {
-  awk -v mode="$1" '
-    function path(line,  at) { at = index(line, " \047"); return at ? substr(line, 1, at - 1) : line }
-    function fits(word, pattern) {
-      if (word == pattern) return 1
-      if (pattern !~ /[*?]/) return 0
-      gsub(/[.]/, "[.]", pattern); gsub(/[?]/, ".", pattern); gsub(/[*]/, ".*", pattern)
-      return word ~ ("^" pattern "$")
-    }
-    function inside(line, root,  l, r, i, n) {
-      n = split(root, r, " "); if (split(line, l, " ") < n) return 0
-      for (i = 1; i <= n; i++) if (!fits(l[i], r[i])) return 0
-      return 1
-    }
-    function members(stem, mark,  i, rest, name) {
-      for (i = 1; i <= lines; i++) if (index(now[i], stem " ") == 1) {
-        rest = substr(now[i], length(stem) + 2); name = rest; sub(/ .*/, "", name)
-        if (rest == name " " mark) root[++roots] = stem " " name
-      }
-    }
-    NR == FNR { verb[++words] = $1; said[words] = substr($0, length($1) + 2); next }
-    { now[++lines] = $0; at[path($0)] = $0; has[$0] = 1 }
-    END {
-      for (i = 1; i <= words; i++) if (verb[i] == "own") {
-        if (match(said[i], / [*] /)) members(substr(said[i], 1, RSTART - 1), substr(said[i], RSTART + 3))
-        else root[++roots] = said[i]
-      }
-      for (i = 1; i <= lines; i++) {
-        mine = 0
-        for (j = 1; j <= roots && !mine; j++) mine = inside(now[i], root[j])
-        if (!mine) { print now[i]; kept[now[i]] = 1 }
-      }
-      if (mode == "remove") exit 0
-      for (i = 1; i <= words; i++) {
-        line = said[i]; there = path(line) in at
-        if (verb[i] == "need" && there && !(line in has)) {
-          print "the router has: " at[path(line)] "\nthe cluster needs: " line > "/dev/stderr"; refused = 1
-        }
-        if (verb[i] == "prefer" && there || verb[i] == "own" || line in kept) continue
-        print line; kept[line] = 1
-      }
-      exit refused
-    }' "$2" "$3"
+  awk -v mode="$1" -v notes="$work/notes" '${targetProgram}' "$2" "$3"
 }
 
 commands() {
@@ -144,7 +102,12 @@ main() {
     echo "the router does not show its configuration; may this user configure it?" >&2
     builtin exit 1
   fi
-  if ! target "$1" "$work/plan" "$work/before" >"$work/target"; then
+  : >"$work/notes"
+  target "${"$"}{1#check-}" "$work/plan" "$work/before" >"$work/target"
+  code=$?
+  ${hideSecrets} <"$work/notes"
+  case "$1" in check-*) builtin exit "$code" ;; esac
+  if [ "$code" != 0 ]; then
     echo "nothing was changed" >&2
     builtin exit 1
   fi

@@ -11,7 +11,7 @@ import { acceptedByFamily, maximumPaths, type Router, type RouterVlan } from "./
 /** Configuration for VyOS: lists of paths and values without the word `set`. */
 export interface VyosPlan {
   notes: string[];
-  /** Paths that only belong to the cluster. A word can contain `*` and `?`; `*` after a word selects its members. */
+  /** Paths that the cluster manages. They prove no ownership, and a change of the first one replaces the configuration. */
   own: string[];
   /** Values that other clusters need as well. A different value on the router is an error. */
   need: string[];

@@ -8,6 +8,7 @@ import type { AddressPlan, NodePlan } from "../../model/facts.ts";
 import { hostScript } from "./host-script.ts";
 import { frrText } from "./router-frr.ts";
 import type { Router, RouterVlan } from "./router-model.ts";
+import type { RouterStep } from "./router-record.ts";
 import { addLeases, addNat } from "./router-services.ts";
 import { planVyos, type VyosPlan, vyosCommands } from "./router-vyos.ts";
 import { globalSubnet } from "./sdn.ts";
@@ -63,6 +64,24 @@ function ownRouteTarget(sdn: SharedConfig["sdn"]): string {
  exit-address-family
 exit
 `;
+}
+
+/** Returns the steps that configure the routers of a cluster and of its downstream clusters, if Orrery manages them. */
+export function routerSteps(
+  cluster: string,
+  facts: RouterFacts,
+  router: RouterConfig | undefined,
+  downstream: Omit<RouterStep, "name"> | undefined,
+): { own?: RouterStep; downstream?: RouterStep } {
+  const plan = router && vyosPlan({ ...facts, router });
+  return {
+    own: router && plan && { name: `${cluster}-router`, config: router, plan },
+    downstream: downstream && {
+      name: `${cluster}-downstream-router`,
+      config: downstream.config,
+      plan: downstream.plan,
+    },
+  };
 }
 
 export function vyosPlan(facts: RouterFacts): VyosPlan | undefined {

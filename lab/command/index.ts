@@ -5,7 +5,7 @@ import { z } from "zod";
 import { changedKeys, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import type { CallContext, LabProvider, ResourceType } from "../protocol/provider.ts";
 import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
-import { routersOf } from "../vyos/tool.ts";
+import { dial } from "../vyos/tool.ts";
 import type { World } from "../world/world.ts";
 import { type CommandRunner, commandRunner } from "./runner.ts";
 
@@ -100,24 +100,4 @@ function remoteCommand(world: World, token: string, run: CommandRunner["run"], p
       return type.check({ ...inputs, connection: { ...defaults, ...inputs.connection } });
     },
   };
-}
-
-/**
- * Returns the address of the router.
- * @throws Error with the message of Go's SSH client if the router cannot be reached, has another key, or refuses the
- *   login
- */
-function dial(world: World, connection: unknown): string {
-  const { host, port, user, hostKey, privateKey } = isRecord(connection) ? connection : {};
-  const router = routersOf(world)[String(host)];
-  if (!router || router.port !== port) throw new Error(`dial tcp ${host}:${port}: connect: no route to host`);
-  if (hostKey !== undefined && hostKey !== router.hostKey) {
-    throw new Error("ssh: handshake failed: ssh: host key mismatch");
-  }
-  if (user !== router.user || typeof privateKey !== "string" || privateKey === "") {
-    throw new Error(
-      "ssh: handshake failed: ssh: unable to authenticate, attempted methods [none publickey], no supported methods remain",
-    );
-  }
-  return String(host);
 }

@@ -67,7 +67,7 @@ export async function commit(world: World, host: string, router: RouterState, ch
   let failed = false;
   for (const { path, verify } of commitParts) {
     if (isDeepStrictEqual(treeAt(candidate, ...path), treeAt(router.running, ...path))) continue;
-    const problem = (await injected(world, host, path.join(" "))) ?? verify(candidate);
+    const problem = (await injected(world, host, path.join(" "))) ?? verify(candidate, router.version);
     if (problem === undefined) {
       const [last = "", ...groups] = path.toReversed();
       const parent = groups.reduceRight<Tree>((at, word) => (at[word] ??= {}), router.running);

@@ -45,6 +45,7 @@ const peer: Record<string, ConfigNode> = {
   bfd: node({ profile: leaf }),
   capability: node({ dynamic: flag, "extended-nexthop": flag }),
   description: leaf,
+  password: leaf,
   "remote-as": leaf,
   timers,
   "ttl-security": node({ hops: leaf }),

@@ -5,9 +5,10 @@
  */
 import { contains, parseRange } from "../../model/ranges.ts";
 import { type Tree, treeAt } from "./config-tree.ts";
+import type { VyosVersion } from "./schema.ts";
 
 /** Parts in the order of their commit. Each is committed as a whole, or not at all if `verify` returns a problem. */
-export const commitParts: { path: string[]; verify(candidate: Tree): string | undefined }[] = [
+export const commitParts: { path: string[]; verify(candidate: Tree, version: VyosVersion): string | undefined }[] = [
   { path: ["policy"], verify: verifyPolicy },
   { path: ["interfaces", "ethernet"], verify: verifyEthernet },
   { path: ["nat"], verify: () => undefined },
@@ -82,13 +83,15 @@ function verifyBgp(candidate: Tree): string | undefined {
   return undefined;
 }
 
-function verifyDhcp(candidate: Tree): string | undefined {
+function verifyDhcp(candidate: Tree, version: VyosVersion): string | undefined {
   const server = treeAt(candidate, "service", "dhcp-server");
   if (!server) return undefined;
   const networks = Object.entries(server["shared-network-name"] ?? {});
   if (networks.length === 0) return "No DHCP shared networks configured.";
   for (const [name, network] of networks) {
-    for (const [cidr, subnet] of Object.entries(network.subnet ?? {})) {
+    if (!network.subnet) return `No subnets defined for ${name}. At least one lease subnet must be configured.`;
+    for (const [cidr, subnet] of Object.entries(network.subnet)) {
+      if (version === "1.5" && !subnet["subnet-id"]) return `Unique subnet ID not specified for subnet "${cidr}"`;
       const range = parseRange(cidr);
       const inside = (address: string) => contains(range, parseRange(address.replace(/\/.*$/, "")));
       if (!addressesOf(candidate).some(inside))

@@ -26,6 +26,7 @@ import { takeoverVerdict } from "../checks/addons/ownership.ts";
 import { unstartedWarnings } from "../checks/addons/unstarted-addons.ts";
 import { rehearsalProblem } from "../checks/backups/rehearsal-isolation.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
+import { checkRemovedRouters, checkRouterLines } from "../checks/network/router-lines.ts";
 import { installProblem } from "../checks/nodes/install-disks.ts";
 import { checkJoiningControlPlanes } from "../checks/nodes/joining-control-planes.ts";
 import { offlineProblem } from "../checks/nodes/offline-nodes.ts";
@@ -85,6 +86,8 @@ const planGuards = {
     unpausedUpgradeVerdict(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
   "offline-nodes": async (context) => refusedIf(await offlineProblem(context)),
   "secure-boot": checkSecureBoot,
+  "router-lines": ({ plan, run, warn }) => checkRouterLines(plan, run.apiContext.state, warn),
+  "router-script": ({ plan, run, warn }) => checkRemovedRouters(plan, run.apiContext.state, warn),
   owners: ({ stack, plan, deployed }) => takeoverVerdict(stack, plan, deployed),
   "joining-control-planes": ({ stack, plan, deployed, run }) =>
     checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),

@@ -4,6 +4,7 @@ import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { registerStorageHooks } from "../../operations/nodes/vms/storage-hooks.ts";
+import { destroyedRoutersCheck } from "../checks/network/router-lines.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
 import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
 import { openStack } from "../open-stack.ts";
@@ -48,8 +49,9 @@ export async function beginClusterRun(
   const config = files.clusters[stack];
   const protection = new Protection(stack, config?.protect === true, options);
   const deployed = deployedIn(state);
+  const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
   const guard = await guardStack(opened, {
-    destroyProblem: async () => protection.problem ?? conditions.destroyProblem,
+    destroyProblem: async () => protection.problem ?? conditions.destroyProblem ?? routerProblem(),
     protect: () => protection.isProtected,
     record: () => protection.recordAfter(state),
     isIndivisible: true,

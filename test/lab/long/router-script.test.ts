@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { vyosPlan } from "../../../components/network/router.ts";
+import { nextScript, type StoredRouter } from "../../../components/network/router-record.ts";
 import { applyCommand, removeCommand, routerScript } from "../../../components/network/router-script.ts";
 import type { VyosPlan } from "../../../components/network/router-vyos.ts";
 import { downstreamSchema } from "../../../config/downstream.ts";
@@ -16,6 +17,7 @@ import { World } from "../../../lab/world/world.ts";
 import { planAddresses } from "../../../stacks/plan/network/addresses.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
 import { downstreamVyosPlan } from "../../../stacks/plan/network/router-downstream.ts";
+import { routerConfig, storedRouter } from "../../support/routers.ts";
 import { testCluster, testShared } from "../../support/site.ts";
 
 const host = "10.0.0.1";
@@ -90,7 +92,14 @@ describe("a simulated router and its configuration script", () => {
     stdin: routerScript(plan),
     addPreviousOutputInEnv: false,
   });
-  const apply = async (plan: VyosPlan) => String((await command.create(inputs(plan), context)).outputs.stdout);
+  /** Scripts in the state, by the first path of their plan. */
+  const stored = new Map<string, StoredRouter>();
+  const apply = async (plan: VyosPlan) => {
+    const stdin = nextScript({ name: "", config: routerConfig, plan }, "key", stored.get(plan.own[0]));
+    const { outputs } = await command.create({ ...inputs(plan), stdin }, context);
+    stored.set(plan.own[0], storedRouter(stdin));
+    return String(outputs.stdout);
+  };
   const remove = (plan: VyosPlan) => command.delete("id", inputs(plan), inputs(plan), context);
   const commits = () =>
     world.state.records.filter(({ kind }) => kind === "router.commit").map(({ details }) => details);
@@ -109,6 +118,7 @@ describe("a simulated router and its configuration script", () => {
   });
   beforeEach(() => {
     world.faults.clear();
+    stored.clear();
     world.state.records.length = 0;
     router = factoryRouter({ version: "1.4", port: 22, user: "vyos", hostKey }, 4_200_001_000);
     routersOf(world)[host] = router;

@@ -102,7 +102,7 @@ describe("the router of a cluster in the lab", () => {
     assert.equal(commit?.added.length, 13);
     const added = commit?.added.map((line) => `+ set ${line}`) ?? [];
     assert.deepEqual(
-      lines.filter((line) => !added.includes(line) && !line.startsWith("+ own ")),
+      lines.filter((line) => !added.includes(line)),
       [],
       "a preview shows the changes of the router",
     );

@@ -63,7 +63,7 @@ describe("the guards of a cluster's plan", () => {
       folder,
       leftovers,
       groups: [],
-      apiContext: { api: apiWith(api) },
+      apiContext: { api: apiWith(api), state: {} },
       conditions: new ConditionGuard("x", {}, {}),
     };
     const published = { releases: plan.shared.releases, images: {} };

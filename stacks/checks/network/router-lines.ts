@@ -1,0 +1,141 @@
+/** Asks the routers before the first change whether a run would overwrite or delete lines that Orrery has not written. */
+import * as pulumi from "@pulumi/pulumi";
+import { routerSteps } from "../../../components/network/router.ts";
+import {
+  deletedLines,
+  isReplaced,
+  nextScript,
+  type RouterStep,
+  type StoredRouter,
+  storedRouters,
+} from "../../../components/network/router-record.ts";
+import { deletionProbe, foreignLines, updateScriptHint } from "../../../components/network/router-script.compat.ts";
+import { routerCommand } from "../../../components/network/router-script.ts";
+import { conflictCode } from "../../../components/network/router-target.ts";
+import type { ToolResult } from "../../../machines/tools/run-tool.ts";
+import type { WarningLog } from "../../../model/effects.ts";
+import { messageOf } from "../../../model/message.ts";
+import { nameOf } from "../../../model/urn.ts";
+import { allowed, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
+import { isUnreachable, type RouterConnection, runOnRouter } from "../../../operations/clients/router-ssh.ts";
+import { deletionLog, hookLog } from "../../../operations/hooks/hooks.ts";
+import type { State } from "../../../operations/hooks/read-state.ts";
+import { downstreamRouterOf, routerKey, routerOf } from "../../plan/network/router-access.ts";
+import type { ClusterPlan } from "../../plan/plan.ts";
+
+/** Runs the check of each script that `up` would apply. Without an answer, `up` starts, because the script checks again. */
+export async function checkRouterLines(plan: ClusterPlan, state: State, warn: WarningLog): Promise<Verdict> {
+  const steps = plannedSteps(plan);
+  const privateKey = steps.length > 0 ? new pulumi.Config("orrery").get(routerKey) : undefined;
+  // A later check reports a missing key.
+  if (privateKey === undefined) return allowed;
+  const stored = storedRouters(state);
+  const [conflicts, failures]: [string[], string[]] = [[], []];
+  for (const step of steps) {
+    const { host } = step.config;
+    const script = nextScript(step, privateKey, stored.get(step.name));
+    if (script === stored.get(step.name)?.script) continue;
+    const answer = await ask({ ...step.config, privateKey }, "check-apply", () => script);
+    if (answer.code === 0) warnOfNotes(host, answer, warn);
+    else if (answer.code === conflictCode)
+      conflicts.push(`cannot configure the router ${host}: ${answer.stdout.trim()}`);
+    else failures.push(`cannot check the router ${host} for conflicts until \`up\` configures it: ${reasonIn(answer)}`);
+  }
+  if (conflicts.length > 0) return refused(conflicts.join("\n"));
+  return failures.length > 0 ? unknown(failures.join("\n")) : allowed;
+}
+
+/** Checks the stored scripts that `up` would run to remove a configuration. */
+export async function checkRemovedRouters(plan: ClusterPlan, state: State, warn: WarningLog): Promise<Verdict> {
+  const steps = plannedSteps(plan);
+  const problems: string[] = [];
+  for (const [name, stored] of storedRouters(state)) {
+    const step = steps.find((each) => each.name === name);
+    if (step && !isReplaced(step, stored)) continue;
+    if (!step && pulumi.runtime.isDryRun()) deletionLog()({ what: deletionText(stored), impact: "none" }, stored.urn);
+    // The next script decides what stays of a replaced configuration.
+    problems.push(...(await removalProblems(stored, plan.config.allowDataLoss, step ? () => {} : warn)));
+  }
+  return refusedIf(problems.join("\n"));
+}
+
+/** Returns a function that returns why the stack must not be destroyed. It asks each router once. */
+export function destroyedRoutersCheck(
+  state: State,
+  allowDataLoss: readonly string[],
+): () => Promise<string | undefined> {
+  const check = async (): Promise<string | undefined> => {
+    const problems: string[] = [];
+    for (const stored of storedRouters(state).values()) {
+      if (pulumi.runtime.isDryRun())
+        hookLog("info")(`the router ${stored.connection.host} loses ${deletionText(stored)}`);
+      problems.push(...(await removalProblems(stored, allowDataLoss, hookLog("warn"))));
+    }
+    return problems.join("\n") || undefined;
+  };
+  let result: Promise<string | undefined> | undefined;
+  return () => (result ??= check());
+}
+
+async function removalProblems(
+  stored: StoredRouter,
+  allowDataLoss: readonly string[],
+  warn: WarningLog,
+): Promise<string[]> {
+  const { urn, connection, plan, script } = stored;
+  const { host } = connection;
+  const answer = await ask(connection, "check-remove", () => (plan.deletesPaths ? deletionProbe(stored) : script));
+  if (!plan.deletesPaths) {
+    if (answer.code === 0) warnOfNotes(host, answer, warn);
+    return [];
+  }
+  const removal = `an earlier Orrery version has stored the script that removes the cluster from the router ${host}`;
+  if (answer.code === 0) {
+    const lines = foreignLines(stored, answer.stdout).map((line) => `  ${line}\n`);
+    if (lines.length === 0) return [];
+    return [`${removal}, and it would also delete these lines:\n${lines.join("")}to keep them, ${updateScriptHint}`];
+  }
+  const setting = nameOf(urn).endsWith("-downstream-router") ? "downstream.network.router" : "network.router";
+  if (isUnreachable(answer) && allowDataLoss.includes(setting)) return [];
+  const hint = isUnreachable(answer)
+    ? "retry when it responds, or see docs/router.md#a-router-that-no-longer-exists"
+    : updateScriptHint;
+  return [`${removal}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`];
+}
+
+function plannedSteps({ facts, config, shared, downstream }: ClusterPlan): RouterStep[] {
+  const hostAddresses = Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses);
+  const gateway = downstreamRouterOf(config, shared);
+  const steps = routerSteps(
+    facts.name,
+    { addresses: facts.addresses, nodes: facts.nodes, site: shared, hostAddresses },
+    routerOf(config, shared),
+    downstream && gateway && { config: gateway, plan: downstream.routerPlan },
+  );
+  return Object.values(steps).filter((step) => step !== undefined);
+}
+
+async function ask(
+  connection: RouterConnection,
+  mode: "check-apply" | "check-remove",
+  scriptOf: () => string,
+): Promise<ToolResult> {
+  try {
+    return await runOnRouter(connection, routerCommand(mode), scriptOf());
+  } catch (error) {
+    return { code: -1, stdout: "", stderr: messageOf(error) };
+  }
+}
+
+function reasonIn({ code, stderr }: ToolResult): string {
+  return stderr.trim().split("\n").at(-1) || `its script has failed with exit code ${code}`;
+}
+
+function warnOfNotes(host: string, { stdout }: ToolResult, warn: WarningLog): void {
+  if (stdout.trim() !== "") warn(`the router ${host} keeps lines that differ from the plan:\n${stdout.trim()}`);
+}
+
+/** A deletion only calls the hooks that an earlier `up` has stored, so the program lists its lines. */
+function deletionText({ plan }: StoredRouter): string {
+  return ["lines of its configuration", ...deletedLines(plan.set)].join("\n");
+}

@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import * as pulumi from "@pulumi/pulumi";
+import { vyosPlan } from "../../../../components/network/router.ts";
+import { configureRouter } from "../../../../components/network/router-command.ts";
+import { routerScript } from "../../../../components/network/router-script.ts";
+import { decided } from "../../../../model/guards.ts";
+import {
+  checkRemovedRouters,
+  checkRouterLines,
+  destroyedRoutersCheck,
+} from "../../../../stacks/checks/network/router-lines.ts";
+import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
+import { testGuard, withHooks } from "../../../support/guards.ts";
+import { runMocked } from "../../../support/mocks.ts";
+import { earlierScript, routerConfig, routerState, simulatedRouter } from "../../../support/routers.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
+
+describe("the guards of a router", () => {
+  const lab = simulatedRouter();
+  const shared = testShared({ routers: { edge: routerConfig } });
+  const address = "interfaces ethernet eth1 vif 50 address '192.168.50.1/24'";
+
+  function planOf(network: object = { router: "edge" }, allowDataLoss: string[] = []) {
+    const config = testCluster({ id: 50, network: { mode: "vlan", ...network }, allowDataLoss }, "x");
+    return { config, shared, facts: { name: "x", addresses: planAddresses(config, shared, "x").plan, nodes: [] } };
+  }
+  const plan = vyosPlan({ ...planOf().facts, hostAddresses: [], router: routerConfig });
+  const earlier = routerState(earlierScript(plan));
+
+  async function checkLines(state = {}) {
+    const { result } = await runMocked(() => {
+      pulumi.runtime.setConfig("orrery:routerKey", "key");
+      return checkRouterLines(planOf(), state, () => {}).finally(() => pulumi.runtime.setAllConfig({}));
+    });
+    return result;
+  }
+  const checkRemoved = (next, state = earlier) => checkRemovedRouters(next, state, () => {});
+  async function deployEarlier(hasForeignLine: boolean): Promise<void> {
+    await lab.apply(earlierScript(plan));
+    if (hasForeignLine) await lab.edit(`set ${address}`);
+  }
+
+  testGuard("router-lines", /cannot configure the router 10.0.0.1: the router already uses/, async (isHarmful) => {
+    if (isHarmful) await lab.edit(`set ${address}`);
+    const before = lab.lines();
+    const verdict = decided("router-lines", await checkLines());
+    assert.deepEqual(lab.lines(), before);
+    return verdict;
+  });
+
+  for (const network of [{}, { router: "edge", vlanId: 500 }]) {
+    testGuard(
+      "router-script",
+      /would also delete these lines:.*\s.*192.168.50.1.*\s?.*updateScript/,
+      async (isHarmful) => {
+        await deployEarlier(isHarmful);
+        const before = lab.lines();
+        const verdict = decided("router-script", await checkRemoved(planOf(network)));
+        assert.deepEqual(lab.lines(), before);
+        return verdict;
+      },
+    );
+  }
+
+  testGuard("router-replacement", /would run the script of an earlier Orrery version/, (isHarmful) => {
+    const step = { name: "x-router", config: routerConfig, plan };
+    const create = () => configureRouter(step, "key", { parent: undefined, state: earlier });
+    const update = { oldInputs: {}, newInputs: { stdin: routerScript(plan) } };
+    return isHarmful ? withHooks(create) : withHooks(create, "beforeUpdate", update);
+  });
+
+  it("refuse a destroy only if the script of 1.7 would delete another line", async () => {
+    await deployEarlier(false);
+    assert.equal(await destroyedRoutersCheck(earlier, [])(), undefined);
+    await lab.edit(`set ${address}`);
+    assert.match(
+      await destroyedRoutersCheck(earlier, ["network.router"])(),
+      /these lines:\n {2}.*192.168.50.1\/24'\nto keep/,
+    );
+  });
+
+  it("do not need a router that stays as it is, or whose script decides for itself", async () => {
+    lab.router().port = 2222;
+    assert.deepEqual(await checkLines(earlier), { kind: "allowed" });
+    assert.deepEqual(await checkRemoved(planOf()), { kind: "allowed" });
+    assert.equal(await destroyedRoutersCheck(routerState(routerScript(plan)), [])(), undefined);
+    assert.equal((await checkLines()).kind, "unknown");
+  });
+
+  it("run no script of 1.7 without an answer, unless the router is unreachable and given up", async () => {
+    const givenUp = planOf({}, ["network.router"]);
+    lab.router().user = "other";
+    assert.match((await checkRemoved(givenUp)).text, /Permission denied.*updateScript/);
+    lab.router().port = 2222;
+    assert.match(await destroyedRoutersCheck(earlier, [])(), /No route to host.*no-longer-exists/);
+    assert.deepEqual(await checkRemoved(givenUp), { kind: "allowed" });
+  });
+});

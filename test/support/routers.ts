@@ -1,0 +1,83 @@
+/** Router steps as a state has them, and a simulated router without the engine. */
+import { readFileSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import { planIn, type StoredRouter } from "../../components/network/router-record.ts";
+import { applyCommand, removeCommand } from "../../components/network/router-script.ts";
+import type { VyosPlan } from "../../components/network/router-vyos.ts";
+import type { RouterConfig } from "../../config/index.ts";
+import { openCommand } from "../../lab/command/index.ts";
+import type { ResourceType } from "../../lab/protocol/provider.ts";
+import { openTools } from "../../lab/tools/server.ts";
+import { commit, factoryRouter, showCommands } from "../../lab/vyos/router.ts";
+import { routersOf, vyosTool } from "../../lab/vyos/tool.ts";
+import { emptyWorld } from "../../lab/world/store.ts";
+import { World } from "../../lab/world/world.ts";
+import { types } from "../../model/resource-types.ts";
+import { urnOf } from "../../model/urn.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
+
+const access = { host: "10.0.0.1", port: 22, user: "vyos", hostKey: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk" };
+const connection = { ...access, privateKey: "key" };
+const urn = urnOf({ project: "orrery", stack: "x" }, [types.network, types.remoteCommand], "x-router");
+
+export const routerConfig: RouterConfig = { ...access, version: "1.4", interface: "eth1" };
+
+/** Returns the script that version 1.7 has stored for a plan. */
+export function earlierScript(plan: Omit<VyosPlan, "notes">): string {
+  const lines = (["own", "need", "prefer", "set"] as const).flatMap((verb) =>
+    plan[verb].map((line) => `${verb} ${line}`),
+  );
+  const script = readFileSync(resolve(import.meta.dirname, "router-script-1.7.txt"), "utf8");
+  return script.replace("@PLAN@", () => lines.join("\n"));
+}
+
+export function storedRouter(script: string): StoredRouter {
+  return { urn, connection, script, plan: planIn(script) };
+}
+
+function inputsOf(stdin: string) {
+  return { connection, create: applyCommand, delete: removeCommand, stdin, addPreviousOutputInEnv: false };
+}
+
+export function routerState(script: string): State {
+  return { [urn]: { type: types.remoteCommand, outputs: inputsOf(script) } };
+}
+
+/** Gives each test of a suite a new router, which the lab's `ssh` and its provider reach. */
+export function simulatedRouter() {
+  const world = new World(emptyWorld(), () => {});
+  const context = { urn, timeoutSeconds: 0 };
+  const router = () => routersOf(world)[access.host] as ReturnType<typeof factoryRouter>;
+  let command: ResourceType;
+  let close: () => void;
+  before(async () => {
+    const { PATH, ORRERY_LAB } = process.env;
+    const tools = openTools(world, { vyos: vyosTool(world) });
+    process.env.ORRERY_LAB = await tools.listen();
+    process.env.PATH = [resolve(import.meta.dirname, "../../lab/bin"), PATH].join(delimiter);
+    const lab = openCommand(world, process.env);
+    command = lab.provider.resources[types.remoteCommand] as ResourceType;
+    close = () => {
+      lab.close();
+      tools.close();
+      Object.assign(process.env, { PATH, ORRERY_LAB });
+      if (ORRERY_LAB === undefined) delete process.env.ORRERY_LAB;
+    };
+  });
+  after(() => close());
+  beforeEach(() => {
+    routersOf(world)[access.host] = factoryRouter({ ...access, version: "1.4" }, 4_200_001_000);
+  });
+  return {
+    router,
+    lines: (): string[] => showCommands(router()).match(/(?<=^set ).*/gm) ?? [],
+    /** Commits commands as an administrator. */
+    async edit(...commands: string[]): Promise<void> {
+      const words = commands.map((line) => line.replaceAll("'", "").split(" "));
+      const output = await commit(world, access.host, router(), words);
+      if (output !== "") throw new Error(output);
+    },
+    apply: async (script: string) => String((await command.create(inputsOf(script), context)).outputs.stdout),
+    remove: (script: string) => command.delete("id", inputsOf(script), inputsOf(script), context),
+  };
+}
