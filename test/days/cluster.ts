@@ -51,9 +51,10 @@ export class DaysCluster {
   snapshot!: Snapshot;
   private firstSnapshot!: Snapshot;
 
-  /** Creates the cluster. */
-  async prepare(): Promise<void> {
+  /** Creates the cluster. @param edits of the usual stack files */
+  async prepare(edits: readonly Edit[] = []): Promise<void> {
     this.configure();
+    for (const edit of edits) this.edit(edit);
     const { ok, stacks } = await this.site.run(`up ${stack}`, silent, { skipUpToDate: true, previewFirst: false });
     if (!ok) throw new Error(JSON.stringify(stacks.map(({ failure }) => failure)));
     this.site.changeWorld(bindClaim);
@@ -203,6 +204,8 @@ export class DaysCluster {
       if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
       if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
       if (command.run === "pulumi refresh --run-program") await this.withProgram("refresh");
+      if (command.refresh && /^pulumi (up|destroy)$/.test(command.run))
+        return await this.withProgram(command.run === "pulumi up" ? "up" : "destroy", true);
       if (command.run === "pulumi destroy --run-program") await this.withProgram("destroy");
       if (command.run === "fleet upgrade") await this.site.upgrade(stack, mishaps);
       if (command.run === "fleet drift") await this.drift();
@@ -251,13 +254,15 @@ export class DaysCluster {
     );
   }
 
-  private async withProgram(verb: "refresh" | "destroy"): Promise<void> {
+  private async withProgram(verb: "up" | "refresh" | "destroy", refresh = false): Promise<Result> {
     // Pulumi requires this after a killed run.
     await withPlainStack(this.site.folder, stack, {}, async (each) => {
       if ((await each.locks()).length > 0) await each.cancel();
     });
-    const errors = await withPulumi(this.site, stack, (each, options) => each[verb]({ ...options, runProgram: true }));
+    const flags = { runProgram: true, ...(refresh && { refresh }) };
+    const errors = await withPulumi(this.site, stack, (each, options) => each[verb]({ ...options, ...flags }));
     if (errors.length > 0) throw new Error(errors.join("\n"));
+    return { changes: [] };
   }
 
   /** After an import, the hidden state is never found again. */

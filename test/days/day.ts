@@ -12,8 +12,8 @@ import { previewErrors, verdictErrors } from "./previews.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
 
 /** Result of a day. */
-export interface Day {
-  steps: Step[];
+export interface Day<S = Step> {
+  steps: S[];
   /** Broken invariants; empty if there are none. */
   broken: string[];
   /** Log of the day, for repeating it. */

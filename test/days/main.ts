@@ -10,6 +10,7 @@
  * Finally, each snapshot that Orrery has written must restore after all control planes are
  * lost.
  * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
+ * After every third day comes an additional one, on which an administrator works in Proxmox VE and on the router (bystanders).
  */
 import "../support/engine.ts";
 import { fork } from "node:child_process";
@@ -18,6 +19,8 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { expecting } from "../lab/support/unexpected-output.ts";
 import { mochaGlobalSetup, mochaGlobalTeardown } from "../support/run-folder.ts";
+import { BystanderDays } from "./bystanders/day.ts";
+import { type BystanderDay, bystanderDayOf } from "./bystanders/steps.ts";
 import { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
 import { DownstreamDays, type DownstreamStep, downstreamDayOf } from "./downstream.ts";
@@ -37,6 +40,7 @@ Options
   --seed <n>    decides which days (default: the date)
   --first <n>   number of the first day; with --runs 1 it repeats a day (default 1)
   --jobs <n>    days to run in parallel (default: one per processor)
+  --bystanders  only days on which an administrator changes guests, disks, rules and the router
   --verbose     prints every day
   --help        show this text`;
 
@@ -47,6 +51,7 @@ const { values } = parseArgs({
     minutes: { type: "string" },
     first: { type: "string", default: "1" },
     jobs: { type: "string", default: String(availableParallelism()) },
+    bystanders: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
     help: { type: "boolean", short: "h" },
   },
@@ -64,11 +69,13 @@ interface Task {
   downstream?: DownstreamStep[];
   /** Replaces `steps`. @default none */
   recovery?: RecoveryStep[];
+  /** Replaces `steps`. @default none */
+  bystanders?: BystanderDay;
 }
 
 /** A known problem. */
 interface Problem {
-  day: Day;
+  day: Day<unknown>;
   count: number;
 }
 
@@ -84,7 +91,7 @@ async function lead(): Promise<void> {
   const limitMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : number(values.minutes) * 60_000;
   const problems: Problem[] = [];
   let done = 0;
-  const take = ({ options }: Task, day: Day) => {
+  const take = ({ options }: Task, day: Day<unknown>) => {
     done += 1;
     if (values.verbose) console.log(`${options}: ${day.broken.join("; ") || "good"}\n${indent(day.log)}`);
     if (done % 50 === 0) tell(`${done} of ${count} days, ${problems.length} problems`);
@@ -98,9 +105,9 @@ async function lead(): Promise<void> {
   };
   /** Plays days in a separate process, and in a new one after a crash. */
   const play = async (): Promise<void> => {
-    const worker = fork(import.meta.filename, [], { execArgv: workerFlags });
+    const worker = fork(import.meta.filename, process.argv.slice(2), { execArgv: workerFlags });
     let task: Task | undefined;
-    worker.on("message", (day: Day | "ready") => {
+    worker.on("message", (day: Day<unknown> | "ready") => {
       if (task && day !== "ready") take(task, day);
       task = performance.now() - startedMs < limitMs ? tasks.shift() : undefined;
       worker.send({ ...task, known: problems.map((problem) => problem.day) });
@@ -120,11 +127,18 @@ async function lead(): Promise<void> {
 
 /** Runs days that have broken an invariant in the past first, unless a day is repeated. */
 function tasksOf(first: number, runs: number, seed: number): Task[] {
-  const random = Array.from({ length: runs }, (_, index) => ({
-    options: `--seed ${seed} --first ${first + index} --runs 1`,
-    ...stepsOf(seed, first + index),
-  }));
-  return runs === 1 ? random : [...found.map((steps) => ({ options: "--runs 0", steps })), ...random];
+  const numbers = Array.from({ length: runs }, (_, index) => first + index);
+  const optionsOf = (run: number) => `--seed ${seed} --first ${run} --runs 1`;
+  const usual = (run: number): Task => ({ options: optionsOf(run), ...stepsOf(seed, run) });
+  const withBystanders = (run: number): Task => ({
+    options: `--bystanders ${optionsOf(run)}`,
+    steps: [],
+    bystanders: bystanderDayOf(seed, run),
+  });
+  if (values.bystanders) return numbers.map(withBystanders);
+  if (runs === 1) return numbers.map(usual);
+  const random = numbers.flatMap((run) => [usual(run), ...(run % 3 === 0 ? [withBystanders(run / 3)] : [])]);
+  return [...found.map((steps) => ({ options: "--runs 0", steps })), ...random];
 }
 
 function stepsOf(seed: number, run: number): Omit<Task, "options"> {
@@ -138,7 +152,9 @@ async function work(): Promise<void> {
   const cluster = new DaysCluster();
   const downstreamDays = new DownstreamDays();
   const recoveryDays = new RecoveryDays();
+  const bystanderDays = new BystanderDays();
   const end = () => {
+    bystanderDays.remove();
     recoveryDays.remove();
     cluster.remove();
     downstreamDays.remove();
@@ -146,17 +162,25 @@ async function work(): Promise<void> {
     process.exit(0);
   };
   process.on("disconnect", end);
-  await cluster.prepare();
-  process.on("message", async ({ steps, downstream, recovery, known }: Partial<Task> & { known: Day[] }) => {
+  if (!values.bystanders) await cluster.prepare();
+  process.on("message", async (task: Partial<Task> & { known: Day<unknown>[] }) => {
+    const { steps, downstream, recovery, bystanders, known } = task;
     if (!steps) return end();
+    const search = async <S>(all: S[], play: (steps: S[]) => Promise<Day<S>>): Promise<Day<S>> => {
+      const attempt = (some: S[]) =>
+        play(some).catch((error: unknown) => ({ steps: some, broken: [`the day cannot be run: ${error}`], log: [] }));
+      const day = await attempt(all);
+      const isNew = day.broken.length > 0 && !known.some((each) => isRepetition(day, each));
+      return isNew ? shorten(day, attempt) : day;
+    };
     // Days have outages and failing calls, but must have no stack traces.
     await expecting(/unknown: /, async () => {
-      const special = (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
-      const day = await (special ?? playDay(cluster, steps)).catch(
-        (error: unknown): Day => ({ steps, broken: [`the day cannot be run: ${error}`], log: [] }),
-      );
-      const isNew = day.broken.length > 0 && !known.some((each) => isRepetition(day, each));
-      process.send?.(isNew ? await shorten(cluster, day) : day);
+      const special = () =>
+        (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
+      const day = bystanders
+        ? await search(bystanders.steps, (some) => bystanderDays.play({ ...bystanders, steps: some }))
+        : await search(steps, (some) => special() ?? playDay(cluster, some));
+      process.send?.(day);
     });
   });
   process.send?.("ready");

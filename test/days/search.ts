@@ -1,7 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
-import type { DaysCluster } from "./cluster.ts";
-import { type Day, playDay } from "./day.ts";
-import { conditionDays, days, type Step, sharedDays, stormyDays, textOf } from "./steps.ts";
+import type { Day } from "./day.ts";
+import { conditionDays, days, type Step, sharedDays, stormyDays } from "./steps.ts";
 
 /**
  * Returns the day of a run. The same seed and number always give the same day. Every fifth has conditions. Of the others,
@@ -14,22 +14,22 @@ export function dayOf(seed: number, run: number): Step[] {
 }
 
 /** Finds the shortest day that breaks the same invariant, by removing one step at a time. */
-export async function shorten(cluster: DaysCluster, found: Day): Promise<Day> {
+export async function shorten<S>(found: Day<S>, play: (steps: S[]) => Promise<Day<S>>): Promise<Day<S>> {
   let shortest = found;
   for (let index = found.steps.length - 1; index >= 0 && shortest.steps.length > 1; index -= 1) {
-    const day = await playDay(cluster, shortest.steps.toSpliced(index, 1));
+    const day = await play(shortest.steps.toSpliced(index, 1));
     if (isSameProblem(day, found)) shortest = day;
   }
   return shortest;
 }
 
 /** Returns whether two days break the same invariant, regardless of nodes and values. */
-function isSameProblem(one: Day, other: Day): boolean {
+function isSameProblem(one: Day<unknown>, other: Day<unknown>): boolean {
   return one.broken.length > 0 && kindOf(one) === kindOf(other);
 }
 
 /** Returns the first broken invariant without names and numbers. */
-function kindOf({ broken: [first = ""] }: Day): string {
+function kindOf({ broken: [first = ""] }: Day<unknown>): string {
   return first.split(":", 1)[0]?.replace(/\b\w*\d+\w*\b/g, "N") ?? "";
 }
 
@@ -37,8 +37,8 @@ function kindOf({ broken: [first = ""] }: Day): string {
  * Returns whether a day shows a known problem: it breaks the same invariant and contains all steps of the shortest day,
  * in order.
  */
-export function isRepetition(day: Day, known: Day): boolean {
-  const rest = known.steps.map(textOf);
-  for (const step of day.steps) if (textOf(step) === rest[0]) rest.shift();
+export function isRepetition(day: Day<unknown>, known: Day<unknown>): boolean {
+  const rest = [...known.steps];
+  for (const step of day.steps) if (isDeepStrictEqual(step, rest[0])) rest.shift();
   return rest.length === 0 && isSameProblem(day, known);
 }

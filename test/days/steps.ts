@@ -59,7 +59,7 @@ export interface Command {
   host?: string;
   /** Whether `fleet maintain` migrates VMs. @default false */
   migrates?: boolean;
-  /** Option of `fleet up`. @default false */
+  /** Option of `fleet up`, `pulumi up` and `pulumi destroy`. @default false */
   refresh?: boolean;
   /** Node that `fleet replace` creates again, or that `fleet reboot` reboots. */
   node?: string;

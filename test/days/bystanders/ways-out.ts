@@ -1,0 +1,121 @@
+/** Reads a refusal as its user does. A way out only counts if the message names the object that is in the way. */
+import type { Properties } from "../../../lab/protocol/properties.ts";
+import type { VmState } from "../../../lab/proxmox/state.ts";
+import { volumeIdOf } from "../../../lab/proxmox/volumes.ts";
+import type { WorldState } from "../../../lab/world/state.ts";
+import { adviceIn } from "../conditions.ts";
+import type { Command, Edit } from "../steps.ts";
+import { createGuest, groupOf, type Scene, unusedId, vmOf, vnet } from "./acts.ts";
+import { foreignComment, handledDisks, isForeign, isForeignSize, type Property, uuidOf, vmsIn } from "./property.ts";
+
+export interface Refusal {
+  command: Command;
+  message: string;
+  world: WorldState;
+  property: Property;
+  /** Planned nodes by VM ID. */
+  planned: Record<number, string>;
+}
+
+export interface WayOut {
+  text: string;
+  /** Work in Proxmox VE. @default none */
+  act?: (scene: Scene) => unknown;
+  /** @default none */
+  edit?: Edit;
+  /** Commands that come before the refused one is repeated. @default none */
+  commands?: Command[];
+}
+
+/** Returns the ways out that a refusal offers, the most specific first. */
+export function waysOut(refusal: Refusal): WayOut[] {
+  return [confirmation, otherId, disks, vnetGuests, groupRules, conditions, upCommand, lostVm].flatMap((find) =>
+    find(refusal),
+  );
+}
+
+const names = (message: string, word: string | number) => new RegExp(`\\b${word}\\b`).test(message);
+
+/** Only a VM that really is the node gets its identity. */
+function confirmation({ message, world, property }: Refusal): WayOut[] {
+  return [...message.matchAll(/qm set (\d+) [^`\n]*/g)].flatMap(([line, id = ""]) => {
+    const vm = world.parts.proxmox?.vms[id];
+    const [, uuid] = /--smbios1 '?uuid=([\w-]+)/.exec(line) ?? [];
+    const [macAddress] = /(\w\w:){5}\w\w/.exec(line) ?? [];
+    if (!vm || !uuid || !property.unconfirmed.includes(uuidOf(vm))) return [];
+    return { text: line, act: ({ admin }) => admin.setIdentity(vm.vmId, { uuid, macAddress }) };
+  });
+}
+
+function otherId({ message, world, property, planned }: Refusal): WayOut[] {
+  return Object.entries(planned).flatMap(([id, node]) => {
+    const set = `overrides.${node}.vmId`;
+    const own = vmOf(world, property, node);
+    // The refusal must name the restored VM, or the ID that another guest has.
+    if (!message.includes(set) || own?.vmId === Number(id) || !names(message, own?.vmId ?? id)) return [];
+    const to = own?.vmId ?? Math.max(800, ...Object.keys(planned).map((each) => (Number(each) % 1000) + 1));
+    return { text: `set ${set} to ${to}`, edit: { set, to }, commands: [{ run: "fleet up" }] };
+  });
+}
+
+/** The foreign disks go first, because one can have the interface of the detached one. */
+function disks({ message, world, property }: Refusal): WayOut[] {
+  const isNamed = (vm: VmState, key: string) => names(message, volumeIdOf(vm, key)) || names(message, key);
+  return vmsIn(world)
+    .filter((vm) => !isForeign(property, vm) && handledDisks(vm).some((key) => isNamed(vm, key)))
+    .map(({ vmId, volumes, ...vm }) => ({
+      text: `reassign the foreign disks of VM ${vmId}, and attach its own again`,
+      async act(scene) {
+        const keys = handledDisks({ vmId, volumes, ...vm });
+        const foreign = keys.filter((key) => isForeignSize(volumes[key]?.sizeGiB));
+        const target = await createGuest(scene, unusedId(scene));
+        for (const key of foreign) scene.admin.reassign(vmId, key, target.vmId);
+        for (const key of keys.filter((each) => !foreign.includes(each))) {
+          if (scene.admin.vm(vmId).volumes.scsi1) scene.admin.reassign(vmId, key, target.vmId);
+          else scene.admin.reattach(vmId, key, "scsi1");
+        }
+      },
+    }));
+}
+
+/** Only a destroy deletes the VNet, so no other command has a reason to refuse. */
+function vnetGuests({ command, message, world, property }: Refusal): WayOut[] {
+  if (!command.run.includes("destroy") || !names(message, vnet)) return [];
+  const isConnected = ({ bridge }: Properties) => bridge === vnet;
+  const users = vmsIn(world).filter((vm) => isForeign(property, vm) && vm.config.networkDevices?.some(isConnected));
+  const ids = users.map(({ vmId }) => vmId).filter((vmId) => names(message, vmId));
+  const act = ({ admin }: Scene) => {
+    for (const vmId of ids) admin.vm(vmId).config.networkDevices[0].bridge = admin.state.bridges[0];
+  };
+  return ids.length > 0 ? [{ text: `connect VM ${ids.join(", ")} to another bridge`, act }] : [];
+}
+
+/** The same applies to the security group. */
+function groupRules({ command, message }: Refusal): WayOut[] {
+  if (!command.run.includes("destroy") || !message.includes(foreignComment) || !message.includes("cluster-102"))
+    return [];
+  const act = ({ admin }: Scene) => {
+    const group = groupOf(admin);
+    if (group) group.rules = group.rules.filter(({ comment }) => comment !== foreignComment);
+  };
+  return [{ text: "take the foreign rules out of the security group", act }];
+}
+
+function conditions({ message }: Refusal): WayOut[] {
+  const commands = adviceIn(message);
+  return commands.length > 0 ? [{ text: `run ${commands.map(({ run }) => run).join(", ")}`, commands }] : [];
+}
+
+function upCommand({ message }: Refusal): WayOut[] {
+  return [...message.matchAll(/`[^`]*orrery up luna([^`]*)`/g)].map(([line, options = ""]) => ({
+    text: `run ${line}`,
+    commands: [{ run: "fleet up", refresh: options.includes("--refresh") }],
+  }));
+}
+
+/** A command can also fail because a node is missing. */
+function lostVm({ world, property, planned }: Refusal): WayOut[] {
+  const lost = Object.values(planned).filter((node) => !vmOf(world, property, node));
+  const commands: Command[] = [{ run: "fleet up", refresh: true }];
+  return lost.length > 0 ? [{ text: `follow docs/lost-nodes.md for ${lost.join(", ")}`, commands }] : [];
+}
