@@ -1,18 +1,20 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
 import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
 import * as pulumi from "@pulumi/pulumi";
+import { providerOnly } from "../machines/proxmox/firewall/rule-keeper.ts";
 import { clientOf } from "../machines/proxmox/group-access.ts";
 import type { GroupProvider, WithGroups } from "../machines/proxmox/group-providers.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
 import { refusalHook } from "../operations/hooks/guard-hooks.ts";
-import { whenKnown } from "../operations/hooks/hooks.ts";
+import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { ApiContext } from "./network/api-resources.ts";
-import { foreignGroup, securityGroup } from "./network/firewall.ts";
+import { foreignGroup, groupResourceName, groupsWithNodes, securityGroup } from "./network/firewall.ts";
 import { type RouterConfiguration, type RouterFacts, routerConfiguration, routerSteps } from "./network/router.ts";
 import { configureRouter, type RouterAccess } from "./network/router-command.ts";
 import type { VyosPlan } from "./network/router-vyos.ts";
+import type { RuleLists } from "./network/rule-lists.ts";
 import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
@@ -40,6 +42,8 @@ export interface NetworkArgs extends WithGroups {
    * controller. @default none: only the provider is used
    */
   proxmox?: ApiContext & { controller?: string };
+  /** Keeps the rules that administrators add to the security group. @default the provider deletes them */
+  ruleLists?: RuleLists;
 }
 
 /**
@@ -59,7 +63,8 @@ export class Network extends pulumi.ComponentResource {
   readonly securityGroup?: string;
   /** Configuration for routers that this program does not manage. */
   readonly routerConfiguration: RouterConfiguration;
-  private readonly group?: { rules: number; resources: GroupLegacy[] };
+  /** Each waits until a security group has its rules, and returns false if it has others. */
+  private readonly ruleChecks: (() => Promise<boolean>)[] = [];
 
   /**
    * Creates what `network` in the stack file needs: a VNet in mode `sdn`, a security group, and the router configuration.
@@ -75,15 +80,14 @@ export class Network extends pulumi.ComponentResource {
     const facts = routerFactsOf(args);
 
     const vnet = this.createVnet(name, args);
-    const group = args.firewall ? this.createSecurityGroup(name, args) : undefined;
+    const group = this.createSecurityGroup(name, args);
     const routers = this.configureRouters(name, args, facts);
 
-    this.ready = [...vnet, ...(group?.resources ?? []), ...routers.own];
+    this.ready = [...vnet, ...group.resources, ...routers.own];
     this.downstreamReady = routers.downstream;
-    this.securityGroup = group?.name;
-    this.group = group;
+    this.securityGroup = args.firewall ? group.name : undefined;
     this.routerConfiguration = routerConfiguration(facts);
-    this.registerOutputs({});
+    this.registerOutputs(args.ruleLists?.outputs("group") ?? {});
     created?.(this);
   }
 
@@ -93,9 +97,8 @@ export class Network extends pulumi.ComponentResource {
    * @deprecated Internal to Orrery.
    */
   async requireRules(): Promise<void> {
-    if (!this.group || pulumi.runtime.isDryRun()) return;
-    const lists = await Promise.all(this.group.resources.map(({ rules }) => whenKnown(rules)));
-    if (lists.every((rules) => rules?.length === this.group?.rules)) return;
+    if (pulumi.runtime.isDryRun()) return;
+    if ((await Promise.all(this.ruleChecks.map((check) => check()))).every(Boolean)) return;
     throw new pulumi.RunError(
       `the security group ${this.securityGroup} already existed with other rules; run \`up\` again to update them`,
     );
@@ -130,28 +133,31 @@ export class Network extends pulumi.ComponentResource {
   private createSecurityGroup(name: string, args: NetworkArgs) {
     const group = securityGroup(args.addresses, args.managementRanges, args.nodes);
     const all: readonly GroupProvider[] = args.groups?.length ? args.groups : [{ hosts: [], suffix: "" }];
-    const used = all.filter(
-      ({ hosts }) => all.length === 1 || args.nodes.some(({ vm }) => hosts.includes(vm?.host ?? "")),
-    );
-    const resources = used.map(({ hosts, suffix, provider }) => {
+    const used = args.firewall ? groupsWithNodes(all, args.nodes) : [];
+    const lists = args.ruleLists ?? providerOnly;
+    const resources = all.flatMap((each) => {
+      const { hosts, suffix, provider } = each;
+      const resourceName = groupResourceName(name, suffix);
+      const opts = { parent: this, provider };
+      if (!used.includes(each))
+        return lists.keep(resourceName, (own) => new GroupLegacy(resourceName, group, own), opts);
       const api = args.proxmox && clientOf(args.proxmox.api, hosts[0]);
+      const hookName = `foreign-security-group${suffix}`;
       const beforeCreate = api
-        ? [
-            refusalHook(
-              "security-group",
-              `foreign-security-group${suffix}`,
-              () => foreignGroup(api, group),
-              "preflight",
-            ),
-          ]
+        ? [refusalHook("security-group", hookName, () => foreignGroup(api, group), "preflight")]
         : [];
-      return new GroupLegacy(`${name}-security-group${suffix}`, group, {
-        parent: this,
-        provider,
-        hooks: { beforeCreate },
-      });
+      const create = (own: pulumi.CustomResourceOptions) => {
+        const resource = new GroupLegacy(resourceName, group, own);
+        this.ruleChecks.push(async () => {
+          const writers = args.ruleLists?.writersOf(resourceName);
+          if (writers) return whenRegistered(writers).then(() => true);
+          return (await whenKnown(resource.rules))?.length === group.rules.length;
+        });
+        return resource;
+      };
+      return lists.register(resourceName, create, { ...opts, hooks: { beforeCreate } });
     });
-    return { name: group.name, rules: group.rules.length, resources };
+    return { name: group.name, resources };
   }
 
   /** Returns the resources for the routers of the cluster and of its downstream clusters, if Orrery configures them. */

@@ -9,6 +9,7 @@ import type { DownstreamCluster } from "../model/downstream-cluster.ts";
 import type { DeployedDownstream, ExpectedSecret, KubernetesObject, NodePlan, PublishedImage } from "../model/facts.ts";
 import type { MachineGroup } from "../model/machine-groups.ts";
 import type { PatchContext } from "./config/types.ts";
+import type { RuleKeeper } from "./proxmox/firewall/rule-keeper.ts";
 import type { WithGroups } from "./proxmox/group-providers.ts";
 
 /** Machines of a cluster whose nodes this program plans. */
@@ -33,6 +34,8 @@ export interface MachineContext extends Omit<PatchContext, "requirements">, With
   image: PublishedImage;
   /** Security group of the machines; undefined while the firewall is disabled. */
   securityGroup?: string;
+  /** Keeps the firewall rules of administrators. @default the provider deletes them */
+  ruleLists?: RuleKeeper;
   /** Node whose machine loses its system disk, but keeps its data disks. @default none */
   emptiedNode?: string;
 }

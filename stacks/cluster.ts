@@ -12,6 +12,7 @@ import { checkedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
 import { keepEarlierKeys } from "./cluster/earlier-keys.ts";
 import { clusterOutputs, outputsAfterNodes } from "./cluster/outputs.ts";
+import { observeRuleLists } from "./cluster/rule-lists.ts";
 import { beginClusterRun } from "./cluster/run.ts";
 import { readStackInputs } from "./cluster/stack-inputs.ts";
 import { mockedCluster } from "./mocked-stack.ts";
@@ -39,6 +40,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
 
     // Plan the cluster as plain values, and check the plan against what runs.
     const plan = await checkedPlan(stack, files, stackInputs, run);
+    await observeRuleLists(plan);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
     const composed = await composeCluster(plan, stackInputs, compose);

@@ -48,6 +48,8 @@ export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, na
 export class ApiResources<T> {
   private readonly context: ApiContext;
   private readonly plan: Planner<T>;
+  /** Makes the changes of a resource, or describes them in a preview. */
+  private readonly run: (name: string, plan: () => Promise<ChangePlan>) => Promise<void>;
   private readonly hooks: pulumi.ResourceHookBinding;
   private readonly resources = new Map<string, { resource: pulumi.Resource; repairs: Promise<string> }>();
 
@@ -55,12 +57,11 @@ export class ApiResources<T> {
   constructor(kind: string, context: ApiContext, plan: Planner<T>) {
     this.context = context;
     this.plan = plan;
-    const run = pulumi.runtime.isDryRun() ? this.describer() : this.applier();
-    const options = { onDryRun: true };
+    this.run = pulumi.runtime.isDryRun() ? this.describer() : this.applier();
     const change = resourceHook(
       `${kind}-changes`,
-      ({ name, newInputs, oldOutputs }) => run(name, settingsIn<T>(newInputs), settingsIn<T>(oldOutputs)),
-      options,
+      ({ name, newInputs, oldOutputs }) => this.run(name, () => plan(settingsIn(newInputs), settingsIn(oldOutputs))),
+      { onDryRun: true },
     );
     withPreflight(change, async ({ newInputs, oldOutputs }) => {
       const [wanted, deployed] = [settingsIn<T>(newInputs), settingsIn<T>(oldOutputs)];
@@ -69,14 +70,15 @@ export class ApiResources<T> {
         : refusedIf((await plan(wanted, deployed)).refusal);
     });
     // A destroy gives resources the inputs of the stack file, and only the outputs tell what is deployed.
-    const remove = resourceHook(
-      `${kind}-removal`,
-      ({ name, oldOutputs }) => run(name, undefined, settingsIn<T>(oldOutputs)),
-      options,
-    );
+    const remove = this.deletionHook(`${kind}-removal`, ({ oldOutputs }) => plan(undefined, settingsIn(oldOutputs)));
     const reason = `the resource of the ${kind} cannot be replaced, because that would delete it; \`up\` alone repairs it`;
     const keep = context.deployed.refuseReplacement("record-replacement", `keep-${kind}`, () => reason);
     this.hooks = { beforeCreate: [keep, change], beforeUpdate: [change], beforeDelete: [remove] };
+  }
+
+  /** Creates a hook that makes the changes of a deletion. With `retainOnDelete`, it can take a provider's place. */
+  deletionHook(name: string, plan: (args: pulumi.ResourceHookArgs) => Promise<ChangePlan>): pulumi.ResourceHook {
+    return resourceHook(name, (args) => this.run(args.name, () => plan(args)), { onDryRun: true });
   }
 
   /** Returns the settings in the state. */
@@ -115,8 +117,8 @@ export class ApiResources<T> {
 
   private applier() {
     const warn = hookLog("warn");
-    return async (_name: string, wanted: T | undefined, deployed: T | undefined) => {
-      const { changes, warnings = [], refusal } = await this.plan(wanted, deployed);
+    return async (_name: string, plan: () => Promise<ChangePlan>) => {
+      const { changes, warnings = [], refusal } = await plan();
       enforce(decided("proxmox-objects", refusedIf(refusal)));
       for (const warning of warnings) warn(warning);
       for (const change of changes) await change.apply();
@@ -125,8 +127,8 @@ export class ApiResources<T> {
 
   private describer() {
     const [report, warn, judge] = [changeLog(), hookLog("warn"), verdictLog()];
-    return async (name: string, wanted: T | undefined, deployed: T | undefined) => {
-      const plan = await observe(() => this.plan(wanted, deployed));
+    return async (name: string, read: () => Promise<ChangePlan>) => {
+      const plan = await observe(read);
       if (!plan.isKnown) return judge(unknown(plan.reason));
       const { changes, warnings = [], refusal } = plan.value;
       if (refusal !== undefined) return judge(decided("proxmox-objects", refused(refusal)));

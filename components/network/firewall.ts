@@ -1,6 +1,7 @@
 /** Firewall rules for the nodes of a cluster, as one Proxmox security group per cluster. */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { hasRule, isSameRule, type Rule } from "../../machines/proxmox/firewall/rules.ts";
 import { nodeRanges } from "../../model/addressing.ts";
 import type { AddressPlan, Family, NodePlan } from "../../model/facts.ts";
 import { familyOf } from "../../model/ranges.ts";
@@ -34,6 +35,34 @@ const podPorts = [
 /** Bidirectional forwarding detection over one hop, control and echo. */
 const bfdPorts = "3784:3785";
 
+/** The kinds of rules, without their addresses. */
+const kinds = {
+  management: { proto: "tcp", dport: managementPorts.join(","), comment: "Talos API, Kubernetes API" },
+  nodes: { comment: "nodes among themselves" },
+  nodePorts: {
+    proto: "tcp",
+    dport: [...managementPorts, ...podPorts].join(","),
+    comment: "APIs and metrics of the nodes, for pods",
+  },
+  device: { comment: "additional network" },
+  bgp: { proto: "tcp", dport: "179", comment: "BGP" },
+  bfd: { proto: "udp", dport: bfdPorts, comment: "BFD" },
+  pods: { comment: "pods" },
+  loadBalancers: { comment: "load balancers" },
+};
+
+export type SecurityGroup = ReturnType<typeof securityGroup>;
+
+/** Returns the groups of hosts that need the security group. */
+export function groupsWithNodes<G extends { hosts: string[] }>(all: readonly G[], nodes: readonly NodePlan[]): G[] {
+  return all.filter(({ hosts }) => all.length === 1 || nodes.some(({ vm }) => hosts.includes(vm?.host ?? "")));
+}
+
+/** @param suffix of a group of hosts */
+export function groupResourceName(cluster: string, suffix: string): string {
+  return `${cluster}-security-group${suffix}`;
+}
+
 /** @param managementRanges ranges that can reach the management ports; empty for all */
 export function securityGroup(plan: AddressPlan, managementRanges: string[], nodes: readonly NodePlan[] = []) {
   return {
@@ -63,40 +92,54 @@ export async function foreignGroup(
 ) {
   const groups = await api.call<{ group: string; comment?: string }[]>("GET", "/cluster/firewall/groups");
   if (!groups.some((each) => each.group === name && each.comment !== comment)) return undefined;
-  return `the security group ${name} already exists, and does not have the comment "${comment}"; rename it in Proxmox VE, or use another cluster ID`;
+  return foreignGroupText(name, comment, false);
+}
+
+/** @param isStored whether the state has Orrery's own group, whose name the other one has taken */
+export function foreignGroupText(name: string, comment: string, isStored: boolean): string {
+  const hint = isStored ? ", then run `up --refresh`" : ", or use another cluster ID";
+  return `the security group ${name} already exists, and does not have the comment "${comment}"; rename it in Proxmox VE${hint}`;
+}
+
+/**
+ * Returns whether an earlier release, which kept no record, has written a stored rule for other addresses. A refresh can
+ * have stored an administrator's copy of a rule too, but then the planned original is next to it.
+ */
+export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {
+  const kindOf = (each: Rule): Rule => ({ ...each, source: "", dest: "" });
+  const isIpv6 = ({ source = "", dest = "" }: Rule) => `${source}${dest}`.includes(":");
+  const isOriginal = (each: Rule) => isSameRule(kindOf(each), kindOf(rule)) && isIpv6(each) === isIpv6(rule);
+  return (
+    hasRule(Object.values(kinds).map(accept), kindOf(rule)) &&
+    !planned.some((each) => isOriginal(each) && hasRule(stored, each))
+  );
 }
 
 function managementRules(managementRanges: string[]): FirewallRule[] {
-  const rule = { proto: "tcp", dport: managementPorts.join(","), comment: "Talos API, Kubernetes API" };
-  if (managementRanges.length === 0) return [accept(rule)];
-  return byFamily(managementRanges, (source) => accept({ ...rule, source }));
+  if (managementRanges.length === 0) return [accept(kinds.management)];
+  return byFamily(managementRanges, (source) => accept({ ...kinds.management, source }));
 }
 
 /** Traffic between nodes is not restricted: etcd, kubelet, tunnels and add-ons with host networking. */
 function internalRules(plan: AddressPlan): FirewallRule[] {
   const nodes = [...nodeRanges(plan), ...plan.loopbackRanges];
-  const dport = [...managementPorts, ...podPorts].join(",");
   return [
-    ...byFamily(nodes, (source) => accept({ source, comment: "nodes among themselves" })),
-    ...byFamily(plan.podSubnets, (source) =>
-      accept({ proto: "tcp", dport, source, comment: "APIs and metrics of the nodes, for pods" }),
-    ),
+    ...byFamily(nodes, (source) => accept({ ...kinds.nodes, source })),
+    ...byFamily(plan.podSubnets, (source) => accept({ ...kinds.nodePorts, source })),
   ];
 }
 
 /** The group also filters additional network devices. Traffic within each of their subnets is not restricted. */
 function deviceRules(nodes: readonly NodePlan[]): FirewallRule[] {
   const subnets = nodes.flatMap(({ settings }) => settings.networkDevices ?? []).flatMap(({ subnets }) => subnets);
-  return [...new Set(subnets)]
-    .sort()
-    .map((cidr) => accept({ source: cidr, dest: cidr, comment: "additional network" }));
+  return [...new Set(subnets)].sort().map((cidr) => accept({ ...kinds.device, source: cidr, dest: cidr }));
 }
 
 /** Sessions run between link-local addresses. */
 function bgpRules({ bgp }: AddressPlan): FirewallRule[] {
   if (!bgp) return [];
-  const rules = [accept({ proto: "tcp", dport: "179", source: "fe80::/10", comment: "BGP" })];
-  if (bgp.bfd) rules.push(accept({ proto: "udp", dport: bfdPorts, source: "fe80::/10", comment: "BFD" }));
+  const rules = [accept({ ...kinds.bgp, source: "fe80::/10" })];
+  if (bgp.bfd) rules.push(accept({ ...kinds.bfd, source: "fe80::/10" }));
   return rules;
 }
 
@@ -105,7 +148,7 @@ function trafficRules(plan: AddressPlan): FirewallRule[] {
   const own = [...nodeRanges(plan), ...plan.loopbackRanges, ...plan.podSubnets];
   const pods = plan.podSubnets.flatMap((dest) => {
     const sources = own.filter((cidr) => familyOf(cidr) === familyOf(dest));
-    return [accept({ source: sources.join(","), dest, comment: "pods" })];
+    return [accept({ ...kinds.pods, source: sources.join(","), dest })];
   });
   // Proxmox VE accepts `first-last` only outside of lists.
   const spans = plan.loadBalancerRanges.filter((range) => range.includes("-"));
@@ -113,7 +156,7 @@ function trafficRules(plan: AddressPlan): FirewallRule[] {
     plan.loadBalancerRanges.filter((range) => !spans.includes(range)),
     String,
   );
-  return [...pods, ...[...lists, ...spans].map((dest) => accept({ dest, comment: "load balancers" }))];
+  return [...pods, ...[...lists, ...spans].map((dest) => accept({ ...kinds.loadBalancers, dest }))];
 }
 
 /** Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm: the lists of a rule have up to 512 characters. */

@@ -34,28 +34,19 @@ export interface RuleList {
   rules(): Properties[];
 }
 
-/**
- * Adds rules one at a time, then deletes the previous ones. If one is refused, the previous ones stay.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go (`RulesUpdate`).
- */
-export async function replaceRules(dataCenter: DataCenter, list: RuleList, rules: Properties[]): Promise<void> {
-  const { route, subject } = list;
-  const previous = list.rules().length;
-  for (const rule of rules) {
-    await dataCenter.call(`POST ${route}`, subject, () => {
-      validateRule(dataCenter, rule);
-      list.rules().push(rule);
-    });
-  }
-  await dataCenter.call(`DELETE ${route}/{pos}`, subject, () => list.rules().splice(0, previous));
+/** @throws ProxmoxError if the security group does not exist */
+export function groupRules(dataCenter: DataCenter, name: string): Properties[] {
+  const group = dataCenter.visible.securityGroups[name];
+  if (!group) throw new ProxmoxError(500, `no such security group '${name}'`);
+  return group.rules;
 }
 
 /**
- * Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm (`maxLength` of `source`).
- * @throws ProxmoxError if the rule refers to a missing group, or its list of ranges is too long
+ * A rule can refer to a security group that does not exist.
+ * Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm (`verify_rule`, and `maxLength` of `source`).
+ * @throws ProxmoxError if the rule's list of ranges is too long
  */
-function validateRule({ visible }: DataCenter, { securityGroup: group, source = "" }: Properties): void {
-  if (group && !visible.securityGroups[group]) throw new ProxmoxError(500, `no such security group '${group}'`);
+export function validateRule({ source = "" }: Properties): void {
   if (source.length > 512) {
     const reason = "source: value may only be 512 characters long";
     throw new ProxmoxError(400, `Parameter verification failed. (${reason})`);

@@ -2,12 +2,12 @@
  * The REST API of the data center's firewall. The lab stores it in the provider's format.
  * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/API2/Firewall (Cluster.pm, Groups.pm, IPSet.pm, Rules.pm).
  */
-import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { dataCenterScope } from "./endpoints.ts";
 import { ProxmoxError } from "./errors.ts";
 import { prune, scopeOf, storedRange } from "./firewall.ts";
+import { changeRules, listRules, respondGroup } from "./rest-rules.ts";
 import type { FirewallScope } from "./state.ts";
 
 type Parameters = Record<string, string>;
@@ -23,6 +23,7 @@ const optionNames: Parameters = {
 export async function respondFirewall(dataCenter: DataCenter, method: string, path: string, parameters: Parameters) {
   const [part = "", name = "", member = ""] = path.split("/").map(decodeURIComponent);
   const { firewall, securityGroups } = dataCenter.visible;
+  if (part === "groups" && name !== "") return respondGroup(dataCenter, method, { name, pos: member }, parameters);
   if (method === "GET" && part === "groups") {
     return Object.entries(securityGroups).map(([group, { comment }]) => ({ group, comment }));
   }
@@ -30,7 +31,7 @@ export async function respondFirewall(dataCenter: DataCenter, method: string, pa
   await dataCenter.call(`${method} /cluster/firewall/${part}`, name, () => {
     const scope = scopeOf(dataCenter, dataCenterScope());
     if (part === "options") setOptions(scope, parameters);
-    else if (part === "rules") changeRules(scope, method, Number(name), parameters);
+    else if (part === "rules") changeRules(scope.rules, method, Number(name), parameters);
     else if (name === "") writeSet(scope, parameters);
     else changeSet(scope, method, name, member, parameters);
     dataCenter.world.record("firewall.change", dataCenterScope(), { ...scope.options });
@@ -56,10 +57,7 @@ function read(scope: FirewallScope, part: string, name: string): unknown {
     const values: Properties = { ...others, enabled: enabled === undefined ? undefined : Number(enabled) };
     return Object.fromEntries(Object.entries(optionNames).map(([key, stored]) => [key, values[stored]]));
   }
-  if (part === "rules") {
-    const digest = digestOf(scope);
-    return scope.rules.map(({ enabled = true, ...rule }, pos) => ({ ...rule, enable: Number(enabled), pos, digest }));
-  }
+  if (part === "rules") return listRules(scope.rules);
   if (name === "") return Object.entries(scope.ipsets).map(([name, { comment }]) => ({ name, comment }));
   return (setOf(scope, name).cidrs ?? []).map(({ name, comment }: Properties) => ({ cidr: name, comment }));
 }
@@ -71,25 +69,6 @@ function setOptions(scope: FirewallScope, { delete: deleted = "", ...values }: P
     options[optionNames[key] ?? key] = key === "enable" ? value !== "0" : value;
   }
   scope.options = Object.keys(options).length > 0 ? options : undefined;
-}
-
-function digestOf({ rules }: FirewallScope): string {
-  return sha256(JSON.stringify(rules));
-}
-
-function changeRules(scope: FirewallScope, method: string, pos: number, parameters: Parameters): void {
-  const { digest, enable, moveto, ...values } = parameters;
-  const { rules } = scope;
-  if (method === "POST") return void rules.unshift({ ...values, enabled: enable === "1" });
-  if (digest !== undefined && digest !== digestOf(scope)) {
-    throw new ProxmoxError(500, "detected modified configuration - file changed by other user? Try again.");
-  }
-  const [rule] = rules.splice(pos, 1);
-  if (!rule) throw new ProxmoxError(500, `no rule at position ${pos}`);
-  if (method === "DELETE") return;
-  // The rule moves before the one that was at that position.
-  if (moveto !== undefined) rules.splice(Number(moveto) - (Number(moveto) > pos ? 1 : 0), 0, rule);
-  else rules.splice(pos, 0, { ...rule, ...values, ...(enable === undefined ? {} : { enabled: enable === "1" }) });
 }
 
 function writeSet(scope: FirewallScope, { name = "", comment, rename }: Parameters): void {

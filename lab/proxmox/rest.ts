@@ -100,30 +100,12 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   }
   const answer = await respondVm(vms, vm, `${method} ${rest}`, async () => new URLSearchParams(await text(request)));
   if (answer !== undefined) return answer === task ? upidOf(host, vmId) : answer;
-  const [, pos] = /^\/firewall\/rules\/(\d+)$/.exec(rest) ?? [];
-  const rules = dataCenter.state.firewall[`vm/${vmId}`]?.rules ?? [];
-  if (method === "GET" && rest === "/firewall/rules") {
-    return rules.map(({ securityGroup, action, type, comment, enabled = true }, index) => ({
-      ...(securityGroup ? { type: "group", action: securityGroup } : { type, action }),
-      pos: index,
-      enable: Number(enabled),
-      comment: comment || undefined,
-    }));
-  }
   if (method === "PUT" && rest === "/firewall/options") {
     const { enable, policy_in: inputPolicy } = Object.fromEntries(new URLSearchParams(await text(request)));
     const scope = scopeOf(dataCenter, `vm/${vmId}`);
     scope.options = { ...scope.options, enabled: enable === "1", ...(inputPolicy && { inputPolicy }) };
     return null;
   }
-  if (method === "POST" && rest === "/firewall/rules") {
-    const { enable, ...rule } = Object.fromEntries(new URLSearchParams(await text(request)));
-    await dataCenter.call("POST /nodes/{node}/qemu/{vmid}/firewall/rules", `vm/${vmId}`, () =>
-      scopeOf(dataCenter, `vm/${vmId}`).rules.unshift({ ...rule, enabled: enable === "1" }),
-    );
-    return null;
-  }
-  if (method === "DELETE" && pos !== undefined) return void rules.splice(Number(pos), 1);
   if (method === "GET" && rest === "/config") {
     const { faults, clock } = dataCenter.world;
     await faults.before({ provider: "proxmox-api", operation: "GET /config", token: "", subject: `vm/${vmId}` }, clock);

@@ -13,6 +13,7 @@ import { types } from "../../model/resource-types.ts";
 import { withoutCluster } from "../../model/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { proxmoxFailedWith } from "./errors.ts";
+import { enableVmFirewall } from "./firewall/vm-filter.ts";
 import { requireKeptVolumes } from "./pod-volumes.ts";
 import { isEmptied } from "./vms/vm-changes.ts";
 
@@ -130,16 +131,9 @@ export class Leftovers {
     await this.api.call("PUT", `/nodes/${nodeName}/qemu/${vmId}/firewall/options`, { enable: "0" });
   }
 
-  /**
-   * Enables the firewall of a VM before its rules change. If a lost VM was created again, a refresh has found no rules, but
-   * has kept the options in the state.
-   * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/options.go (`optionsRead`).
-   */
-  private async enableFirewall({ newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
-    const { nodeName, vmId } = newInputs;
-    if (vmId === undefined) return;
-    const options = { enable: "1", policy_in: "DROP", policy_out: "ACCEPT", ipfilter: "0", ndp: "1", radv: "0" };
-    await this.api.call("PUT", `/nodes/${nodeName}/qemu/${vmId}/firewall/options`, options);
+  /** Enables the firewall of a VM before its rules change. */
+  private async enableFirewall({ newInputs: { nodeName, vmId } = {} }: pulumi.ResourceHookArgs): Promise<void> {
+    if (vmId !== undefined) await enableVmFirewall(this.api, nodeName, vmId);
   }
 
   /** Replaces the system disk of an emptied VM. Its options and all other disks are kept. */

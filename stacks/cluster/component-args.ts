@@ -86,6 +86,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
     hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
     groups: plan.groups,
     proxmox: { ...apiContext, controller: shared.sdn?.controller },
+    ruleLists: plan.ruleLists,
     ...(router ? { router: { config: router, privateKey: privateKey() } } : {}),
     ...(downstream && downstreamRouter
       ? { downstreamRouter: { config: downstreamRouter, privateKey: privateKey(), plan: downstream.routerPlan } }
@@ -105,6 +106,7 @@ export function talosArgs(plan: CheckedPlan): Omit<PlannedClusterArgs, "beforeMa
     config: { ...config, protect: plan.protection.isProtected },
     shared,
     groups: plan.groups,
+    ruleLists: plan.ruleLists,
     addons,
     systems: plannedSystems(plan),
     deployed: withRevertedImages(deployed, facts),

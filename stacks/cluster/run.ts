@@ -1,4 +1,5 @@
 import type { ApiContext } from "../../components/network/api-resources.ts";
+import { RuleLists } from "../../components/network/rule-lists.ts";
 import type { StackFiles } from "../../config/load.ts";
 import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -9,7 +10,7 @@ import type { ConditionGuard } from "../guards/condition-guard.ts";
 import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
 import { openStack } from "../open-stack.ts";
 import type { ProgramOptions, Purpose } from "../options.ts";
-import type { ConnectedGroup } from "../proxmox-groups.ts";
+import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 import { deployedIn, scriptsIn } from "../read/deployed.ts";
 import { Protection } from "./protection.ts";
@@ -32,6 +33,10 @@ export interface ClusterRun extends ClusterPurpose {
   /** Provider of resources that belong to no host. */
   providers: ProxmoxProvider;
   groups: ConnectedGroup[];
+  /** @default none */
+  formerGroups?: ProxmoxGroups["former"];
+  /** @default the run has mocks */
+  ruleLists?: RuleLists;
 }
 
 /**
@@ -53,7 +58,7 @@ export async function beginClusterRun(
   const guard = await guardStack(opened, {
     destroyProblem: async () => protection.problem ?? conditions.destroyProblem ?? routerProblem(),
     protect: () => protection.isProtected,
-    record: () => protection.recordAfter(state),
+    record: () => ({ ...protection.recordAfter(state), ...run.ruleLists?.outputs("vm") }),
     isIndivisible: true,
     isRunning: deployed.isBootstrapped === true,
     storedKubeconfig: deployed.kubeconfig,
@@ -71,6 +76,8 @@ export async function beginClusterRun(
     protection,
     providers: proxmox.groups[0] ? { proxmoxve: proxmox.groups[0].provider } : {},
     groups: proxmox.groups,
+    formerGroups: proxmox.former,
+    ruleLists: new RuleLists(apiContext),
   };
   const protect = protection.isProtected;
   const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;

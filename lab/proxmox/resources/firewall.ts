@@ -6,8 +6,9 @@ import type { ResourceType } from "../../protocol/provider.ts";
 import { unsupported, withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { isMissing } from "../errors.ts";
-import { prune, type RuleList, replaceRules, routeOf, scopeOf, storedRange } from "../firewall.ts";
+import { prune, type RuleList, routeOf, scopeOf, storedRange } from "../firewall.ts";
 import { type Definition, define } from "./define.ts";
+import { createRules, deleteRules, updateRules } from "./provider-rules.ts";
 import { logLevel, policy, rules, rulesOf, securityGroup, withPositions } from "./security-group.ts";
 import { storedObject } from "./stored-object.ts";
 
@@ -123,8 +124,7 @@ function ruleList(dataCenter: DataCenter): [string, ResourceType] {
     replaces: ["vmId"],
     async create(inputs) {
       const list = listOf(inputs);
-      if (list.rules().length > 0) throw new Error("Existing rules detected. Aborting...");
-      await replaceRules(dataCenter, list, rulesOf(inputs));
+      await createRules(dataCenter, list, rulesOf(inputs));
       return { id: numbered("rule", list.subject), outputs: withPositions(inputs) };
     },
     async read(id, inputs) {
@@ -136,17 +136,14 @@ function ruleList(dataCenter: DataCenter): [string, ResourceType] {
         return { id: numbered("rule", scope), inputs: current, outputs: withPositions(current) };
       });
     },
-    async update(_id, _olds, _outputs, news) {
-      await replaceRules(dataCenter, listOf(news), rulesOf(news));
+    async update(_id, _olds, outputs, news) {
+      await updateRules(dataCenter, listOf(news), rulesOf(outputs), rulesOf(news));
       return withPositions(news);
     },
-    // The provider deletes whatever is at the positions in the state. Source: rules.go (`RulesDelete`).
     async delete(_id, inputs, outputs) {
       try {
         const list = listOf(inputs);
-        await dataCenter.call(`DELETE ${list.route}/{pos}`, list.subject, () =>
-          list.rules().splice(0, rulesOf(outputs).length),
-        );
+        await deleteRules(dataCenter, list, rulesOf(outputs));
         prune(dataCenter, list.subject);
       } catch (error) {
         if (!isMissing(error)) throw error;

@@ -4,9 +4,10 @@ import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { PartialFailure, type ResourceType } from "../../protocol/provider.ts";
 import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
-import { ProxmoxError } from "../errors.ts";
-import { type RuleList, replaceRules } from "../firewall.ts";
+import { groupRules, type RuleList } from "../firewall.ts";
+import { deleteGroup } from "../rest-rules.ts";
 import { define } from "./define.ts";
+import { createRules, deleteRules, updateRules } from "./provider-rules.ts";
 
 export const policy = z.enum(["ACCEPT", "DROP", "REJECT"]);
 
@@ -36,7 +37,7 @@ export function withPositions(inputs: Properties): Properties {
  */
 export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
   const listOf = (name: string): RuleList => {
-    const rules = () => existing(dataCenter, name).rules;
+    const rules = () => groupRules(dataCenter, name);
     return { route: `${route}/{group}`, subject: name, rules };
   };
   return define({
@@ -54,7 +55,7 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
       });
       if (found) return { id: name, outputs: withPositions({ ...inputs, rules: found.rules }) };
       try {
-        await replaceRules(dataCenter, listOf(name), rulesOf(inputs));
+        await createRules(dataCenter, listOf(name), rulesOf(inputs));
       } catch (error) {
         // The provider creates the rules under a temporary ID. If that fails, the ID in the state is not the group's
         // name.
@@ -73,25 +74,19 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
         return { id, inputs: current, outputs: withPositions(current) };
       });
     },
-    async update(id, _olds, _outputs, news) {
+    async update(id, _olds, outputs, news) {
       await dataCenter.call(`PUT ${route}/{group}`, id, () => {
-        existing(dataCenter, id).comment = news.comment as string | undefined;
+        dataCenter.visible.securityGroups[id] = { comment: news.comment, rules: groupRules(dataCenter, id) };
       });
-      await replaceRules(dataCenter, listOf(id), rulesOf(news));
+      await updateRules(dataCenter, listOf(id), rulesOf(outputs), rulesOf(news));
       return withPositions(news);
     },
-    async delete(id) {
-      if (!dataCenter.visible.securityGroups[id]) return;
-      await replaceRules(dataCenter, listOf(id), []);
+    // The provider only accepts a missing group if the state has no rules.
+    async delete(id, _inputs, outputs) {
+      await deleteRules(dataCenter, listOf(id), rulesOf(outputs));
       await dataCenter.call(`DELETE ${route}/{group}`, id, () => {
-        delete dataCenter.visible.securityGroups[id];
+        if (dataCenter.visible.securityGroups[id]) deleteGroup(dataCenter, id);
       });
     },
   });
-}
-
-function existing(dataCenter: DataCenter, name: string): { comment?: string; rules: Properties[] } {
-  const group = dataCenter.visible.securityGroups[name];
-  if (!group) throw new ProxmoxError(500, `no such security group '${name}'`);
-  return group;
 }

@@ -1,18 +1,16 @@
-import { OptionsLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/optionsLegacy.js";
-import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
 import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { RunError } from "@pulumi/pulumi";
 import type { NodePlan } from "../../../model/facts.ts";
-import { frozenIfOffline, hasResource } from "../../../model/offline.ts";
+import { frozenIfOffline } from "../../../model/offline.ts";
 import { removalSteps } from "../../../model/removal-hints.ts";
-import { types } from "../../../model/resource-types.ts";
 import type { MachineContext } from "../../infrastructure.ts";
 import { machineParts } from "../../nodes/machine-parts.ts";
 import { providerOn } from "../group-providers.ts";
 import { importedArguments } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
 import { emptied } from "./vm-changes.ts";
+import { createVmFirewall } from "./vm-firewall.ts";
 import { heldInputs, isHeld, reachableHost } from "./vm-holds.ts";
 
 export function createVm(node: NodePlan, context: MachineContext, common: pulumi.CustomResourceOptions): VmLegacy {
@@ -62,23 +60,8 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
     ],
     ...frozenIfOffline(node, Object.keys(args)),
   });
-  const { securityGroup } = context;
-  if (!securityGroup || !hasResource(node, types.firewallOptions, context.deployed)) return vm;
-  const target = { nodeName: host, vmId: plan.vmId };
   const { parent, provider } = opts;
-  // The rules come first, because the options drop all other traffic. Both are deleted before the VM: if its deletion
-  // failed, the provider would refuse to create rules that still exist.
-  const rules = new RulesLegacy(
-    node.name,
-    { ...target, rules: [{ securityGroup, comment: "what may reach the nodes" }] },
-    { parent, provider, dependsOn: vm, ...frozenIfOffline(node) },
-  );
-  // Does not filter addresses, because Proxmox does not know loopbacks, the virtual IP and pods.
-  const options = new OptionsLegacy(
-    node.name,
-    { ...target, enabled: true, inputPolicy: "DROP", outputPolicy: "ACCEPT", ipfilter: false, ndp: true, radv: false },
-    { parent, provider, dependsOn: [vm, rules], ...frozenIfOffline(node) },
-  );
-  machineParts.set(vm, [rules, options]);
+  const target = { nodeName: host, vmId: plan.vmId };
+  machineParts.set(vm, createVmFirewall(node, context, target, { parent, provider, dependsOn: [vm] }));
   return vm;
 }

@@ -15,7 +15,7 @@ import {
   type SavedOptions,
   savedText,
 } from "./options.ts";
-import { type Firewall, type FirewallRequests, type HostRule, isSameRule } from "./requests.ts";
+import { type Firewall, type FirewallRequests, type HostRule, isSameHostRule } from "./requests.ts";
 
 export const ownPrefix = "orrery: ";
 export const savedSet = "orrery-options";
@@ -117,8 +117,8 @@ function additions(requests: FirewallRequests, found: Firewall, { ranges, rules 
       .filter((range) => !found.members.some(({ cidr }) => cidr === range))
       .map((range) => ({ text: `+ ${memberText(range)}`, apply: () => requests.addMember(range, memberComment) })),
     ...rules
-      .filter((rule) => !found.rules.some((each) => each.enable && isSameRule(each, rule)))
-      .map((rule) => ({ text: `+ ${ruleText(rule)}`, apply: () => requests.addRule(rule) })),
+      .filter((rule) => !found.rules.some((each) => each.enable && isSameHostRule(each, rule)))
+      .map((rule) => ({ text: `+ ${ruleText(rule)}`, apply: () => requests.rules.add(rule) })),
   ];
 }
 
@@ -127,8 +127,8 @@ function removals(requests: FirewallRequests, found: Firewall, { ranges, rules }
   const isEmptied = ranges.length === 0 && members.length === found.members.length && isOwn(found.sets.management);
   return [
     ...found.rules
-      .filter((each) => isOwn(each.comment) && !rules.some((rule) => isSameRule(each, rule)))
-      .map((rule) => ({ text: `- ${ruleText(rule)}`, apply: () => requests.deleteRule(rule) })),
+      .filter((each) => isOwn(each.comment) && !rules.some((rule) => isSameHostRule(each, rule)))
+      .map((rule) => ({ text: `- ${ruleText(rule)}`, apply: () => requests.rules.delete(rule) })),
     ...members.map(({ cidr }) => ({ text: `- ${memberText(cidr)}`, apply: () => requests.deleteMember(cidr) })),
     ...(isEmptied ? [{ text: "- IP set management", apply: () => requests.deleteSet("management") }] : []),
   ];

@@ -3,6 +3,7 @@
  * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Cluster.pm, IPSet.pm and Rules.pm.
  */
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { type ListedRule, RuleRequests } from "../../../machines/proxmox/firewall/rule-requests.ts";
 import { type DormantRules, findDormantRules } from "./dormant-rules.ts";
 import type { Options } from "./options.ts";
 
@@ -10,13 +11,6 @@ export interface HostRule {
   source?: string;
   iface?: string;
   comment?: string;
-}
-
-export interface ListedRule extends HostRule {
-  pos: number;
-  action: string;
-  enable?: number;
-  digest: string;
 }
 
 export interface Member {
@@ -38,17 +32,19 @@ export interface Firewall {
 const root = "/cluster/firewall";
 
 export class FirewallRequests {
+  readonly rules: RuleRequests;
   private readonly api: Pick<ProxmoxApi, "call">;
 
   constructor(api: Pick<ProxmoxApi, "call">) {
     this.api = api;
+    this.rules = new RuleRequests(api, `${root}/rules`, isSameHostRule);
   }
 
   async read(): Promise<Firewall> {
     const [options, sets, rules] = await Promise.all([
       this.api.call<Record<string, string | number>>("GET", `${root}/options`),
       this.api.call<{ name: string; comment?: string }[]>("GET", `${root}/ipset`),
-      this.rules(),
+      this.rules.list(),
     ]);
     const hasMembers = sets.some(({ name }) => name === "management");
     return {
@@ -94,41 +90,9 @@ export class FirewallRequests {
   deleteMember(cidr: string): Promise<unknown> {
     return this.api.call("DELETE", `${root}/ipset/management/${encodeURIComponent(cidr)}`);
   }
-
-  /**
-   * Adds a rule after all others. Proxmox VE inserts it first, so it is disabled until it has moved. An interrupted run
-   * can have left it disabled.
-   */
-  async addRule(rule: HostRule): Promise<void> {
-    if (!(await this.rules()).some((each) => isSameRule(each, rule))) {
-      await this.api.call("POST", `${root}/rules`, { type: "in", action: "ACCEPT", enable: "0", ...rule });
-    }
-    await this.changeRule(rule, { moveto: String((await this.rules()).length) });
-    await this.changeRule(rule, { enable: "1" });
-  }
-
-  async changeRule(rule: HostRule, values: Record<string, string>): Promise<void> {
-    const { pos, digest } = await this.find(rule);
-    await this.api.call("PUT", `${root}/rules/${pos}`, { ...values, digest });
-  }
-
-  async deleteRule(rule: HostRule): Promise<void> {
-    const { pos, digest } = await this.find(rule);
-    await this.api.call("DELETE", `${root}/rules/${pos}?digest=${digest}`);
-  }
-
-  /** Rules only have positions. With the digest, Proxmox VE refuses a request if the list has changed since. */
-  private async find(rule: HostRule): Promise<ListedRule> {
-    const found = (await this.rules()).find((each) => isSameRule(each, rule));
-    if (found) return found;
-    throw new Error(`the firewall rule "${rule.comment}" was changed during this run; run the command again`);
-  }
-
-  private rules(): Promise<ListedRule[]> {
-    return this.api.call<ListedRule[]>("GET", `${root}/rules`);
-  }
 }
 
-export function isSameRule(one: HostRule, other: HostRule): boolean {
+/** A `HostRule` has no type and no action, so these are not compared. */
+export function isSameHostRule(one: HostRule, other: HostRule): boolean {
   return one.source === other.source && one.iface === other.iface && one.comment === other.comment;
 }

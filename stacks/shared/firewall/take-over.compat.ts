@@ -21,7 +21,7 @@ export function takeOver(requests: FirewallRequests, found: Firewall, former: Fo
     const isFormer = rule.action === "ACCEPT" && /^(host \S+|exit of the EVPN zone)$/.test(rule.comment ?? "");
     if (!former.hasRules || !isFormer) return rule;
     const comment = `${ownPrefix}${rule.comment}`;
-    changes.push({ text: `~ comment of ${ruleText(rule)}`, apply: () => requests.changeRule(rule, { comment }) });
+    changes.push({ text: `~ comment of ${ruleText(rule)}`, apply: () => requests.rules.change(rule, { comment }) });
     return { ...rule, comment };
   });
   const { enable, policy_in } = found.options;

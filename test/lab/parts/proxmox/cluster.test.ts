@@ -12,9 +12,9 @@ describe("firewall of the lab", () => {
     assert.equal(state.id, "luna-nodes");
     assert.deepEqual(state.outputs.rules, [{ enabled: true, ...apid, pos: 0 }]);
     const rules = [apid, { ...apid, dport: "6443" }];
-    await dataCenter.update(tokens.group, state, { name: "luna-nodes", rules });
+    const updated = await dataCenter.update(tokens.group, state, { name: "luna-nodes", rules });
     assert.equal(dataCenter.dataCenter.state.securityGroups["luna-nodes"]?.rules.length, 2);
-    await dataCenter.remove(tokens.group, state);
+    await dataCenter.remove(tokens.group, updated);
     assert.deepEqual(dataCenter.dataCenter.state.securityGroups, {});
   });
 
@@ -57,10 +57,8 @@ describe("firewall of the lab", () => {
     assert.equal(found?.id, state.id);
     assert.deepEqual(found?.inputs, { ...target, rules: [{ securityGroup: "luna-nodes" }] });
     await dataCenter.remove(tokens.rules, state);
-    await assert.rejects(
-      dataCenter.create(tokens.rules, { ...target, rules: [{ securityGroup: "other" }] }),
-      /no such security group 'other'/,
-    );
+    // Proxmox VE accepts a rule for a group that does not exist.
+    await dataCenter.create(tokens.rules, { ...target, rules: [{ securityGroup: "other" }] });
   });
 
   it("identifies sets by name", async () => {

@@ -1,0 +1,166 @@
+/**
+ * Keeps the rules that administrators add to a cluster's security group and to its VMs. The provider treats a whole list
+ * as its own: an update deletes all other rules, and a deletion whatever is at the positions in the state. So it only
+ * updates lists without other rules, and never deletes one.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import type { CreateList, RuleKeeper } from "../../machines/proxmox/firewall/rule-keeper.ts";
+import { hasRule, providerRules } from "../../machines/proxmox/firewall/rules.ts";
+import { types } from "../../model/resource-types.ts";
+import { isPartOf } from "../../model/urn.ts";
+import { mapConcurrently } from "../../model/worker-pool.ts";
+import { afterUp } from "../../operations/hooks/after-up.ts";
+import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
+import { sendReport } from "../../operations/hooks/hooks.ts";
+import { type Observation, observe } from "../../operations/observed/observation.ts";
+import { hasEngineTransforms } from "../../operations/sdk-patches/engine-transforms.ts";
+import { type ApiContext, ApiResources, type ChangePlan } from "./api-resources.ts";
+import {
+  describeList,
+  type OwnReference,
+  planRemoval,
+  planRules,
+  type RuleList,
+  readList,
+  updateProblem,
+} from "./rule-lists/changes.ts";
+import { listsToKeep } from "./rule-lists/earlier-lists.compat.ts";
+import {
+  type ClusterFirewall,
+  knownLists,
+  type ListSettings,
+  type PlannedList,
+  settingsResourceName,
+} from "./rule-lists/known-lists.ts";
+import { type FoundList, type ListRecord, ownRules, recordOf, writerOf } from "./rule-lists/ownership.ts";
+
+type Options = pulumi.CustomResourceOptions;
+
+const parallelReads = 8;
+
+/** Inputs whose change makes the provider update a list. Any host can change the rules of a VM. */
+const frozen = { group: ["rules", "comment"], vm: ["rules", "nodeName"] };
+
+/** Create it in every run: the engine needs its hooks to delete a list that is no longer planned. */
+export class RuleLists implements RuleKeeper {
+  private readonly context: ApiContext;
+  private readonly resources: ApiResources<ListSettings>;
+  private readonly common: Options;
+  private lists = new Map<string, PlannedList>();
+  private readonly found = new Map<string, Observation<FoundList | undefined>>();
+  private kept: string[] = [];
+  private readonly records = { group: new Map<string, pulumi.Input<ListRecord>>(), vm: new Map() };
+  private readonly writers = new Map<string, pulumi.Resource[]>();
+
+  constructor(context: ApiContext) {
+    this.context = context;
+    this.resources = new ApiResources("rules", context, (wanted, deployed) => this.plan(wanted, deployed));
+    const guard = refusalHook("proxmox-objects", "foreign-rules", async ({ name, newInputs }) => {
+      const list = this.lists.get(name);
+      return list && updateProblem(list, providerRules(newInputs));
+    });
+    const removal = this.resources.deletionHook("own-rules", ({ name, oldOutputs }) =>
+      this.removal(name, oldOutputs?.vmId),
+    );
+    this.common = { retainOnDelete: true, hooks: { beforeUpdate: [guard], beforeDelete: [removal] } };
+  }
+
+  /** Must be called before the first list is registered. */
+  async observe(firewall: ClusterFirewall): Promise<void> {
+    this.lists = knownLists(this.context, firewall);
+    const read = [...this.lists].filter(([, { isRead, isPlanned, stored }]) => isRead && (isPlanned || stored));
+    await mapConcurrently(read, parallelReads, async ([name, list]) =>
+      this.found.set(name, await observe(() => readList(list))),
+    );
+    const unplanned = read.filter(([, { isPlanned }]) => !isPlanned);
+    this.kept = await listsToKeep(unplanned, this.found, this.isOwnReference);
+  }
+
+  register(name: string, create: CreateList, opts: Options): pulumi.Resource[] {
+    const list = this.lists.get(name);
+    if (!list) return [create(opts)];
+    const observed = this.found.get(name);
+    const found = observed?.isKnown ? observed.value : undefined;
+    const isEnabling = this.isEnabling();
+    const writer = writerOf(list, found, { isEnabling, hasTransforms: hasEngineTransforms() });
+    const kind = kindOf(list);
+    const own = { ...this.common, ignoreChanges: writer === "provider" ? [] : frozen[kind] };
+    // The provider adopts a security group, but refuses a VM that has rules.
+    const isUsed = writer !== "api" || kind === "group" || list.stored !== undefined;
+    const resource = isUsed ? create(pulumi.mergeOptions(opts, own)) : undefined;
+    const isCompared = writer === "provider" && (observed?.isKnown || !list.stored);
+    this.record(name, list, found, isCompared ? resource?.rules : undefined);
+    const registered = resource ? [resource] : [];
+    if (writer !== "provider") this.writers.set(name, registered);
+    if (writer !== "api") return registered;
+
+    const settings = { list: name, vmId: "vmId" in list.owner ? list.owner.vmId : undefined, rules: list.planned };
+    const after = { parent: opts.parent, dependsOn: resource ?? opts.dependsOn };
+    const changes = this.resources.add(settingsResourceName(name), settings, after);
+    this.writers.set(name, [changes]);
+    // A destroy or an `up --target` skips a new resource, and would skip the deployed ones that depend on it.
+    const isAdded = !list.handedOver && !(kind === "vm" ? isEnabling : !this.context.deployed.has("deletion-guard"));
+    return isAdded ? registered : [...registered, changes];
+  }
+
+  keep(name: string, create: CreateList, opts: Options): pulumi.Resource[] {
+    const list = this.lists.get(name);
+    if (!list || !this.kept.includes(name)) return [];
+    this.record(name, list, undefined);
+    if (!this.context.deployed.isDestroyed)
+      void pulumi.log.warn(`${describeList(list)} keeps Orrery's firewall rules until you run \`up\` once more`);
+    return [create(pulumi.mergeOptions(opts, { ...this.common, ignoreChanges: frozen[kindOf(list)] }))];
+  }
+
+  /** Returns the resources after which a list has its rules; undefined if the provider writes them. */
+  writersOf(name: string): pulumi.Resource[] | undefined {
+    return this.writers.get(name);
+  }
+
+  /** Returns the outputs that record the lists of a kind. Must be called after they are registered. */
+  outputs(kind: "group" | "vm"): pulumi.Inputs {
+    const records = this.records[kind];
+    return records.size > 0 ? { firewallRules: afterUp(Object.fromEntries(records)) } : {};
+  }
+
+  private record(name: string, list: RuleList, found: FoundList | undefined, written?: pulumi.Output<unknown>): void {
+    // No resource changes, so `orrery up` would end after its preview.
+    if (list.stored && !list.record) sendReport({ kind: "outdated-records" });
+    const known = recordOf(list, found);
+    const record = written?.apply((rules) => (rules ? recordOf(list, found, providerRules({ rules })) : known));
+    this.records[kindOf(list)].set(name, record ? pulumi.recover(record, () => known) : known);
+  }
+
+  private isEnabling(): boolean {
+    return !Object.keys(this.context.state).some((urn) => isPartOf(urn, types.talosCluster, types.firewallOptions));
+  }
+
+  private async plan(wanted: ListSettings | undefined, deployed: ListSettings | undefined): Promise<ChangePlan> {
+    const { list: name = "", vmId } = wanted ?? deployed ?? {};
+    const list = this.lists.get(name);
+    if (list && wanted) return planRules(list);
+    // The hook of the provider's resource deletes the rules.
+    return list?.stored ? { changes: [] } : this.removal(name, vmId);
+  }
+
+  /** @param vmId that the deleted resource has. A node can have got another VM since */
+  private async removal(name: string, vmId: unknown): Promise<ChangePlan> {
+    const list = this.lists.get(name);
+    if (!list) return { changes: [] };
+    const owner = "group" in list.owner ? list.owner : { ...list.owner, vmId: Number(vmId) };
+    return planRemoval({ ...list, owner }, this.isOwnReference);
+  }
+
+  /** The engine deletes the lists of VMs that stay at the same time as the security group. */
+  private readonly isOwnReference: OwnReference = (vmId, rule) =>
+    [...this.lists].some(([name, list]) => {
+      const stays = this.records.vm.has(name) && !this.context.deployed.isDestroyed;
+      const isDeleted = (list.stored ?? list.handedOver) && !stays;
+      return isDeleted && "vmId" in list.owner && list.owner.vmId === vmId && hasRule(ownRules(list), rule);
+    });
+}
+
+function kindOf({ owner }: RuleList): "group" | "vm" {
+  return "group" in owner ? "group" : "vm";
+}

@@ -1,0 +1,103 @@
+/**
+ * Plans changes of the rules of a security group or a VM through the REST API. Only Orrery's own rules change.
+ * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Groups.pm and Rules.pm.
+ */
+import { findGroupUsers } from "../../../machines/proxmox/firewall/group-users.ts";
+import { groupsPath, guestRulesPath, RuleRequests } from "../../../machines/proxmox/firewall/rule-requests.ts";
+import { describeRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
+import { enableVmFirewall } from "../../../machines/proxmox/firewall/vm-filter.ts";
+import type { Client } from "../../../machines/proxmox/group-access.ts";
+import type { Change, ChangePlan } from "../api-resources.ts";
+import { foreignGroupText } from "../firewall.ts";
+import { type FoundList, foreignRules, isForeignGroup, type KnownList, ownRules, ruleChanges } from "./ownership.ts";
+
+/** A list with its place in Proxmox VE. */
+export interface RuleList extends KnownList {
+  /** Reaches the Proxmox cluster that has the list. */
+  api: Client;
+  owner: { group: string } | { host: string; vmId: number };
+}
+
+/** Returns whether a guest's rule is one that Orrery deletes together with the security group. */
+export type OwnReference = (vmId: number, rule: Rule) => boolean;
+
+function pathOf({ owner }: RuleList): string {
+  return "group" in owner ? `${groupsPath}/${owner.group}` : guestRulesPath(owner);
+}
+
+export function describeList({ owner }: RuleList): string {
+  return "group" in owner ? `the security group ${owner.group}` : `VM ${owner.vmId}`;
+}
+
+/** Returns undefined if the security group does not exist. */
+export async function readList(list: RuleList): Promise<FoundList | undefined> {
+  const { api, owner } = list;
+  const read = () => new RuleRequests(api, pathOf(list)).list();
+  if (!("group" in owner)) return { rules: await read() };
+  const groups = await api.call<{ group: string; comment?: string }[]>("GET", groupsPath);
+  const found = groups.find(({ group }) => group === owner.group);
+  return found && { comment: found.comment, rules: await read() };
+}
+
+/** Adds rules before it deletes those that they replace, so that no connection is dropped in between. */
+export async function planRules(list: RuleList): Promise<ChangePlan> {
+  const { api, owner, comment = "" } = list;
+  const found = await readList(list);
+  if (!found) throw new Error(`${describeList(list)} does not exist; run \`up --refresh\` to create it again`);
+  if ("group" in owner && isForeignGroup(list, found))
+    return { changes: [], refusal: foreignGroupText(owner.group, comment, list.stored !== undefined) };
+  const { added, removed } = ruleChanges(list, found.rules);
+  const requests = new RuleRequests(api, pathOf(list));
+  const add = async (rule: Rule) => {
+    await requests.add(rule, ownRules(list));
+    if (!("group" in owner)) await enableVmFirewall(api, owner.host, owner.vmId);
+  };
+  const additions = added.map((rule) => ({ text: `+ ${ruleText(list, rule)}`, apply: () => add(rule) }));
+  return { changes: [...additions, ...deletions(list, removed)] };
+}
+
+/** Deletes Orrery's rules, and then an empty security group. A group that is still in use keeps its rules. */
+export async function planRemoval(list: RuleList, isOwn: OwnReference): Promise<ChangePlan> {
+  const { api, owner } = list;
+  const found = await readList(list);
+  if (!found || isForeignGroup(list, found)) return { changes: [] };
+  const foreign = foreignRules(list, found);
+  const changes = deletions(list, without(found.rules, foreign));
+  if (!("group" in owner)) return { changes };
+  const stays = (reason: string) => [
+    `${describeList(list)} is not deleted, because ${reason}; delete it in Datacenter > Firewall > Security Group when it is no longer needed`,
+  ];
+  const users = await findGroupUsers(api, owner.group, isOwn);
+  if (users.length > 0) return { changes: [], warnings: stays(`${users.join(", ")} can still use it`) };
+  if (foreign.length > 0) return { changes, warnings: stays(`it has ${describeForeign(foreign)}`) };
+  const group = { text: `- security group ${owner.group}`, apply: () => api.call("DELETE", pathOf(list)) };
+  return { changes: [...changes, group] };
+}
+
+/**
+ * Returns why the provider must not update a list; undefined if it can.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go (`RulesUpdate`).
+ * @param wanted its inputs, after transforms
+ */
+export async function updateProblem(list: RuleList, wanted: readonly Rule[]): Promise<string | undefined> {
+  const found = await readList(list);
+  if (!found) return undefined;
+  if ("group" in list.owner && isForeignGroup(list, found))
+    return foreignGroupText(list.owner.group, list.comment ?? "", true);
+  const lost = without(foreignRules(list, found), wanted);
+  if (lost.length === 0) return undefined;
+  return `updating the firewall of ${describeList(list)} would delete ${describeForeign(lost)}; run \`up\` again, and if that is refused too, add them to its rules in your program's transforms`;
+}
+
+function describeForeign(rules: readonly Rule[]): string {
+  return `rules that Orrery did not add: ${rules.map(describeRule).join(", ")}`;
+}
+
+function deletions(list: RuleList, rules: readonly Rule[]): Change[] {
+  const requests = new RuleRequests(list.api, pathOf(list));
+  return rules.map((rule) => ({ text: `- ${ruleText(list, rule)}`, apply: () => requests.delete(rule) }));
+}
+
+function ruleText(list: RuleList, rule: Rule): string {
+  return `rule of ${describeList(list)}: ${describeRule(rule)}`;
+}

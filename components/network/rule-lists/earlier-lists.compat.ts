@@ -1,0 +1,34 @@
+/**
+ * Lists that earlier releases have stored. The engine only keeps the provider from deleting them by position if the state
+ * has `retainOnDelete`, so one that has other rules or users is registered once more before it can be deleted.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { findGroupUsers } from "../../../machines/proxmox/firewall/group-users.ts";
+import { type Observation, observe } from "../../../operations/observed/observation.ts";
+import type { OwnReference, RuleList } from "./changes.ts";
+import { type FoundList, foreignRules, isForeignGroup } from "./ownership.ts";
+
+/** Returns the names of the lists that the provider must not delete. */
+export async function listsToKeep(
+  unplanned: readonly [string, RuleList][],
+  found: ReadonlyMap<string, Observation<FoundList | undefined>>,
+  isOwn: OwnReference,
+): Promise<string[]> {
+  const isShared = async (list: RuleList, now: FoundList | undefined): Promise<boolean> => {
+    // The provider would also fail to delete a missing group.
+    if (!now || isForeignGroup(list, now) || foreignRules(list, now).length > 0) return true;
+    if (!("group" in list.owner)) return false;
+    const { group } = list.owner;
+    const users = await observe(() => findGroupUsers(list.api, group, isOwn));
+    return !users.isKnown || users.value.length > 0;
+  };
+  const kept: string[] = [];
+  for (const [name, list] of unplanned) {
+    const now = found.get(name);
+    if (!list.stored || list.record || !now) continue;
+    // Previews often run without access to Proxmox VE.
+    if (!(now.isKnown ? await isShared(list, now.value) : !pulumi.runtime.isDryRun())) continue;
+    kept.push(name);
+  }
+  return kept;
+}

@@ -1,0 +1,95 @@
+/** Decides which rules of a list are Orrery's, and who can change them without touching the others. Pure functions. */
+import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
+import { isFormerRule } from "../firewall.ts";
+
+/** What the last run has written into a list. A component's outputs have it, which a refresh does not change. */
+export interface ListRecord {
+  rules: Rule[];
+  /** Whether a transform has added or changed rules. @default false */
+  isTransformed?: true;
+}
+
+/** What the stack file and the state say about a list. */
+export interface KnownList {
+  planned: Rule[];
+  /** Comment of a security group. @default the list belongs to a VM */
+  comment?: string;
+  /** Outputs of the provider's resource. They include all rules that a refresh has found. @default not in the state */
+  stored?: FoundRule[];
+  /** @default an earlier release has deployed the list, or none has */
+  record?: ListRecord;
+  /** Rules in the settings of the resource for the REST API. @default not in the state */
+  handedOver?: Rule[];
+}
+
+/** A list as Proxmox VE has it. */
+export interface FoundList {
+  rules: FoundRule[];
+  comment?: string;
+}
+
+export function ownRules({ planned, stored = [], record, handedOver = [] }: KnownList): Rule[] {
+  const written = record?.rules ?? stored.filter((rule) => isFormerRule(rule, stored, planned));
+  return distinct([...planned, ...handedOver, ...written]);
+}
+
+export function foreignRules(list: KnownList, found: FoundList): FoundRule[] {
+  return without(found.rules, ownRules(list));
+}
+
+/** Returns whether an administrator's security group has the name of Orrery's. */
+export function isForeignGroup(list: KnownList, found: FoundList): boolean {
+  const hasOwnRules = foreignRules(list, found).length < found.rules.length;
+  return list.comment !== undefined && found.comment !== list.comment && !hasOwnRules;
+}
+
+/** Returns the planned rules that are missing or disabled, and Orrery's rules that are no longer planned. */
+export function ruleChanges(list: KnownList, rules: readonly FoundRule[]): { added: Rule[]; removed: Rule[] } {
+  const own = ownRules(list);
+  const enabled = rules.filter(({ enable }) => enable);
+  return {
+    added: without(list.planned, enabled),
+    removed: without(rules, list.planned).filter((rule) => hasRule(own, rule)),
+  };
+}
+
+/**
+ * With `provider`, it updates the list, which deletes all rules that are not in its inputs. With `nobody`, the list has
+ * other rules and needs no change. With `api`, the program changes its own rules through the REST API.
+ */
+export type Writer = "provider" | "nobody" | "api";
+
+export interface Circumstances {
+  /** Whether this run enables the firewall of the cluster. */
+  isEnabling: boolean;
+  /** Whether the program has transforms, whose results it does not know. */
+  hasTransforms: boolean;
+}
+
+/** @param found undefined if the list does not exist or cannot be read. A hook then guards the provider's update */
+export function writerOf(list: KnownList, found: FoundList | undefined, run: Circumstances): Writer {
+  const { stored, record, handedOver } = list;
+  // The provider's state no longer has the rules that are deployed.
+  if (handedOver) return "api";
+  if (!found) return "provider";
+  if (isForeignGroup(list, found) && !stored) return "provider";
+  const foreign = foreignRules(list, found);
+  if (foreign.length === 0 && !isForeignGroup(list, found)) return "provider";
+  if (!stored) return "api";
+  // Only the engine knows which rules are wanted.
+  const canBeTransformed = run.hasTransforms && foreign.length > 0 && without(foreign, stored).length === 0;
+  if (record ? record.isTransformed : canBeTransformed) return "provider";
+  const needsChange = (rules: FoundRule[]) => Object.values(ruleChanges(list, rules)).flat().length > 0;
+  // As with the provider, a rule that was changed by hand is only restored after a refresh.
+  return needsChange(found.rules) && (run.isEnabling || needsChange(stored)) ? "api" : "nobody";
+}
+
+/**
+ * Returns the record for the next run. It keeps outdated rules as long as they can exist.
+ * @param written outputs of the provider, if it has compared a list without other rules with its inputs
+ */
+export function recordOf(list: KnownList, found: FoundList | undefined, written?: Rule[]): ListRecord {
+  const rules = written ?? ownRules(list).filter((rule) => !found || hasRule(found.rules, rule));
+  const isTransformed = written ? without(written, list.planned).length > 0 : list.record?.isTransformed;
+  return { rules: distinct([...list.planned, ...rules]), ...(isTransformed ? { isTransformed: true } : {}) };
+}
