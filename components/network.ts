@@ -1,5 +1,4 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
-import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
 import * as pulumi from "@pulumi/pulumi";
 import { providerOnly } from "../machines/proxmox/firewall/rule-keeper.ts";
 import { clientOf } from "../machines/proxmox/group-access.ts";
@@ -118,9 +117,7 @@ export class Network extends pulumi.ComponentResource {
     const vnet = resources.vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
     const subnets = plan.subnets.map(({ family, ...subnet }) => {
       const args = { vnet: plan.vnet.resourceId, ...subnet };
-      // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
-      const opts = { parent: this, dependsOn: vnet, deleteBeforeReplace: true };
-      return new Subnet(`${name}-subnet-${family}`, args, opts);
+      return resources.subnet(`${name}-subnet-${family}`, args, { parent: this, dependsOn: vnet });
     });
     const { hash } = plan;
     const opts = { parent: this, dependsOn: [vnet, ...subnets] };

@@ -13,6 +13,7 @@ import { savesPlan } from "../operations/hooks/after-up.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
+import type { ImageFiles } from "./talos-image/image-files.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
   type ImagePlan,
@@ -50,6 +51,8 @@ export interface TalosImageArgs extends WithGroups {
   records?: ImageRecords;
   /** Hooks that run before a built image is uploaded; only for `publish`. @default none */
   beforeUpload?: pulumi.ResourceHook[];
+  /** Guards the deletion of the boot images; only for `publish`. @default the provider deletes them by name */
+  imageFiles?: ImageFiles;
   /** Bare-metal machines, which need their own installers; only for `use`. @default none */
   metal?: MetalMachine[];
   /** VMs, which get their own installers if their extensions differ from the release; only for `use`. @default none */
@@ -79,6 +82,8 @@ export class TalosImage extends pulumi.ComponentResource {
 
   /** Provider for a private Image Factory. */
   private readonly factory?: { host: string; provider: Provider };
+  /** Sizes of the boot images in bytes, by the names of their resources. */
+  readonly #sizes = new Map<string, pulumi.Output<number>>();
 
   /**
    * Selects the boot image that the stack `shared` has published, and creates installers for nodes with other extensions.
@@ -102,7 +107,7 @@ export class TalosImage extends pulumi.ComponentResource {
     this.metalInstallers = installers.of(args.metal);
     this.vmInstallers = installers.of(args.vms);
     this.ready = pulumi.all([...bootImages, ...installers.made]).apply(() => this.image);
-    this.registerOutputs({});
+    this.registerOutputs(args.imageFiles?.outputs(this.#sizes) ?? {});
     created?.(this);
   }
 
@@ -179,7 +184,7 @@ export class TalosImage extends pulumi.ComponentResource {
 
   private download(
     name: string,
-    { release, records, groups }: TalosImageArgs,
+    { release, records, groups, imageFiles }: TalosImageArgs,
     factory: string,
     plan: ImagePlan,
     schematic: SchematicResource,
@@ -201,7 +206,9 @@ export class TalosImage extends pulumi.ComponentResource {
         ...(checksum && { checksum, checksumAlgorithm: checksum.apply((value) => value && "sha256") }),
       };
       const opts = { ...sameFile, parent: this, dependsOn: schematic, ...providerOn({ groups }, location.through) };
-      return new File(`${name}-${location.name}`, args, opts).id;
+      const file = new File(`${name}-${location.name}`, args, { ...opts, hooks: imageFiles?.hooks });
+      this.#sizes.set(`${name}-${location.name}`, file.size);
+      return file.id;
     });
   }
 
@@ -223,7 +230,7 @@ export class TalosImage extends pulumi.ComponentResource {
     path: string,
     plan: ImagePlan,
     dependsOn: pulumi.Resource,
-    { beforeUpload, groups }: TalosImageArgs,
+    { beforeUpload, groups, imageFiles }: TalosImageArgs,
   ) {
     return plan.locations.map((location) => {
       const args = {
@@ -234,9 +241,18 @@ export class TalosImage extends pulumi.ComponentResource {
       };
       // After a refresh on a machine without the built file, the provider would delete the uploaded one.
       const ignoreChanges = [...sameFile.ignoreChanges, "sourceFile.changed"];
-      const opts = { ...sameFile, ignoreChanges, parent: this, dependsOn, hooks: { beforeCreate: beforeUpload } };
-      return new FileLegacy(`${name}-${location.name}`, args, { ...opts, ...providerOn({ groups }, location.through) })
-        .id;
+      const hooks = { ...imageFiles?.hooks, beforeCreate: beforeUpload };
+      const opts = {
+        ...sameFile,
+        ignoreChanges,
+        parent: this,
+        dependsOn,
+        hooks,
+        ...providerOn({ groups }, location.through),
+      };
+      const file = new FileLegacy(`${name}-${location.name}`, args, opts);
+      this.#sizes.set(`${name}-${location.name}`, file.fileSize);
+      return file.id;
     });
   }
 }

@@ -5,6 +5,7 @@ import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.t
 import type { ApiContext } from "../components/network/api-resources.ts";
 import { uploadGuard } from "../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
+import { ImageFiles } from "../components/talos-image/image-files.ts";
 import { TalosImage, type TalosImageArgs } from "../components/talos-image.ts";
 import type { SharedConfig } from "../config/index.ts";
 import { clusterStacksIn, type StackFiles } from "../config/load.ts";
@@ -24,6 +25,7 @@ import { warnOfClusters } from "./shared/cluster-warnings.ts";
 import { keepUnknownImages, neededFiles, problemOfUsers } from "./shared/dependent-clusters.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
+import { foreignUsersProblem } from "./shared/foreign-users.ts";
 import { hardwareMappings } from "./shared/hardware-mappings.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
 import { keyOutputs } from "./shared/key-outputs.ts";
@@ -42,7 +44,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   // Read the state.
   const opened = await openStack(stack, files, options);
   const { state, proxmox } = opened;
-  const destroyProblem = () => problemOfUsers(files.clusters, proxmox);
+  const destroyProblem = async () =>
+    (await problemOfUsers(files.clusters, proxmox)) ?? foreignUsersProblem(files.shared, { api: proxmox.api, state });
   const guard = await guardStack(opened, { destroyProblem, isRunning: !isEmpty(state) });
   return guard.around(async () => {
     // Check the stack file against the hosts and the clusters.
@@ -86,9 +89,11 @@ export async function shared(
   const installers = published.map(({ installer }) => installer);
   const records = project && new ImageRecords(project.folder, { ...project, installers });
   const beforeUpload = project && [uploadGuard(context.api, project.folder)];
+  const apiOf = (host: string) => former.find(({ api }) => api.hosts.includes(host))?.api ?? context.api;
+  const imageFiles = project && new ImageFiles(context, config.proxmox, apiOf);
   const { preflight } = context.deployed;
   if (preflight) pulumi.runtime.registerStackTransformation(preflight.hold);
-  const images = publishImages(config, { current, retired }, { groups, records, beforeUpload });
+  const images = publishImages(config, { current, retired }, { groups, records, beforeUpload, imageFiles });
   const zone = evpnZone(config, context, opts, peers);
   for (const group of groups.length + former.length > 0 ? groups : [{ hosts: [], suffix: "" }]) {
     clusterFirewall(config, { ...context, api: context.api.of(group.hosts[0]) }, group);
@@ -122,7 +127,7 @@ export async function shared(
 function publishImages(
   config: SharedConfig,
   { current, retired }: ReturnType<typeof imagesToKeep>,
-  common: Pick<TalosImageArgs, "groups" | "records" | "beforeUpload">,
+  common: Pick<TalosImageArgs, "groups" | "records" | "beforeUpload" | "imageFiles">,
 ): pulumi.Output<PublishedImage>[] {
   const publish = (name: string, args: Omit<TalosImageArgs, "use">) =>
     new TalosImage(`talos-${name}`, { ...args, use: "publish" }).ready;

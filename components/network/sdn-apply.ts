@@ -24,10 +24,9 @@ const reloadSeconds = 120;
 export async function planBridge(
   api: Api,
   own: readonly string[],
-  wanted: Bridge | undefined,
+  wanted: Bridge,
   deployed: Bridge | undefined,
 ): Promise<ChangePlan> {
-  if (!wanted) return { changes: [] };
   const apply = () => requireBridge(api, own, wanted);
   if (deployed?.hash !== wanted.hash) {
     return { changes: [{ text: `check that every host has the bridge ${wanted.vnet}`, apply }] };

@@ -58,6 +58,43 @@ export async function planSdnObject(
   return { changes };
 }
 
+/** Returns the objects of one kind that exist, and not only by name. */
+export async function existingObjects(api: Pick<ProxmoxApi, "call">, objects: readonly SdnObject[]) {
+  const [{ kind } = {}] = objects;
+  if (!kind) return [];
+  const all = await api.call<Listed[]>("GET", `/cluster/sdn/${kind}s`);
+  return objects.filter((object) => all.some((each) => each[kind] === object.id && matches(each, object, marks[kind])));
+}
+
+export function listSubnets(api: Pick<ProxmoxApi, "call">, vnet: string): Promise<{ subnet: string; cidr: string }[]> {
+  return api.call("GET", `/cluster/sdn/vnets/${vnet}/subnets`);
+}
+
+/**
+ * Plans the deletion of a subnet, if it is in Orrery's VNet. The provider would delete it by its ID, which only has the zone
+ * and the range, and Proxmox VE does not compare the VNet.
+ * Source: github.com/proxmox/pve-network, src/PVE/API2/Network/SDN/Subnets.pm (`delete`).
+ * @param vnets the deployed and the planned ones
+ */
+export async function planSubnetRemoval(
+  api: Pick<ProxmoxApi, "call">,
+  { vnet, cidr }: Listed,
+  vnets: readonly SdnObject[],
+): Promise<ChangePlan> {
+  const [own] = await existingObjects(
+    api,
+    vnets.filter(({ id }) => id === vnet),
+  );
+  const found = own ? (await listSubnets(api, own.id)).filter((each) => each.cidr === cidr) : [];
+  const path = `/cluster/sdn/vnets/${vnet}/subnets`;
+  return {
+    changes: found.map(({ subnet }) => ({
+      text: `- subnet ${cidr}`,
+      apply: () => api.call("DELETE", `${path}/${subnet}`),
+    })),
+  };
+}
+
 /** Proxmox VE returns lists in any order. */
 function matches(found: Listed | undefined, { values }: SdnObject, keys: string[]): boolean {
   const sorted = (value: unknown = "") => String(value).split(",").sort().join();

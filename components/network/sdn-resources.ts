@@ -1,13 +1,17 @@
 import { Applier } from "@muhlba91/pulumi-proxmoxve/sdn/applier.js";
+import { Subnet, type SubnetArgs } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
 import { Vnet } from "@muhlba91/pulumi-proxmoxve/sdn/vnet.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { settingsIn } from "../../model/api-settings.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
+import { isPartOf } from "../../model/urn.ts";
 import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
-import { type ApiContext, ApiResources, outputsOf } from "./api-resources.ts";
+import { type ApiContext, ApiResources, type ChangePlan, outputsOf } from "./api-resources.ts";
 import { type Bridge, planBridge } from "./sdn-apply.ts";
-import { planSdnObject, type SdnObject } from "./sdn-objects.ts";
+import { planSdnObject, planSubnetRemoval, type SdnObject } from "./sdn-objects.ts";
 import { foreignChanges } from "./sdn-pending.ts";
+import { storedGuestIds, usedVnetsProblem } from "./sdn-users.ts";
+import { storedSdn } from "./stored-sdn.ts";
 
 type Options = pulumi.CustomResourceOptions;
 
@@ -21,6 +25,9 @@ export class SdnResources {
   private readonly objects?: ApiResources<SdnObject>;
   private readonly bridges?: ApiResources<Bridge>;
   private readonly guards: pulumi.ResourceHook[] = [];
+  private readonly subnetOptions: Options = {};
+  /** The deployed and the planned ones. */
+  private readonly vnets: SdnObject[] = [];
 
   /**
    * @param context without it, only the provider is used and nothing is checked
@@ -32,7 +39,14 @@ export class SdnResources {
     const own = [...names, ...deployedNames(context)];
     this.context = context;
     this.objects = new ApiResources("sdn", context, (wanted, deployed) => planSdnObject(api, wanted, deployed));
-    this.bridges = new ApiResources("bridge", context, (wanted, deployed) => planBridge(api, own, wanted, deployed));
+    this.bridges = new ApiResources("bridge", context, (wanted, deployed) =>
+      wanted ? planBridge(api, own, wanted, deployed) : planDisconnection(context, deployed),
+    );
+    this.vnets.push(...storedSdn(context.state).vnets.values());
+    const removal = this.objects.deletionHook("own-subnet", ({ oldOutputs = {} }) =>
+      planSubnetRemoval(api, oldOutputs, this.vnets),
+    );
+    this.subnetOptions = { retainOnDelete: true, hooks: { beforeDelete: [removal] } };
     this.guards = [refusalHook("pending-sdn", "pending-sdn-changes", () => foreignChanges(api, own))];
   }
 
@@ -61,9 +75,16 @@ export class SdnResources {
   }
 
   vnet(name: string, args: { resourceId: string; zone: string; tag: number; alias?: string }, opts: Options) {
-    if (!this.context || !this.objects || outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
     const { resourceId: id, zone, tag, alias } = args;
-    return this.objects.add(name, { kind: "vnet", id, values: { zone, tag: String(tag), alias } }, opts);
+    const vnet: SdnObject = { kind: "vnet", id, values: { zone, tag: String(tag), alias } };
+    this.vnets.push(vnet);
+    if (!this.context || !this.objects || outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
+    return this.objects.add(name, vnet, opts);
+  }
+
+  subnet(name: string, args: SubnetArgs, opts: Options): Subnet {
+    // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
+    return new Subnet(name, args, { ...opts, ...this.subnetOptions, deleteBeforeReplace: true });
   }
 
   /** Registers the check that all hosts have the bridge of an applied VNet. @returns the resource that its users wait for */
@@ -73,6 +94,20 @@ export class SdnResources {
     const isAdded = this.context?.deployed.has("deletion-guard") && !this.context.deployed.has(name);
     return check && !isAdded ? check : applier;
   }
+}
+
+/**
+ * Refuses to delete the check of a bridge while guests use it. That step follows the deletion of Orrery's VMs, and precedes
+ * those of the subnets and the VNet. A preview still finds these VMs, and reports the guard before the first change instead.
+ */
+async function planDisconnection({ api, state }: ApiContext, bridge: Bridge | undefined): Promise<ChangePlan> {
+  if (pulumi.runtime.isDryRun()) return { changes: [] };
+  const stored = storedSdn(state);
+  const vnets = [...stored.vnets.values()].filter(({ id }) => id === bridge?.vnet);
+  // The engine can delete the guests of a user's own program later.
+  const isOrrerys = (urn: string) => [types.talosCluster, types.downstreamClusters].some((type) => isPartOf(urn, type));
+  const later = storedGuestIds(state, (urn) => !isOrrerys(urn));
+  return { changes: [], refusal: await usedVnetsProblem(api, vnets, stored, ({ vmId }) => later.includes(vmId)) };
 }
 
 /** Returns the zones and controllers that the state names. */

@@ -109,7 +109,9 @@ function listed({ state }: DataCenter, kind: SdnObject["kind"], isPending: boole
     .filter(([, object]) => object.kind === kind)
     .map(([key, object]) => {
       if (!isPending || isDeepStrictEqual(wanted[key], applied[key])) return returned(object);
-      if (applied[key]) return { ...returned(object), state: wanted[key] ? "changed" : "deleted" };
+      const next = wanted[key];
+      if (applied[key])
+        return { ...returned(object), state: next ? "changed" : "deleted", pending: next ? returned(next) : {} };
       return { vnet: object.config.vnet, [kind]: object.id, state: "new", pending: returned(object) };
     });
 }

@@ -14,6 +14,7 @@ import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 import { deployedIn, scriptsIn } from "../read/deployed.ts";
 import { Protection } from "./protection.ts";
+import { vnetUsersProblem } from "./vnet-users.ts";
 
 type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
   Omit<Purpose, "unprotected"> &
@@ -56,7 +57,11 @@ export async function beginClusterRun(
   const deployed = deployedIn(state);
   const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
   const guard = await guardStack(opened, {
-    destroyProblem: async () => protection.problem ?? conditions.destroyProblem ?? routerProblem(),
+    destroyProblem: async () =>
+      protection.problem ??
+      conditions.destroyProblem ??
+      (await vnetUsersProblem({ api: proxmox.api, state }, deployed)) ??
+      routerProblem(),
     protect: () => protection.isProtected,
     record: () => ({ ...protection.recordAfter(state), ...run.ruleLists?.outputs("vm") }),
     isIndivisible: true,

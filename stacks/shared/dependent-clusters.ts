@@ -1,13 +1,13 @@
 /** Finds the clusters that use the stack `shared`: they boot its images and use its SDN zone. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { outputsOf } from "../../components/network/api-resources.ts";
-import type { SdnObject } from "../../components/network/sdn-objects.ts";
+import { storedSdn } from "../../components/network/stored-sdn.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { Client } from "../../machines/proxmox/group-access.ts";
+import { blindSpot, mediaIn, readReferences } from "../../machines/proxmox/guest-references.ts";
 import { filesInDrivesOf } from "../../machines/proxmox/vms/vm-drive.ts";
-import { settingsIn } from "../../model/api-settings.ts";
+import { messageOf } from "../../model/message.ts";
 import { types } from "../../model/resource-types.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import { type Guest, nodesWithVms, vmsOf, wrongBackendHint } from "../checks/proxmox/vm-id-conflicts.ts";
@@ -23,7 +23,7 @@ export type Clusters = Record<string, ClusterConfig>;
 
 export interface Proxmox {
   groups: readonly ConnectedGroup[];
-  api: Pick<ProxmoxApi, "call">;
+  api: Client;
 }
 
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
@@ -64,15 +64,15 @@ export async function lostResourcesVerdict(
 ): Promise<Verdict> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
-  const zone = deployedZone(state);
-  const isRenamed = zone.resourceId !== undefined && zone.resourceId !== shared.sdn?.zone;
+  const { zone } = storedSdn(state);
+  const isRenamed = zone !== undefined && zone.id !== shared.sdn?.zone;
   const images = resources
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
   const used =
     images.length > 0 ? await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks)) : [];
   const losses = {
-    network: (zone.nodes ?? []).filter((host) => isRenamed || !hosts[host]),
+    network: (zone?.values.nodes?.split(",") ?? []).filter((host) => isRenamed || !hosts[host]),
     "boot image": images
       .filter(({ outputs }) => used.some((file) => file.startsWith(`${outputs.datastoreId}:`)))
       .map(({ outputs }) => String(outputs.nodeName)),
@@ -93,7 +93,7 @@ export async function lostResourcesVerdict(
     const commands = users.map(({ stack }) => deployCommand(stack)).join(", ");
     const hint =
       what === "network" && isRenamed
-        ? `restore \`sdn.zone: ${zone.resourceId}\``
+        ? `restore \`sdn.zone: ${zone.id}\``
         : `deploy their clusters first, which moves them: ${commands}`;
     return refused(`VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${hint}`);
   }
@@ -129,12 +129,6 @@ function statesOfPrograms(clusters: Clusters, stacks: readonly string[]): Promis
   return Promise.all(others.map((stack) => readStateOf(stack).catch(() => ({}))));
 }
 
-function deployedZone(state: State): { resourceId?: string; nodes?: string[] } {
-  const zone = settingsIn<SdnObject>(outputsOf({ state }, types.localCommand, "sdn-zone"));
-  if (zone) return { resourceId: zone.id, nodes: zone.values.nodes?.split(",") };
-  return Object.values(state).find(({ type }) => type === types.sdnZone)?.outputs ?? {};
-}
-
 /** Returns why the stack cannot be destroyed; undefined if it can. */
 export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Promise<string | undefined> {
   const { users, unknownVms } = await findUsers(clusters, proxmox);
@@ -156,10 +150,18 @@ export async function keepUnknownImages(
     .map(deployedIn)
     .flatMap(({ clusterNames, downstream }) => [...clusterNames, ...(downstream?.keys() ?? [])]);
   const { unknownVms } = await findUsers(clusters, proxmox, ofPrograms);
-  if (unknownVms.length === 0) return shared;
+  if (unknownVms.length === 0) return keepUnreadImages(shared, proxmox);
   pulumi.log.warn(
     `boot images of former releases are kept, because VMs of clusters without a stack file can need them to start (${unknownVms.join(", ")}); to delete the images, restore the missing stack files first; if a program defines a cluster, its file only needs the line \`config: {}\``,
   );
+  return { ...shared, retiredImages: "keep" };
+}
+
+/** Keeps them as well if a VM that can have one in its drive cannot be read. */
+async function keepUnreadImages(shared: SharedConfig, { api }: Proxmox): Promise<SharedConfig> {
+  const unknown = await readReferences(api, mediaIn, ({ isVm }) => isVm).then(blindSpot, messageOf);
+  if (!unknown) return shared;
+  pulumi.log.warn(`boot images of former releases are kept, because ${unknown}`);
   return { ...shared, retiredImages: "keep" };
 }
 

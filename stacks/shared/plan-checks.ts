@@ -14,6 +14,7 @@ import type { ProxmoxGroups } from "../proxmox-groups.ts";
 import { isEmpty } from "../read/deployed.ts";
 import { foreignVmsVerdict, lostResourcesVerdict, type Proxmox, usedGroupsVerdict } from "./dependent-clusters.ts";
 import { foreignControllerVerdict } from "./foreign-controller.ts";
+import { sdnRemovalProblem } from "./foreign-users.ts";
 import { extensionHazards, repeatedDevices } from "./repeated-entries.ts";
 
 /** @param stacks all cluster stacks with a file */
@@ -32,7 +33,10 @@ export async function checkSharedPlan(
   await verdicts.enforce();
   if (destroying) return;
   await verdicts.ask("used-hosts", () => usedGroupsVerdict(files, proxmox, stacks));
-  await verdicts.ask("used-resources", () => lostResourcesVerdict(state, files, proxmox, stacks));
+  await verdicts.ask("used-resources", async () => {
+    const ofClusters = await lostResourcesVerdict(state, files, proxmox, stacks);
+    return ofClusters.kind === "allowed" ? refusedIf(await sdnRemovalProblem(files.shared, context)) : ofClusters;
+  });
   if (!importing) await verdicts.ask("foreign-controller", () => foreignControllerVerdict(files.shared, context));
   await verdicts.enforce();
 }

@@ -1,9 +1,12 @@
-import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { hasSnat } from "../../components/network/sdn.ts";
 import type { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
+
+export function vnetResourceName(id: string): string {
+  return `vnet-${id}`;
+}
 
 /**
  * Creates the VNets that belong to no cluster. Each has its own finalizer, so that its deletion is applied.
@@ -18,20 +21,19 @@ export function otherVnets(
   // Proxmox VE applies one change at a time.
   let previous = zone;
   for (const [id, { vni, subnets, snat }] of Object.entries(sdn.vnets ?? {})) {
-    const name = `vnet-${id}`;
+    const name = vnetResourceName(id);
     const finalizer = resources.finalizer(`${name}-finalizer`, {}, { ...opts, dependsOn: previous });
     const vnet = resources.vnet(
       name,
       { resourceId: id, zone: sdn.zone, tag: vni },
       { ...opts, dependsOn: finalizer, deleteBeforeReplace: true },
     );
-    const made = subnets.map(
-      (subnet) =>
-        new Subnet(
-          `${name}-${subnet.cidr.replaceAll(/[:/]/g, "-")}`,
-          { vnet: id, ...subnet, snat: hasSnat(snat, subnet.cidr) },
-          { ...opts, dependsOn: vnet, deleteBeforeReplace: true },
-        ),
+    const made = subnets.map((subnet) =>
+      resources.subnet(
+        `${name}-${subnet.cidr.replaceAll(/[:/]/g, "-")}`,
+        { vnet: id, ...subnet, snat: hasSnat(snat, subnet.cidr) },
+        { ...opts, dependsOn: vnet },
+      ),
     );
     const hash = sha256(JSON.stringify([sdn.zone, vni, subnets, snat]));
     const applier = resources.applier(

@@ -47,7 +47,7 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
         sizeMiB: imageMiB,
         ...(checksum === undefined ? {} : { checksum: { algorithm, value: checksum } }),
       });
-      return { id, outputs: outputsOf(inputs) };
+      return { id, outputs: { ...outputsOf(inputs), size: sizeOf(findFile(dataCenter, host, id)) } };
     },
     async read(id, inputs) {
       // The provider treats a file as deleted if it cannot list its storage.
@@ -65,11 +65,19 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
         url: file.url,
       };
       const current = Object.keys(inputs).length > 0 ? inputs : imported;
-      return { id: volume, inputs: current, outputs: outputsOf(current) };
+      return {
+        id: volume,
+        inputs: current,
+        outputs: { ...outputsOf(current), size: sizeOf(file) },
+      };
     },
-    update: async (_id, _olds, _outputs, news) => outputsOf(news),
+    update: async (_id, _olds, { size }, news) => ({ ...outputsOf(news), size }),
     delete: (id, inputs) => deleteFile(dataCenter, inputs.nodeName, id),
   });
+}
+
+function sizeOf(file: FileState | undefined): number | undefined {
+  return file && file.sizeMiB * 1024 ** 2;
 }
 
 /** Finds a file by its volume ID, or by the ID for an import, which also contains the host. */
@@ -115,16 +123,16 @@ function uploadResource(dataCenter: DataCenter): [string, ResourceType] {
       }
       await addFile(dataCenter, host, storage, { contentType: "iso", name, sizeMiB });
       const fileModificationDate = file.mtime.toISOString();
-      return { id, outputs: { ...withoutNotes(inputs), fileName: name, fileModificationDate } };
+      return { id, outputs: { ...withoutNotes(inputs), fileName: name, fileModificationDate, fileSize: file.size } };
     },
-    async read(id, inputs, { fileModificationDate }) {
+    async read(id, inputs, { fileModificationDate, fileSize }) {
       const found = await readVolume(dataCenter, id, inputs);
       if (!found) return undefined;
       // Source: proxmoxtf/resource/file.go (`fileRead`): a missing file has changed too.
       const file = inputs.sourceFile && statSync(inputs.sourceFile.path, { throwIfNoEntry: false });
       const isChanged = fileModificationDate !== undefined && file?.mtime.toISOString() !== fileModificationDate;
       const current = isChanged ? { ...inputs, sourceFile: { ...inputs.sourceFile, changed: true } } : inputs;
-      const outputs = { ...withoutNotes(current), fileName: basename(found.volume), fileModificationDate };
+      const outputs = { ...withoutNotes(current), fileName: basename(found.volume), fileModificationDate, fileSize };
       return { id: found.volume, inputs: current, outputs };
     },
     update: async (_id, _olds, oldOutputs, news) => ({ ...oldOutputs, ...withoutNotes(news) }),

@@ -4,6 +4,7 @@ import { isUnknown, type Properties, withoutNotes } from "../../protocol/propert
 import type { CheckFailure, ResourceType } from "../../protocol/provider.ts";
 import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
+import { rejected } from "../errors.ts";
 import { applySdn, createSdn, deleteSdn, readSdn, sdnId, updateSdn } from "../sdn.ts";
 import type { SdnObject } from "../state.ts";
 import { type Definition, define } from "./define.ts";
@@ -71,9 +72,11 @@ function sdnResource(dataCenter: DataCenter, { kind, ...definition }: SdnResourc
       await readSdn(dataCenter, kind, id);
       return { id, outputs: withoutNotes(inputs) };
     },
-    async read(id) {
+    async read(id, { vnet }) {
       // An import of a subnet has the ID `<vnet>/<subnet>`.
       const object = await readSdn(dataCenter, kind, id.replace(/^.*\//, ""));
+      // Source: github.com/proxmox/pve-network, src/PVE/API2/Network/SDN/Subnets.pm (`read`). A deletion has no such check.
+      if (object && vnet !== undefined && object.config.vnet !== vnet) throw rejected({ vnet: "wrong vnet" });
       return object && { id: object.id, inputs: { ...object.config, __defaults: [] }, outputs: object.config };
     },
     async update(id, _olds, _outputs, news) {

@@ -5,6 +5,7 @@
  * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
  */
 import type { ProxmoxApi } from "../api.ts";
+import { mediaIn, readReferences } from "../guest-references.ts";
 import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 import { isSameVm, readInventory } from "./vm-inventory.ts";
 
@@ -63,7 +64,7 @@ export class VmDrives {
 
 /**
  * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read. Also returns the boot
- * images of Talos VMs that are in none of the states, because a program can define a cluster without a stack file.
+ * images in any drive of any other VM or template.
  * @param resources outputs of all resources in the states
  */
 export async function filesInDrivesOf(resources: readonly object[], api?: Pick<ProxmoxApi, "call">): Promise<string[]> {
@@ -75,15 +76,8 @@ export async function filesInDrivesOf(resources: readonly object[], api?: Pick<P
     const file = api && guest && (await fileIn(api, guest, cdrom.interface ?? bootDrive).catch(() => undefined));
     return file ?? cdrom.fileId ?? [];
   });
-  const others = (inventory?.guests ?? [])
-    .filter(
-      (guest) =>
-        guest.tags.includes("talos") && !stored.some(({ vmId, nodeName: host }) => isSameVm(guest, { vmId, host })),
-    )
-    .map(async (guest) => {
-      const file = api && (await fileIn(api, guest, bootDrive).catch(() => undefined));
-      return file && isBootImage(file) ? file : [];
-    });
+  const references = api && (await readReferences(api, mediaIn, ({ isVm }) => isVm).catch(() => undefined));
+  const others = (references?.found ?? []).map(({ names }) => names.filter((file) => isBootImage(file)));
   return (await Promise.all([...files, ...others])).flat();
 }
 

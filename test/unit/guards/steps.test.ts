@@ -9,6 +9,7 @@ import { usedPoolsHook } from "../../../catalogue/delivery/storage-classes.ts";
 import { removalHooks } from "../../../components/downstream-clusters/deletion-hooks.ts";
 import { SdnResources } from "../../../components/network/sdn-resources.ts";
 import { Network } from "../../../components/network.ts";
+import { ImageFiles } from "../../../components/talos-image/image-files.ts";
 import { serveHttp } from "../../../lab/loopback.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
@@ -161,6 +162,20 @@ describe("the guards of single steps", () => {
     testGuard("pending-sdn", /pending changes that Orrery did not make/, (isHarmful) => {
       const api = { zones: [{ zone: isHarmful ? "office" : "evpn", state: "new" }], all: { fabrics: [], nodes: [] } };
       return callHook(() => new SdnResources(context(api), ["evpn"]).guards[0]);
+    });
+
+    testGuard("boot-images", /is in a drive of VM 200/, (isHarmful) => {
+      const file = urn("image", types.talosImage, types.downloadedFile);
+      const outputs = { nodeName: "pve", datastoreId: "local", fileName: "talos.iso" };
+      const state = { [file]: { type: types.downloadedFile, outputs } };
+      const api = {
+        content: [{ volid: "local:iso/talos.iso" }],
+        resources: [{ type: "qemu", vmid: 200, node: "pve" }],
+        permissions: { "/vms": { "VM.Audit": 1 } },
+        config: { ide2: `local:iso/${isHarmful ? "talos" : "debian"}.iso,media=cdrom` },
+      };
+      const files = () => new ImageFiles({ ...context(api), state }, { storages: {} }, () => apiWith(api));
+      return callHook(() => files().hooks.beforeDelete[0], { urn: file });
     });
 
     testGuard("security-group", /security group .* already exists/, async (isHarmful) => {

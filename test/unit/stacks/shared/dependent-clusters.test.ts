@@ -38,6 +38,8 @@ const descriptions: Record<string, string | undefined> = {
 };
 const api = {
   async call(_method: string, path: string) {
+    if (path === "/nodes" || path.startsWith("/cluster/resources")) return [];
+    if (path.startsWith("/access/permissions")) return { "/vms": { "VM.Audit": 1 } };
     const [, vmId = ""] = /^\/nodes\/pve01\/qemu\/(\d+)\/config$/.exec(path) ?? [];
     if (!(vmId in descriptions)) throw new Error("595 No route to host");
     return { description: descriptions[vmId] };

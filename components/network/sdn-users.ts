@@ -1,0 +1,105 @@
+/**
+ * Finds what others have built on Orrery's SDN objects. Proxmox VE deletes a VNet under its guests. It refuses to delete
+ * the parent of another object, but only after Orrery has deleted everything else.
+ * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN (`on_delete_hook` of each plugin).
+ */
+import type { Client } from "../../machines/proxmox/group-access.ts";
+import { blindSpot, bridgesIn, readReferences, usersOf } from "../../machines/proxmox/guest-references.ts";
+import type { ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { messageOf } from "../../model/message.ts";
+import { isOfFamily } from "../../model/resource-types.ts";
+import type { ApiContext } from "./api-resources.ts";
+import { existingObjects, listSubnets, type SdnObject } from "./sdn-objects.ts";
+import { onlineHosts } from "./sdn-pending.ts";
+import type { StoredSdn } from "./stored-sdn.ts";
+
+/** Returns the IDs of the VMs and containers in a state, which a destroy deletes. */
+export function storedGuestIds(
+  state: ApiContext["state"],
+  isIncluded: (urn: string) => boolean = () => true,
+): number[] {
+  return Object.entries(state).flatMap(([urn, { type, outputs }]) =>
+    isOfFamily(type, "proxmox") && /:(Vm|Container|ClonedVm)\w*$/.test(type) && isIncluded(urn)
+      ? Number(outputs.vmId)
+      : [],
+  );
+}
+
+/**
+ * Returns why VNets must not be deleted; undefined if they can. A VNet that has only the name of Orrery's is never deleted.
+ * @param isDeleted returns whether the same run deletes a guest
+ */
+export async function usedVnetsProblem(
+  api: Client,
+  vnets: readonly SdnObject[],
+  { subnets }: Pick<StoredSdn, "subnets">,
+  isDeleted: (guest: ListedGuest) => boolean = () => false,
+): Promise<string | undefined> {
+  const subject = (ids: string[]) => `cannot delete the VNet ${ids.join(", ")}`;
+  try {
+    const ids = (await existingObjects(api, vnets)).map(({ id }) => id);
+    if (ids.length === 0) return undefined;
+    const references = await readReferences(api, bridgesIn, (guest) => !isDeleted(guest));
+    const problems: string[] = [];
+    for (const id of ids) {
+      const users = usersOf(references, id);
+      const others = (await listSubnets(api, id))
+        .map(({ cidr }) => cidr)
+        .filter((cidr) => !subnets.some((own) => own.vnet === id && own.cidr === cidr));
+      if (users.length > 0)
+        problems.push(
+          `${subject([id])}, because it is used by ${users.join(", ")}; connect them to another network first`,
+        );
+      if (others.length > 0)
+        problems.push(
+          `${subject([id])}, because it has subnets that Orrery did not create (${others.join(", ")}); move them to another VNet first`,
+        );
+    }
+    const unknown = blindSpot(references);
+    if (unknown) problems.push(`${subject(ids)}, because its guests are unknown: ${unknown}`);
+    return problems.join("\n") || undefined;
+  } catch (error) {
+    return `${subject(vnets.map(({ id }) => id))}, because its guests are unknown: ${messageOf(error)}`;
+  }
+}
+
+/** Returns why the zone and its controller must not be deleted; undefined if they can. */
+export async function usedZoneProblem(
+  api: Client,
+  { zone, vnets, controller }: StoredSdn,
+): Promise<string | undefined> {
+  if (!zone || (await existingObjects(api, [zone])).length === 0) return undefined;
+  const [own, all, zones] = await Promise.all([
+    existingObjects(api, [...vnets.values()]),
+    vnetsIn(api, zone),
+    api.call<{ zone: string; controller?: string }[]>("GET", "/cluster/sdn/zones"),
+  ]);
+  const others = all.filter((id) => !own.some((each) => each.id === id));
+  if (others.length > 0)
+    return `cannot delete the zone ${zone.id}, because it has VNets that this stack did not create (${others.join(", ")}); destroy their clusters, or move them to another zone first`;
+  const users = zones.filter((each) => controller && each.controller === controller.id && each.zone !== zone.id);
+  if (users.length === 0) return undefined;
+  return `cannot delete the SDN controller ${controller?.id}, because other zones use it (${users.map((each) => each.zone).join(", ")}); keep \`sdn\` until they no longer do`;
+}
+
+/**
+ * Returns why hosts must not leave the zone; undefined if they can. A host that is offline can always leave, because it
+ * can be lost for good.
+ */
+export async function leavingHostsProblem(api: Client, zone: SdnObject, hosts: readonly string[]) {
+  const vnets = await vnetsIn(api, zone);
+  if (vnets.length === 0) return undefined;
+  const online = await onlineHosts(api);
+  const references = await readReferences(api, bridgesIn, ({ host }) => hosts.includes(host) && online.includes(host));
+  const users = [...new Set(vnets.flatMap((vnet) => usersOf(references, vnet)))];
+  const subject = `cannot remove ${hosts.join(", ")} from the zone ${zone.id}`;
+  if (users.length > 0)
+    return `${subject}, because its VNets are used there by ${users.join(", ")}; migrate them to another host first`;
+  const unknown = blindSpot(references);
+  return unknown && `${subject}, because the guests there are unknown: ${unknown}`;
+}
+
+async function vnetsIn(api: Client, zone: SdnObject): Promise<string[]> {
+  const all = await api.call<{ vnet: string; zone: string }[]>("GET", "/cluster/sdn/vnets");
+  return all.flatMap((each) => (each.zone === zone.id ? each.vnet : []));
+}
