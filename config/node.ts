@@ -223,7 +223,7 @@ const gpu = z.strictObject({
 export const nodeOverride = nodeSettings.extend({
   /** Name of the node and its VM, such as `ctrl-00` or `cp1.example.net`. It cannot change later. @default the key in `overrides` */
   name: nodeName.optional(),
-  /** ID of the VM, such as `800`. It cannot change later. @default id * 1000 + suffix */
+  /** ID of the VM, such as `800`. It can only change after the VM was lost, or restored under another ID. @default id * 1000 + suffix */
   vmId: z.number().int().min(100).max(999_999_999).optional(),
   /**
    * MAC address of the VM's first NIC, such as `bc:24:11:00:00:01`. It cannot change later.

@@ -7,6 +7,7 @@ import type { Defaults } from "../config/defaults.ts";
 import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
 import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
+import type { VmRecords } from "./vm-record.ts";
 
 export type Family = "ipv6" | "ipv4";
 
@@ -401,6 +402,8 @@ export interface Deployed {
   cniAddon?: string;
   /** Objects that Orrery has created for its Cilium, without their content. @default none, also without its Helm release */
   ciliumObjects?: KubernetesObject[];
+  /** Identities of its VMs and templates. @default no `up` has recorded any */
+  vmRecords?: VmRecords;
   /** Number of interrupted upgrades that the user has reverted. @default 0 */
   reverts?: number;
   /** Time of the last repair that an `up` without other changes to nodes has begun. @default none */

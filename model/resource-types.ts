@@ -31,6 +31,7 @@ export const types = {
   kubeconfig: "talos:cluster/kubeconfig:Kubeconfig",
   schematic: "talos:imageFactory/schematic:Schematic",
 
+  haRule: "proxmoxve:index/harule:Harule",
   haResource: "proxmoxve:index/haresource:Haresource",
   vm: "proxmoxve:index/vmLegacy:VmLegacy",
   uploadedFile: "proxmoxve:index/fileLegacy:FileLegacy",

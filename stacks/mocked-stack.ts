@@ -13,6 +13,7 @@ import { nameGroups, suffixOf } from "../machines/proxmox/stored-groups.ts";
 import type { Located } from "../model/observed.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { knownValue } from "../operations/hooks/after-up.ts";
+import { OwnVms } from "../operations/nodes/vms/own-vms.ts";
 import { siteDefaults } from "./charts/kept-defaults.ts";
 import type { CheckedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
@@ -65,6 +66,7 @@ export async function mockedCluster(
     apiContext,
     deployedStack: apiContext.deployed,
     leftovers: new Leftovers([], apiContext.api),
+    ownVms: new OwnVms(apiContext.api, deployed, []),
     conditions: new ConditionGuard(stack, {}, { destroying: false }),
     protection: new Protection(stack, planned.config.protect, options),
     secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),

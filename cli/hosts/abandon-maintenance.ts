@@ -2,6 +2,7 @@
 
 import { gapIn } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { messageOf } from "../../model/message.ts";
+import { inventoryFor } from "../../operations/hosts/hosted-cluster.ts";
 import { accountedVms } from "../../operations/hosts/stray-vms.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../progress/terminal.ts";
@@ -14,7 +15,7 @@ import { withClusters } from "./hosted-clusters.ts";
  */
 export function abandonMaintenance({ host, ...place }: ProjectRequest & { host: string }, terminal: Terminal) {
   return withClusters({ ...place, withoutState: true }, terminal, async (found, vms) => {
-    const inventory = await vms.inventory();
+    const inventory = await inventoryFor(found, vms);
     const gap = gapIn(inventory, host);
     if (gap) {
       throw new Error(`${gap}; its VMs keep their marks. If it is lost, see docs/hosts.md#a-standalone-host-is-lost`);

@@ -1,7 +1,7 @@
 /** Applies the table of conditions to the commands that act on several clusters. */
 
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { placedNodes } from "../../operations/hosts/hosted-cluster.ts";
+import { inventoryFor, placedNodes } from "../../operations/hosts/hosted-cluster.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { FoundCluster } from "./hosted-clusters.ts";
@@ -16,7 +16,7 @@ export async function requireMaintainable(
   clusters: readonly FoundCluster[],
   vms: VmControl,
 ): Promise<void> {
-  const inventory = await vms.inventory();
+  const inventory = await inventoryFor(clusters, vms);
   for (const cluster of clusters) {
     const placed = placedNodes(cluster, inventory).filter(({ vm }) => vm.host === host);
     // A VM can only have the mark of one maintenance.

@@ -18,13 +18,16 @@ import { lacksAccess } from "../../machines/proxmox/connection.ts";
 import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { messageOf } from "../../model/message.ts";
 import { splitOffline } from "../../model/offline.ts";
 import { podsOnControlPlanes } from "../../model/scheduling.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
+import { inventoryFor } from "../../operations/hosts/hosted-cluster.ts";
 import { adoptedNodes, findStrayVms, withoutCopies } from "../../operations/hosts/stray-vms.ts";
 import type { StoredNode } from "../../operations/observed/stored-state.ts";
+import { claimOf, wantedVms } from "../../operations/observed/vm-claims.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { NotDeployed } from "../backend/missing-stack.ts";
@@ -60,7 +63,7 @@ export type FoundCluster = HostedCluster & { clusterState?: ClusterState; condit
 
 /** The first answer of Proxmox VE. It has no field if no host is used. */
 export interface FirstAnswer {
-  inventory?: Inventory;
+  inventory?: IdentifiedVms;
   problem?: string;
   /** Whether the credentials are missing or rejected. */
   lacksAccess?: boolean;
@@ -97,30 +100,33 @@ export async function withClusters<T>(
     const vms = new VmControl(connect(server ?? { insecure: false }, [...stored.keys()], files, folders));
     const hasVms = [...stored.values()].some((each) => each?.stored?.nodes.some(({ vmId }) => vmId !== undefined));
     const first: FirstAnswer = {};
+    let listed: Inventory | undefined;
     if (hasVms || hosts.length > 0 || !shared) {
-      first.inventory = await vms.inventory().catch((error: unknown) => {
+      listed = await vms.inventory().catch((error: unknown) => {
         first.problem = messageOf(error);
         first.lacksAccess = lacksAccess(error);
         return undefined;
       });
     }
-    for (const { name, problem } of first.inventory?.hosts ?? []) {
+    for (const { name, problem } of listed?.hosts ?? []) {
       if (problem) log(`warning: host ${name} cannot be read: ${problem}`);
     }
-    const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
+    const known = shared ? hosts : (listed?.hosts.map(({ name }) => name) ?? []);
     const found = [...stored].map(([stack, clusterState]) => {
       const sources = { stack, clusterState, plan: plans.get(stack), hosts: known };
       const conditions = () => readConditions(engine, stack, vms, log);
       const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
-      return { id: clusterState?.stored?.id ?? files.configOf(stack)?.id, hosted };
+      return { id: clusterState?.stored?.id ?? files.configOf(stack)?.id, hosted, sources };
     });
     const clusters = found.map(({ hosted }) => hosted);
+    first.inventory = listed && (await inventoryFor(clusters, vms, listed));
     const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
-    for (const { id, hosted } of found) {
+    for (const { id, hosted, sources } of found) {
       const candidates = hosted.clusterState ? await withoutCopies(strays, hosted, vms) : strays;
-      const adopted = adoptedNodes(candidates, hosted.tag, id);
+      const adopted = adoptedNodes(candidates, hosted.tag, id, (vm) => claimFor(sources, files, vm));
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
+    if (listed && strays.length > 0) first.inventory = await inventoryFor(clusters, vms, listed);
     return work(clusters, vms, first);
   });
 }
@@ -201,7 +207,8 @@ function clusterOf(
     // A program that only uses the components never has the outputs that tell a finished `up`.
     const isUnfinished = node.isUnfinished && (config !== undefined || state?.hasOutputs);
     const { name, vmId, host, isOffline } = node;
-    return { name, vmId, host, role, hosts, address, isUnfinished, isOffline };
+    const claim = vmId === undefined ? undefined : claimFor(sources, files, { name, vmId, host });
+    return { name, vmId, host, claim, role, hosts, address, isUnfinished, isOffline };
   });
   const talos = state?.release?.talos ?? plan?.facts.release.talos ?? "";
   const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
@@ -219,6 +226,16 @@ function clusterOf(
       nodes,
     ),
   };
+}
+
+function claimFor(
+  { stack, clusterState }: Sources,
+  files: UsableFiles,
+  vm: { name: string; vmId: number; host?: string },
+): VmClaim {
+  const deployed = clusterState?.deployed;
+  const wanted = wantedVms(files.configOf(stack), stack, deployed).find(({ name }) => name === vm.name);
+  return claimOf(deployed, vm, wanted?.macAddress);
 }
 
 function readTalosconfig(file: string, stack: string): string {

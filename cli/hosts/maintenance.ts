@@ -1,8 +1,10 @@
 /** `maintain` and `resume`. */
+
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import type { Step } from "../../operations/hosts/evacuation.ts";
 import type { HostedCluster } from "../../operations/hosts/hosted-cluster.ts";
+import { inventoryFor } from "../../operations/hosts/hosted-cluster.ts";
 import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
 import { Resumption } from "../../operations/hosts/resumption.ts";
 import { describeStray, findStrayVms } from "../../operations/hosts/stray-vms.ts";
@@ -77,7 +79,7 @@ export async function resumeHost(
   const errors: string[] = [];
   let marked: string[] = [];
   await withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms) => {
-    const inventory = await vms.inventory();
+    const inventory = await inventoryFor(clusters, vms);
     const all = clusters.map((cluster) => new Resumption(cluster, host));
     marked = all.flatMap((each) => each.marked(inventory).map(({ node }) => node.name));
     requireOnline(host, inventory);

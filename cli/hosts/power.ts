@@ -1,9 +1,10 @@
 /** `shutdown` and `power-on`. */
+
 import { aboutStack } from "../../config/hint-context.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vms/vm-control.ts";
 import { messageOf } from "../../model/message.ts";
 import { describePowerLoss } from "../../operations/gate/stop-node.ts";
-import { type HostedCluster, nodesOf } from "../../operations/hosts/hosted-cluster.ts";
+import { type HostedCluster, inventoryFor, nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { otherGuests } from "../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../operations/hosts/power-on.ts";
 import { type NodeFailure, type ShutdownOptions, shutDownClusters } from "../../operations/hosts/shutdown.ts";
@@ -53,7 +54,7 @@ export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<
       const asks = confirm && names.length > 0;
       if (asks && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
       if (first.problem) log(`continuing with Talos alone: ${first.problem}`);
-      const reread = async () => first.inventory && vms.inventory().catch(() => first.inventory);
+      const reread = async () => first.inventory && inventoryFor(clusters, vms).catch(() => first.inventory);
       const inventory = asks ? await reread() : first.inventory;
       const { off, lostPower, failures } = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
       if (lostPower.length > 0) log(describePowerLoss(lostPower, timeoutSeconds));
@@ -91,7 +92,7 @@ export function powerOn(request: PowerRequest, terminal: Terminal): Promise<Powe
         ),
       );
       const isAsked = !request.clusters?.length && (first.inventory ?? first.problem) !== undefined;
-      const now = isAsked ? await vms.inventory().catch(() => undefined) : undefined;
+      const now = isAsked ? await inventoryFor(clusters, vms).catch(() => undefined) : undefined;
       const strays = now ? await findStrayVms(clusters, now, vms) : [];
       const failed = [
         ...results.flatMap(({ failures }) => failures),

@@ -3,11 +3,11 @@
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { type Inventory, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { messageOf } from "../../model/message.ts";
 import { offlineNames, onlineNodes } from "../../model/offline.ts";
 import { Reboot } from "../../operations/gate/reboot.ts";
-import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
+import { type HostedNode, inventoryFor, nodesOf, vmOfNode } from "../../operations/hosts/hosted-cluster.ts";
 import type { StoredNode } from "../../operations/observed/stored-state.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -71,7 +71,7 @@ export async function rebootNodes(
       return { ok: true, rebooted, remaining: [] };
     }
     await withClusters(wanted, { options, log }, async (clusters, vms) => {
-      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
+      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(clusters, vms, request, log);
       // The nodes of a cluster are unknown during its import.
       for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());
       if (cluster && clusters.flatMap(runningNodes).length === 0) {
@@ -94,7 +94,7 @@ export async function rebootNodes(
       for (const { each, names } of affected) {
         const vmOf = (name: string) => {
           const node = nodesOf(each).find((candidate) => candidate.name === name);
-          return node && inventory && vmOfNode(inventory, each.tag, node);
+          return node && inventory && vmOfNode(inventory, node);
         };
         const restarts = powerCycle ? { vms, vmOf } : undefined;
         await aboutStack(each.cluster, () =>
@@ -115,8 +115,13 @@ export async function rebootNodes(
 }
 
 /** Returns undefined if Proxmox VE does not answer, and the reboots do not need it. */
-function locateVms(vms: VmControl, { powerCycle }: RebootRequest, log: (line: string) => void) {
-  return vms.inventory().catch((error: unknown) => {
+function locateVms(
+  clusters: readonly FoundCluster[],
+  vms: VmControl,
+  { powerCycle }: RebootRequest,
+  log: (line: string) => void,
+) {
+  return inventoryFor(clusters, vms).catch((error: unknown) => {
     if (powerCycle) throw error;
     log(`warning: using the hosts of the last \`up\`, which misses VMs that have moved: ${messageOf(error)}`);
     return undefined;
@@ -131,7 +136,7 @@ function runningNodes({ clusterState }: FoundCluster): StoredNode[] {
   );
 }
 
-function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
+function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: IdentifiedVms): string[] {
   const deployed = runningNodes(hosted);
   const known = deployed.map(({ name }) => name);
   const offline = offlineNames(hosted.cluster).find((name) => nodes.includes(name));
@@ -139,7 +144,6 @@ function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory
     throw new UsageError(`cannot reboot ${offline}: it is offline; remove its \`offline\` and run \`up\` first`);
   for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);
   if (host === undefined) return known.filter((name) => nodes.includes(name));
-  const hostOf = (node: (typeof deployed)[number]) =>
-    ((inventory && vmOfNode(inventory, hosted.tag, node)) ?? node).host;
-  return deployed.filter((node) => hostOf(node) === host).map(({ name }) => name);
+  const hostOf = (node: HostedNode) => ((inventory && vmOfNode(inventory, node)) ?? node).host;
+  return known.filter((name) => nodesOf(hosted).some((node) => node.name === name && hostOf(node) === host));
 }

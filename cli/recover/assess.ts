@@ -1,9 +1,10 @@
 /** Compares a cluster in a state with its machines and with its stack file. Nothing changes. */
+
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { readInventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
 import { reasonsIn } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
 import { offlineNames, splitOffline } from "../../model/offline.ts";
@@ -11,7 +12,7 @@ import { enforce } from "../../model/verdict.ts";
 import type { StoreAccess, StoredSnapshot } from "../../operations/backup/store.ts";
 import { gateNodesOf, once } from "../../operations/nodes/node-operations.ts";
 import { observe } from "../../operations/observed/observation.ts";
-import type { StoredCluster } from "../../operations/observed/stored-state.ts";
+import { nodeClaims } from "../../operations/observed/vm-claims.ts";
 import { readProgress, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { type Remains, remainsOf } from "../../operations/restore/surviving-nodes.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
@@ -84,7 +85,7 @@ export async function assess(
   const config = site.clusters[name] ?? clusterState.settings;
   const files = config ? { ...site, clusters: { ...site.clusters, [name]: config } } : site;
   const { plan, problems = [] } = config ? checkCluster(name, files) : {};
-  const { remains, offline, inventory } = await findRemains(clusterState, stored, files, plan);
+  const { remains, offline, inventory } = await findRemains(clusterState, files, plan);
   const foreign = remains.nodes.filter(({ state }) => state === "foreign").map((node) => node.name);
   enforce(keysVerdict(name, remains));
 
@@ -147,26 +148,17 @@ export async function assess(
   }
 }
 
-async function findRemains(
-  clusterState: ClusterState,
-  stored: StoredCluster,
-  { shared }: StackFiles,
-  plan?: ClusterPlan,
-) {
+async function findRemains(clusterState: ClusterState, { shared }: StackFiles, plan?: ClusterPlan) {
   const { name, engine } = clusterState.stack;
   const cluster = await clusterState.running();
   // The stack file has the MAC addresses of new machines, and where they wait.
   const planned = new Map((plan ? gateNodesOf(plan.facts) : []).map((node) => [node.name, node]));
   const { nodes, offline } = splitOffline(cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })));
-  const vms = new Map(
-    stored.nodes.flatMap((node) => {
-      const vm = node.vmId === undefined ? node.formerVm : node;
-      return vm ? [[node.name, { vmId: vm.vmId, host: vm.host }] as const] : [];
-    }),
-  );
+  const claims = nodeClaims(clusterState.deployed, plan?.facts.nodes ?? []);
+  const vms = new Map(claims.map((claim) => [claim.name, claim]));
   const api = once(() => proxmoxOf(engine, name, shared.proxmox));
-  const inventory = once(() => observe(async () => readInventory(await api())));
-  const known = { cluster: stored.name, vms, inventory, api, hosts: Object.keys(shared.proxmox.hosts) };
+  const inventory = once(() => observe(async () => identifyVms(await api(), claims)));
+  const known = { vms, inventory, hosts: Object.keys(shared.proxmox.hosts) };
   const remains: Remains =
     nodes.length > 0 || clusterState.deployed.isBootstrapped
       ? await remainsOf({ ...cluster, nodes }, known)

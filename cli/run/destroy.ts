@@ -4,6 +4,7 @@ import { removeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { resourcesOf } from "../state/format.ts";
+import { correctLostVms } from "../state-repair/lost-vms.ts";
 import { settle } from "../state-repair/settle.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -17,6 +18,7 @@ export async function destroy(run: StackRun): Promise<void> {
   if (!stack) return;
   await requireCurrent(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
+  run.outcome.warnings.push(...(await correctLostVms(stack, selection.files, "destroy", opening)));
   const resources = resourcesOf(await stack.state.read());
   if (resources.length === 0) return;
   // The program runs during a destroy and requires all secrets, including new ones.

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { unfinished } from "../../model/canaries.ts";
+import { afterUp } from "../../operations/hooks/after-up.ts";
 import type { AppliedConfiguration } from "./applied-configuration.ts";
 import type { ClusterContext } from "./args.ts";
 import type { NodeLifecycle } from "./node-lifecycle.ts";
@@ -36,6 +37,7 @@ export function clusterRecord(
     release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
     ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
     nodes,
+    ...(deployed?.vmRecords ? { vmRecords: afterUp(deployed.vmRecords) } : {}),
     ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
     ...(deployedStack.checkout ? { checkout: deployedStack.checkout } : {}),
     ...(cluster.cilium ? { isCiliumFirst: true } : {}),

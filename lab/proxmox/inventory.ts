@@ -43,7 +43,7 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
     case "/cluster/resources":
       // Tags and locks come from the configuration, and all other values from the status that the guest's host sends.
       return guestsOf(state).map(({ type, vmid, node, ...reported }) => {
-        const stored = "tags" in reported ? { tags: reported.tags, lock: reported.lock } : {};
+        const stored = "tags" in reported ? { tags: reported.tags, lock: reported.lock, pool: reported.pool } : {};
         const values = state.offlineHosts?.includes(node) ? { ...stored, status: "unknown" } : reported;
         return { type, vmid, node, ...values };
       });
@@ -72,6 +72,7 @@ function guestsOf(state: ProxmoxState) {
       ...(config.template ? { template: 1 } : {}),
       tags: config.tags?.join(";") || undefined,
       lock,
+      pool: config.poolId,
       hastate: haStateOf(state, vms[vmId] as VmState),
       status,
     })),

@@ -16,6 +16,7 @@ import { proxmoxFailedWith } from "./errors.ts";
 import { enableVmFirewall } from "./firewall/vm-filter.ts";
 import { requireKeptVolumes } from "./pod-volumes.ts";
 import { isEmptied } from "./vms/vm-changes.ts";
+import { placeholderDescription } from "./vms/vm-ownership.ts";
 
 /** A VM without a configuration of Talos, and therefore without data. */
 export interface UnfinishedVm {
@@ -66,7 +67,7 @@ export class Leftovers {
       aboutThisStack(async (args) => {
         const { urn, name, oldOutputs = {} } = args;
         this.requireSameGroup(name, oldOutputs);
-        await this.replaceMissing(oldOutputs);
+        await this.replaceMissing(name, oldOutputs);
         await requireKeptVolumes(api, urn, oldOutputs);
         await this.beforeDeletion?.(args);
       }),
@@ -157,15 +158,15 @@ export class Leftovers {
 
   /**
    * Creates an empty VM in the place of a missing one. The provider fails to delete a VM that no longer exists, for
-   * example because the run that has deleted it was interrupted. The VM gets the same name, so that the next run
-   * recognizes it if this deletion fails too.
+   * example because the run that has deleted it was interrupted. The next run recognizes it by its description
+   * if this deletion fails too.
    * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmDelete`).
    */
-  private async replaceMissing({ nodeName, vmId, name, poolId }: Bag): Promise<void> {
+  private async replaceMissing(resource: string, { nodeName, vmId, name, poolId }: Bag): Promise<void> {
     const path = `/nodes/${nodeName}/qemu`;
     const problem = await this.api.call("GET", `${path}/${vmId}/status/current`).then(() => "", String);
     if (!proxmoxFailedWith(problem, "missing-object")) return;
-    const vm = { vmid: String(vmId), name: String(name) };
+    const vm = { vmid: String(vmId), name: String(name), description: placeholderDescription(resource) };
     // The VM can also be on another host, which the provider then reports.
     await this.api.run("POST", path, poolId ? { ...vm, pool: String(poolId) } : vm).catch(() => undefined);
   }

@@ -81,6 +81,7 @@ export interface TalosSpecs {
   securitystate: { secureBoot?: boolean };
   staticpods: { metadata?: { annotations?: Record<string, string> } };
   systemdisk: { diskID: string; devPath: string };
+  systeminformation: { uuid?: string };
   timeservers: { timeServers?: string[] };
   timestatus: { synced?: boolean };
   volumestatus: {

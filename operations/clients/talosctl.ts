@@ -205,6 +205,12 @@ export class Talosctl {
     return version;
   }
 
+  /** Returns the UUID in a node's SMBIOS tables. A container has none. */
+  async systemUuid(node: NodeAddress): Promise<string | undefined> {
+    const { stdout } = await this.call(node, ["get", "systeminformation", "-o", "json"], quick);
+    return parseResources<"systeminformation">(stdout)[0]?.spec.uuid?.toLowerCase();
+  }
+
   /**
    * Returns the stage of a machine with or without a configuration: `maintenance`, `running`, ...
    * @throws ToolError if the machine is not available

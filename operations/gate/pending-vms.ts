@@ -2,14 +2,16 @@
  * Finds changes that Proxmox VE has accepted for running VMs, but only applies at their next start. The provider reads
  * them as applied, so they would take effect at some later power cycle, without the gate.
  */
+
 import { orrery } from "../../config/command-name.ts";
 import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { isHostOffline, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { requireUnlocked } from "../../machines/proxmox/vms/vm-lock.ts";
-import type { NodePlan } from "../../model/facts.ts";
+import type { Deployed } from "../../model/facts.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
+import { ownVmsOf } from "../observed/planned-vms.ts";
+import type { PlannedNode } from "../observed/vm-claims.ts";
 import type { Gate } from "./gate.ts";
 import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
 
@@ -26,22 +28,20 @@ const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpc
 /** Skips VMs that cannot be read, and those of hosts in maintenance. */
 export async function findPendingVms(
   vms: VmControl,
-  cluster: string,
-  nodes: readonly Pick<NodePlan, "name" | "vm">[],
+  nodes: readonly PlannedNode[],
+  deployed: Deployed | undefined,
 ): Promise<PendingVm[]> {
-  const inventory = nodes.some(({ vm }) => vm) ? await vms.inventory().catch(() => undefined) : undefined;
-  if (!inventory) return [];
-  const found = nodes.map(async ({ name, vm }): Promise<PendingVm[]> => {
-    const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId, host: vm?.host });
-    if (!guest || guest.maintainedHost || isHostOffline(inventory, guest.host)) return [];
-    const settings = await vms.settings(guest);
-    const keys = pendingKeys(settings);
-    if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
-    const agent = String(settings.find(({ key }) => key === "agent")?.value);
-    const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
-    const isRestarted = hasAgent && !vm?.isImported && keys.some((key) => ownKeys.test(key));
-    return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted }];
-  });
+  const found = (await ownVmsOf(vms.api, nodes, deployed)).map(
+    async ({ node: { name, vm }, guest }): Promise<PendingVm[]> => {
+      const settings = await vms.settings(guest);
+      const keys = pendingKeys(settings);
+      if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
+      const agent = String(settings.find(({ key }) => key === "agent")?.value);
+      const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
+      const isRestarted = hasAgent && !vm?.isImported && keys.some((key) => ownKeys.test(key));
+      return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted }];
+    },
+  );
   return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
 }
 

@@ -4,14 +4,15 @@
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: find.go, power.go and ip.go (the tag with the
  * address) in internal/service/vmservice.
  */
+
 import { orrery } from "../../config/command-name.ts";
 import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
-import type { Inventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { messageOf } from "../../model/message.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { downstreamRoleOf, roleHint } from "../downstream/vm-roles.ts";
 import type { Control, Step } from "./evacuation.ts";
-import { type HostedCluster, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import { type HostedCluster, inventoryFor, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 import type { MigrationTargets } from "./migration-target.ts";
 
 export interface DownstreamMachine extends PlacedNode {
@@ -19,7 +20,7 @@ export interface DownstreamMachine extends PlacedNode {
   cluster: string;
 }
 
-export function downstreamMachines(hosted: HostedCluster, inventory: Inventory): DownstreamMachine[] {
+export function downstreamMachines(hosted: HostedCluster, inventory: IdentifiedVms): DownstreamMachine[] {
   const { management } = hosted;
   if (!management) return [];
   const own = placedNodes(hosted, inventory).map(({ vm }) => vm);
@@ -50,7 +51,7 @@ export class DownstreamMoves {
   }
 
   /** Changes nothing. @param targets undefined if no VM may migrate */
-  async plan(inventory: Inventory, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
+  async plan(inventory: IdentifiedVms, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
     const { vms, cluster: management } = this.hosted;
     const all = downstreamMachines(this.hosted, inventory);
     const problems: string[] = [];
@@ -96,7 +97,7 @@ export class DownstreamMoves {
   async return(signal: AbortSignal, done: (node: string) => void): Promise<void> {
     const { vms, log, management } = this.hosted;
     if (!management) return;
-    const all = downstreamMachines(this.hosted, await vms.inventory());
+    const all = downstreamMachines(this.hosted, await inventoryFor([this.hosted], vms));
     for (const { node, vm } of all.filter((each) => each.vm.maintainedHost === this.host)) {
       signal.throwIfAborted();
       if (vm.host !== this.host) {

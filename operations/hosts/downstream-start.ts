@@ -1,5 +1,7 @@
 /** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
-import { gapIn, type Inventory, isSameVm } from "../../machines/proxmox/vms/vm-inventory.ts";
+
+import { gapIn, isSameVm } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
@@ -10,6 +12,7 @@ import { roleHint } from "../downstream/vm-roles.ts";
 import { withCauses } from "../health/wait-causes.ts";
 import { type DownstreamMachine, downstreamMachines, explainRefusal } from "./downstream-machines.ts";
 import type { HostedCluster, HostedNode } from "./hosted-cluster.ts";
+import { inventoryFor } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
 
 /** Time for which a machine that does not start delays its management cluster, in seconds. */
@@ -66,8 +69,8 @@ export class DownstreamStart {
   }
 
   /** @throws Error if the endpoint of the machines is down, so that the inventory would lack them */
-  private async inventory(): Promise<Inventory> {
-    const inventory = await this.hosted.vms.inventory();
+  private async inventory(): Promise<IdentifiedVms> {
+    const inventory = await inventoryFor([this.hosted], this.hosted.vms);
     const gaps = this.hosted.management?.hosts.map((host) => gapIn(inventory, host)) ?? [];
     if (gaps.length > 0 && gaps.every(Boolean)) throw new Error(gaps[0]);
     return inventory;

@@ -1,7 +1,8 @@
 /** Takes the nodes of one cluster off a host: it migrates their VMs, or drains the nodes and shuts them down. */
+
 import { orrery } from "../../config/command-name.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vms/vm-control.ts";
-import type { Inventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { messageOf } from "../../model/message.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { offlineMembers } from "../clients/cluster-tools.ts";
@@ -49,7 +50,7 @@ export class Evacuation extends HostOperation {
    * Decides what happens to each running node of the host, and changes nothing.
    * @param targets undefined if no VM may migrate
    */
-  async plan(inventory: Inventory, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
+  async plan(inventory: IdentifiedVms, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
     const { cluster, vms } = this.options;
     const placed = placedNodes(this.options, inventory);
     const problems: string[] = [];

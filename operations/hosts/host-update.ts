@@ -1,4 +1,5 @@
 /** Updates one host: empties it, runs the user's command, waits until it is healthy, and returns its nodes. */
+
 import { orrery } from "../../config/command-name.ts";
 import { clientOf } from "../../machines/proxmox/group-access.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
@@ -9,6 +10,7 @@ import { reporting } from "../clients/progress.ts";
 import type { Step } from "./evacuation.ts";
 import { type Baseline, HostHealth } from "./host-health.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
+import { inventoryFor } from "./hosted-cluster.ts";
 import { type OtherGuest, otherGuests, planMaintenance } from "./maintenance.ts";
 import { Resumption } from "./resumption.ts";
 
@@ -120,7 +122,7 @@ export class HostUpdate {
 
   private async begin(): Promise<HostProgress> {
     const { journal, clusters, vms } = this.options;
-    const others = otherGuests(clusters, await vms.inventory()).filter(({ host }) => host === this.host);
+    const others = otherGuests(clusters, await inventoryFor(clusters, vms)).filter(({ host }) => host === this.host);
     journal.current = { host: this.host, phase: "command", baseline: await this.health.baseline(), others };
     journal.save();
     return journal.current;

@@ -1,8 +1,11 @@
 /** A running cluster together with its VMs, for the commands that act on hosts. */
 
 import type { Rollout } from "../../config/rollout.ts";
+import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
+import { expectedVm, identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { gapIn, type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { copiesOf, type IdentifiedVms, ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { describeUnmet, requireWithin } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -11,12 +14,15 @@ import { ClusterLock } from "../guards/cluster-lock.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { Tolerance } from "../health/tolerance.ts";
 import { ofNodes, waitingFor, withCauses } from "../health/wait-causes.ts";
+import { claimOf } from "../observed/vm-claims.ts";
 
 export interface HostedNode extends AnyNode {
   /** Absent for bare metal. */
   vmId?: number;
   /** Host in the state, which tells the endpoint of its VM. @default unknown */
   host?: string;
+  /** Identifies its VM. @default the MAC address that its VM ID implies */
+  claim?: VmClaim;
   /** Hosts that its VM can run on. @default none */
   hosts?: readonly string[];
   /** Whether no `up` has succeeded since it was created. @default false */
@@ -36,19 +42,49 @@ export interface HostedCluster extends Omit<OperationOptions, "machineConfigurat
 
 export interface PlacedNode {
   node: HostedNode;
-  vm: ListedGuest;
+  vm: ConfiguredGuest;
 }
 
 export function nodesOf({ cluster }: HostedCluster): HostedNode[] {
   return cluster.nodes;
 }
 
+/** Reads the guests, and what identifies the VMs of these clusters. @throws Error if no endpoint can be read */
+export async function inventoryFor(
+  clusters: readonly HostedCluster[],
+  vms: VmControl,
+  listed?: Inventory,
+): Promise<IdentifiedVms> {
+  const nodes = clusters.flatMap(({ cluster }) => [...cluster.nodes, ...(cluster.offline ?? [])]);
+  return identifyVms(
+    vms.api,
+    nodes.flatMap((node) => claimIn(node) ?? []),
+    listed ?? (await vms.inventory()),
+  );
+}
+
+/** Returns the VM of a node; undefined if it does not exist, or if another guest has taken its ID. */
+export function vmOfNode(inventory: IdentifiedVms, node: HostedNode): ConfiguredGuest | undefined {
+  return expectedVm(inventory, claimIn(node));
+}
+
+/** Returns whether a VM is a clone or a restored backup of a node's VM that still exists. */
+export function isCopyOfNode(hosted: HostedCluster, inventory: IdentifiedVms, vm: ConfiguredGuest): boolean {
+  return placedNodes(hosted, inventory).some(
+    ({ node: { claim }, vm: own }) => claim && copiesOf(claim, own, { ...inventory, guests: [vm] }).length > 0,
+  );
+}
+
+function claimIn({ claim, name, vmId, host }: HostedNode): VmClaim | undefined {
+  return claim ?? (vmId === undefined ? undefined : claimOf(undefined, { name, vmId, host }));
+}
+
 /** Returns the nodes whose VMs exist, control planes first. */
-export function placedNodes(hosted: HostedCluster, inventory: Inventory): PlacedNode[] {
+export function placedNodes(hosted: HostedCluster, inventory: IdentifiedVms): PlacedNode[] {
   return nodesOf(hosted)
     .toSorted((a, b) => Number(a.role === "worker") - Number(b.role === "worker"))
     .flatMap((node) => {
-      const vm = vmOfNode(inventory, hosted.tag, node);
+      const vm = vmOfNode(inventory, node);
       return vm ? [{ node, vm }] : [];
     });
 }
@@ -64,12 +100,18 @@ export class HostOperation extends Operation<HostedCluster> {
     this.lock = new ClusterLock({ ...options, command });
   }
 
-  /** Reads the VMs again. @throws Error if the node's VM no longer exists */
+  /** Reads the VM again, directly before a change. @throws Error if it no longer exists, or cannot be proven to be ours */
   protected async vmOf(node: HostedNode): Promise<ListedGuest> {
-    const inventory = await this.options.vms.inventory();
-    const vm = vmOfNode(inventory, this.options.tag, node);
-    if (!vm) throw new Error(gapIn(inventory, node.host) ?? `VM ${node.vmId} of ${node.name} no longer exists`);
-    return vm;
+    const { vms } = this.options;
+    const claim = claimIn(node);
+    const inventory = await identifyVms(vms.api, claim ? [claim] : [], await vms.inventory());
+    const found = claim && ownershipOf(claim, inventory);
+    if (found?.kind === "own") return found.guest;
+    const subject = `VM ${node.vmId} of ${node.name}`;
+    if (found?.kind !== "unknown" && found?.kind !== "unproven") throw new Error(`${subject} no longer exists`);
+    // Its marks can be read, and no request reaches it.
+    if (found.guest && isHostOffline(inventory, found.guest.host)) return found.guest;
+    throw new Error(gapIn(inventory, node.host) ?? `${subject} cannot be identified: ${found.reason}`);
   }
 
   /**

@@ -1,10 +1,13 @@
 /** Empties a host for all clusters. */
+
 import { aboutStack } from "../../config/hint-context.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { DownstreamMoves } from "./downstream-machines.ts";
 import { type Control, Evacuation, type Step } from "./evacuation.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
+import { inventoryFor } from "./hosted-cluster.ts";
 import { MigrationTargets } from "./migration-target.ts";
 import { accountedVms, describeStray, runningStrays } from "./stray-vms.ts";
 
@@ -32,7 +35,7 @@ export async function planMaintenance(
   vms: VmControl,
   migrates = true,
 ): Promise<MaintenancePlan> {
-  const inventory = await vms.inventory();
+  const inventory = await inventoryFor(clusters, vms);
   requireOnline(host, inventory);
   const targets = migrates ? new MigrationTargets(vms, inventory) : undefined;
   const evacuations = clusters.map((each) => ({ cluster: each.cluster, evacuation: new Evacuation(each, host) }));
@@ -43,7 +46,7 @@ export async function planMaintenance(
   const moves = clusters.map((cluster) => new DownstreamMoves(cluster, host));
   for (const move of moves) plans.push(await move.plan(inventory, targets));
   const ways = "run `maintain` in its site, or migrate or stop it yourself";
-  const straysIn = async (seen: Inventory) =>
+  const straysIn = async (seen: IdentifiedVms) =>
     (await runningStrays(clusters, seen, vms, host)).map((stray) => `${describeStray(stray)}; ${ways}`);
   const problems = plans.flatMap((plan) => plan.problems);
   return {
@@ -55,7 +58,7 @@ export async function planMaintenance(
       if (problems.length > 0) throw new Error(problems.join("; "));
       for (const move of moves) await move.leave(control);
       for (const { cluster, evacuation } of evacuations) await aboutStack(cluster, () => evacuation.run(control));
-      const now = await vms.inventory();
+      const now = await inventoryFor(clusters, vms);
       // Another run or the manager for high availability can have added a VM in the meantime.
       for (const { node, vm } of accountedVms(clusters, now)) {
         if (vm.host !== host) continue;
@@ -70,7 +73,7 @@ export async function planMaintenance(
 }
 
 /** Returns the running guests that are not nodes of the clusters. */
-export function otherGuests(clusters: readonly HostedCluster[], inventory: Inventory): OtherGuest[] {
+export function otherGuests(clusters: readonly HostedCluster[], inventory: IdentifiedVms): OtherGuest[] {
   const own = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm));
   return inventory.guests
     .filter((guest) => !own.has(guest) && guest.status !== "stopped")

@@ -2,8 +2,8 @@
  * Starts a cluster: its control planes, and its workers once the Kubernetes API answers. Its downstream machines start
  * first, so that Cluster API does not find them off.
  */
+
 import { orrery } from "../../config/command-name.ts";
-import { vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { messageOf } from "../../model/message.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
@@ -11,7 +11,14 @@ import { reporting } from "../clients/progress.ts";
 import { hostsWithQuorum } from "../conditions/conditions.ts";
 import { ofNodes, withCauses } from "../health/wait-causes.ts";
 import { DownstreamStart } from "./downstream-start.ts";
-import { type HostedCluster, type HostedNode, HostOperation, nodesOf } from "./hosted-cluster.ts";
+import {
+  type HostedCluster,
+  type HostedNode,
+  HostOperation,
+  inventoryFor,
+  nodesOf,
+  vmOfNode,
+} from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
 
 export class PowerOn extends HostOperation {
@@ -42,9 +49,9 @@ export class PowerOn extends HostOperation {
 
   /** Passes if Proxmox VE does not answer yet. */
   private async requireQuorum(): Promise<void> {
-    const { cluster, tag, vms } = this.options;
-    const inventory = await vms.inventory().catch(() => undefined);
-    const found = controlPlanesOf(nodesOf(this.options)).map((node) => inventory && vmOfNode(inventory, tag, node));
+    const { cluster, vms } = this.options;
+    const inventory = await inventoryFor([this.options], vms).catch(() => undefined);
+    const found = controlPlanesOf(nodesOf(this.options)).map((node) => inventory && vmOfNode(inventory, node));
     const hosts = hostsWithQuorum(found.map((vm) => ({ ...vm, isRunning: vm?.status === "running" })));
     if (hosts.length === 0) return;
     const commands = hosts.map((host) => `\`${orrery(`resume ${host}`)}\``).join(" and then ");

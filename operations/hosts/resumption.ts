@@ -1,11 +1,19 @@
 /** Ends the maintenance of a host for one cluster. A VM keeps its mark until its node is back, so a later run continues. */
+
 import { aboutStack } from "../../config/hint-context.ts";
-import type { Inventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { messageOf } from "../../model/message.ts";
 import { reporting } from "../clients/progress.ts";
 import { DownstreamMoves } from "./downstream-machines.ts";
-import { type HostedCluster, type HostedNode, HostOperation, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import {
+  type HostedCluster,
+  type HostedNode,
+  HostOperation,
+  inventoryFor,
+  type PlacedNode,
+  placedNodes,
+} from "./hosted-cluster.ts";
 import { accountedVms } from "./stray-vms.ts";
 
 export class Resumption extends HostOperation {
@@ -24,7 +32,7 @@ export class Resumption extends HostOperation {
   }
 
   /** Returns the nodes that `maintain` has taken off the host. */
-  marked(inventory: Inventory): PlacedNode[] {
+  marked(inventory: IdentifiedVms): PlacedNode[] {
     return accountedVms([this.options], inventory).filter(({ vm }) => vm.maintainedHost === this.host);
   }
 
@@ -40,7 +48,7 @@ export class Resumption extends HostOperation {
 
   private async returnNodes(signal: AbortSignal, done: (node: string) => void): Promise<void> {
     const { vms } = this.options;
-    const inventory = await vms.inventory();
+    const inventory = await inventoryFor([this.options], vms);
     const marked = placedNodes(this.options, inventory).filter(({ vm }) => vm.maintainedHost === this.host);
     if (marked.length === 0) return;
     const running = new Set<HostedNode>();
@@ -75,7 +83,7 @@ export class Resumption extends HostOperation {
   /** Waits until a running cluster with nodes on the host passes the health checks again, including those of replicas. */
   async waitForCluster(): Promise<void> {
     const { cluster, vms, progress, healthTimeoutSeconds } = this.options;
-    const placed = placedNodes(this.options, await vms.inventory());
+    const placed = placedNodes(this.options, await inventoryFor([this.options], vms));
     const { node, vm } = placed.find((each) => each.vm.host === this.host) ?? {};
     if (!node || !vm || !(await vms.isRunning(vm))) return;
     // A VM that its host has started still has the mark of the shutdown.

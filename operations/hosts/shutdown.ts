@@ -3,8 +3,10 @@
  * still stop their pods in order. Downstream clusters follow one step later, so that Cluster API replaces no machine.
  */
 
+import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
 import type { Stop } from "../../machines/proxmox/vms/vm-control.ts";
-import { gapIn, type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { gapIn, isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { messageOf } from "../../model/message.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { downstreamCluster, managementOf } from "../downstream/running-cluster.ts";
@@ -12,7 +14,14 @@ import { roleHint } from "../downstream/vm-roles.ts";
 import { stopVm, stopWithTalos } from "../gate/stop-node.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { downstreamMachines, explainRefusal } from "./downstream-machines.ts";
-import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
+import {
+  type HostedCluster,
+  type HostedNode,
+  HostOperation,
+  nodesOf,
+  placedNodes,
+  vmOfNode,
+} from "./hosted-cluster.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
@@ -51,7 +60,7 @@ interface Target {
  */
 export async function shutDownClusters(
   clusters: readonly HostedCluster[],
-  inventory: Inventory | undefined,
+  inventory: IdentifiedVms | undefined,
   { timeoutSeconds, force }: ShutdownOptions,
 ): Promise<ShutdownResult> {
   const all = clusters.map((cluster) => new Shutdown(cluster, inventory, timeoutSeconds));
@@ -85,17 +94,18 @@ export async function shutDownClusters(
 
 class Shutdown extends HostOperation {
   readonly targets: Target[];
-  private readonly inventory?: Inventory;
+  private readonly inventory?: IdentifiedVms;
   private readonly timeoutSeconds: number;
   private readonly runningDownstream: RunningCluster[];
 
-  constructor(options: HostedCluster, inventory: Inventory | undefined, timeoutSeconds: number) {
+  constructor(options: HostedCluster, inventory: IdentifiedVms | undefined, timeoutSeconds: number) {
     super(options, "shutdown");
     this.inventory = inventory;
     this.timeoutSeconds = timeoutSeconds;
     const placed = inventory ? placedNodes(options, inventory) : [];
     const machines = inventory ? downstreamMachines(options, inventory) : [];
-    const reachable = (vm?: ListedGuest) => (inventory && vm && isHostOffline(inventory, vm.host) ? undefined : vm);
+    const reachable = (vm?: ConfiguredGuest) =>
+      inventory && vm && (isHostOffline(inventory, vm.host) || vm.problem) ? undefined : vm;
     const stepOf = ({ role }: HostedNode) => (role === "worker" ? 0 : 1);
     const management = managementOf(options.cluster, this.tools);
     // The nodes come from the VMs, because these must also stop if the management cluster is down.
@@ -182,7 +192,9 @@ class Shutdown extends HostOperation {
       });
     }
     if (node.address !== "" && (await stopWithTalos(node, options))) return "clean";
-    const isUnseen = !this.inventory || gapIn(this.inventory, node.host);
+    const { problem, host = "" } = (this.inventory && vmOfNode(this.inventory, node)) ?? {};
+    const isUnseen =
+      !this.inventory || gapIn(this.inventory, node.host) || (problem && !isHostOffline(this.inventory, host));
     if (node.vmId !== undefined && isUnseen) throw new Error("neither Proxmox VE nor the node answers");
     log(`${node.name} does not answer, and counts as off`);
     return "clean";

@@ -1,10 +1,21 @@
 /** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
+
+import { hasPlannedIdentity } from "../../machines/proxmox/vms/planned-identity.ts";
 import { isNodeDescription } from "../../machines/proxmox/vms/vm-arguments.ts";
-import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { type Inventory, isHostOffline, type ListedGuest, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import { isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { downstreamRoleOf } from "../downstream/vm-roles.ts";
 import { downstreamMachines } from "./downstream-machines.ts";
-import { type HostedCluster, type HostedNode, nodesOf, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import {
+  type HostedCluster,
+  type HostedNode,
+  isCopyOfNode,
+  nodesOf,
+  type PlacedNode,
+  placedNodes,
+  vmOfNode,
+} from "./hosted-cluster.ts";
 
 export interface StrayVm {
   vm: ListedGuest;
@@ -12,22 +23,22 @@ export interface StrayVm {
   cluster?: string;
   /** Address of its cloud-init drive. @default unknown */
   address?: string;
+  /** @default unknown */
+  config?: VmConfig;
 }
 
 /** Returns the nodes of the clusters that have a VM, and their downstream machines. */
-export function accountedVms(clusters: readonly HostedCluster[], inventory: Inventory): PlacedNode[] {
+export function accountedVms(clusters: readonly HostedCluster[], inventory: IdentifiedVms): PlacedNode[] {
   return clusters.flatMap((each) => [...placedNodes(each, inventory), ...downstreamMachines(each, inventory)]);
 }
 
 /** Other tools use the same tags, so the description of a node's VM decides if it can be read. */
 export async function findStrayVms(
   clusters: readonly HostedCluster[],
-  inventory: Inventory,
+  inventory: IdentifiedVms,
   vms: VmControl,
 ): Promise<StrayVm[]> {
-  const offline = clusters.flatMap(({ cluster, tag }) =>
-    cluster.offline?.map((node) => vmOfNode(inventory, tag, node)),
-  );
+  const offline = clusters.flatMap(({ cluster }) => cluster.offline?.map((node) => vmOfNode(inventory, node)));
   const accounted = new Set([...accountedVms(clusters, inventory).map(({ vm }) => vm), ...offline]);
   const candidates = inventory.guests.filter(
     (vm) => vm.isVm && !accounted.has(vm) && !isHostOffline(inventory, vm.host),
@@ -39,9 +50,10 @@ export async function findStrayVms(
     if (!config) return [{ vm }];
     const description = String(config.description ?? "");
     if (!isNodeDescription(description)) return [];
+    if (clusters.some((each) => isCopyOfNode(each, inventory, { ...vm, config }))) return [];
     const [, cluster] = / of cluster ([\w-]+)/.exec(description) ?? [];
     const [, address] = /\bip6?=([\da-f.:]+)\//.exec(String(config.ipconfig0)) ?? [];
-    return [{ vm, cluster, address }];
+    return [{ vm, cluster, address, config }];
   });
   return (await Promise.all(found)).flat();
 }
@@ -49,7 +61,7 @@ export async function findStrayVms(
 /** A VM whose state is unknown counts as running. @param host @default all */
 export async function runningStrays(
   clusters: readonly HostedCluster[],
-  inventory: Inventory,
+  inventory: IdentifiedVms,
   vms: VmControl,
   host?: string,
 ): Promise<StrayVm[]> {
@@ -74,15 +86,23 @@ export async function withoutCopies(strays: readonly StrayVm[], hosted: HostedCl
 /**
  * Returns the stray VMs that are nodes of a cluster.
  * @param id of the cluster, which tells it from a namesake of another site; undefined if only the VMs tell it
+ * @param claimFor returns what identifies a node's VM. A clone has the description and the tags too
  */
-export function adoptedNodes(strays: readonly StrayVm[], tag: string, id: number | undefined): HostedNode[] {
+export function adoptedNodes(
+  strays: readonly StrayVm[],
+  tag: string,
+  id: number | undefined,
+  claimFor: (vm: { name: string; vmId: number; host: string }) => VmClaim,
+): HostedNode[] {
   const named = strays.filter(({ cluster }) => cluster === tag);
   const idOf = ({ vmId }: ListedGuest) => Math.floor(vmId / 1000);
   if (id === undefined && new Set(named.map(({ vm }) => idOf(vm))).size > 1) return [];
-  return named.flatMap(({ vm, address = "" }) => {
+  return named.flatMap(({ vm, address = "", config = {} }) => {
     const role = roleOf(vm);
     if (!role || !vm.name || idOf(vm) !== (id ?? idOf(vm))) return [];
-    return { name: vm.name, role, address, vmId: vm.vmId, host: vm.host };
+    const place = { name: vm.name, vmId: vm.vmId, host: vm.host };
+    const claim = claimFor(place);
+    return hasPlannedIdentity(claim, config) ? { ...place, role, address, claim } : [];
   });
 }
 

@@ -2,21 +2,27 @@
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
+import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
 import { pathOf, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { gapIn, type ListedGuest, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
+import type { ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { requireDeletable } from "../../machines/proxmox/vms/vm-lock.ts";
+import { ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../machines/wait.ts";
+import type { Deployed } from "../../model/facts.ts";
 import { decided } from "../../model/guards.ts";
 import { allowed, enforce, refused, refusedIf } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { disksDeletedWith } from "../observed/deleted-disks.ts";
 import { describeMissing, findMachine } from "../observed/find-machine.ts";
+import { unprovenProblem } from "../observed/owned-vms.ts";
 
 export interface Machines {
   /** Its bare metal has the addresses at which it waits after a reset. */
   cluster: RunningCluster;
-  /** As in the state. */
-  vms: readonly { name: string; vmId: number; host?: string }[];
+  vms: readonly VmClaim[];
+  /** Has the records of their disks. */
+  deployed: Deployed;
   api: () => Promise<ProxmoxApi>;
   timeoutSeconds: number;
   log: (message: string) => void;
@@ -26,22 +32,28 @@ type Vm = ListedGuest & { node: string };
 
 /** @throws Error if Proxmox VE would refuse to delete one of the VMs, or would delete more than its disks */
 export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
-  const { cluster, vms, log } = machines;
+  const { vms, deployed, log } = machines;
   if (vms.length === 0) return [];
   const api = await machines.api();
-  const control = new VmControl(api);
-  const inventory = await control.inventory();
+  const inventory = await identifyVms(api, vms);
   const found: Vm[] = [];
   const problems: string[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;
-    const vm = vmOfNode(inventory, cluster.name, known);
-    const gap = gapIn(inventory, vm?.host ?? known.host);
-    if (gap) problems.push(`${refusal}, because ${gap}`);
-    if (gap || !vm) continue;
+    const ownership = ownershipOf(known, inventory);
+    if (ownership.kind === "unknown") problems.push(`${refusal}, because ${ownership.reason}`);
+    problems.push(...[unprovenProblem({ claim: known, ownership }, "deleted") ?? []].flat());
+    if (ownership.kind === "restored" || ownership.kind === "copied")
+      problems.push(
+        `${refusal}, because it is missing, and VM ${ownership.guest.vmId} is a copy with the old keys; adopt or delete that VM first`,
+      );
+    if (ownership.kind !== "own") continue;
+    const vm = ownership.guest;
+    const disks = disksDeletedWith({ ...known, config: vm.config }, deployed, "deletion");
+    problems.push(...disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])));
     if (vm.vmId === volumeOwnerId)
       problems.push(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
-    if (Number((await control.config(vm)).protection))
+    if (Number(vm.config.protection))
       problems.push(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }

@@ -252,6 +252,7 @@ export class NodeHooks {
       describeDrain: async (node) => (await this.operations()).describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
+      recordedDisks: (node) => this.args.deployed?.vmRecords?.vms[node]?.disks,
       allowDataLoss: this.args.config.allowDataLoss,
       diskUse: async (removal) => observeDiskUse(facts.release.talos, await this.args.state, removal),
       areSeparate: (hosts) => separation(shared.proxmox, hosts) !== undefined,

@@ -136,7 +136,13 @@ export class NodeOperations {
     this.catchUp = this.createCatchUp();
     this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
     this.arrival = new Arrival({ ...options, created, beforeRepair });
-    this.bootImages = new BootImages({ ...options, api, nodes: onlineNodes(facts.nodes), fileIds: image.fileIds });
+    this.bootImages = new BootImages({
+      ...options,
+      api,
+      deployed,
+      nodes: onlineNodes(facts.nodes),
+      fileIds: image.fileIds,
+    });
     const isStarted = (node: string): boolean => deployed.nodes.get(node)?.isOff === true;
     this.volumeCordon = new VolumeCordon(options);
     const { bootImages, volumeCordon } = this;

@@ -155,7 +155,7 @@ export class RolloutEnd {
     const vms = new VmControl(this.args.proxmox);
     const { facts, deployed } = this.args;
     const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed?.nodes.get(name)?.live);
-    const pending = await findPendingVms(vms, facts.name, existing);
+    const pending = await findPendingVms(vms, existing, deployed);
     for (const vm of pending) {
       const isDue = vm.isRestarted && !this.args.isPreview;
       if (isDue) await this.args.repairs.requireUpdate();

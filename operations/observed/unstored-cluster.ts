@@ -1,6 +1,6 @@
 /** Searches for a cluster that a stack file wants and that exists, although the state does not have it. */
 
-import { gapIn, type Inventory, vmOfNode } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { gapIn, type Inventory, isSameVm, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { type Observation, observe } from "./observation.ts";
@@ -30,7 +30,10 @@ export function signOfCluster(
     const vms = unstored.flatMap(({ name, vm }) => (vm ? { name, vmId: vm.vmId } : []));
     if (!inventory || vms.length === 0) return undefined;
     const listed = await inventory();
-    const found = vms.find((vm) => vmOfNode(listed, cluster, vm));
+    // A resemblance suffices, because a sign only prevents new secrets.
+    const resembles = ({ isVm, name, tags }: ListedGuest, node: string) =>
+      isVm && ((name ?? node) === node || tags.includes(cluster));
+    const found = vms.find((vm) => listed.guests.some((guest) => isSameVm(guest, vm) && resembles(guest, vm.name)));
     if (found) return `the VM of ${found.name} exists`;
     const gap = unstored.map(({ vm }) => vm && gapIn(listed, vm.host)).find(Boolean);
     if (gap) throw new Error(gap);

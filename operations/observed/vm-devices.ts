@@ -5,39 +5,27 @@
  */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
-import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
+import { type AttachedDisk, attachedDisks, isOwnDisk } from "../../machines/proxmox/vms/disk-ownership.ts";
+import { optionsIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import { disksOf, type VmDisk, type VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";
 import { additionalMacPrefix } from "../../model/addressing.ts";
+import type { RecordedDisk } from "../../model/vm-record.ts";
 import { type Observation, observe } from "./observation.ts";
-
-export interface ForeignDisk {
-  interface: string;
-  /** `local-lvm:vm-100-disk-2`, or the path of a device of the host. */
-  volume: string;
-  /** Undefined for a device of the host. */
-  storage?: string;
-  sizeGiB: number;
-}
 
 /** Reads the configuration of a VM as the provider does: with its pending changes. */
 export function observeConfig(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<Observation<VmConfig>> {
   return observe(() => api.call<VmConfig>("GET", `${pathOf(vm)}/config`));
 }
 
-/** Returns the disks that are neither stored nor wanted. Volumes of pods leave the VM with the drain of their node. */
-export function foreignDisks(config: VmConfig, stored?: VmValues, wanted?: VmValues): ForeignDisk[] {
-  const names = Object.keys(config).filter((name) => /^(ide|sata|scsi|virtio)\d+$/.test(name));
-  return names.sort().flatMap((name) => {
-    const { file: volume = "", media, size } = optionsIn(String(config[name]), "file");
-    if (media === "cdrom" || isPodVolume(volume) || disksOf(stored).some((own) => own.interface === name)) return [];
-    const disk = { interface: name, volume, storage: /^([^/:]+):/.exec(volume)?.[1], sizeGiB: sizeGiBIn(size) };
-    return disksOf(wanted).some((own) => describes(own, disk)) ? [] : disk;
-  });
+/** Returns the disks that are neither ours nor wanted. @param own as in the VM's record */
+export function foreignDisks(config: VmConfig, own: readonly RecordedDisk[], wanted?: VmValues): AttachedDisk[] {
+  return attachedDisks(config).filter(
+    (disk) => !isOwnDisk(disk, own) && !disksOf(wanted).some((each) => describes(each, disk)),
+  );
 }
 
-function describes({ interface: name, datastoreId, size, pathInDatastore }: VmDisk, disk: ForeignDisk): boolean {
+function describes({ interface: name, datastoreId, size, pathInDatastore }: VmDisk, disk: AttachedDisk): boolean {
   if (name !== disk.interface) return false;
   return pathInDatastore
     ? disk.volume.endsWith(pathInDatastore)

@@ -2,8 +2,10 @@
  * The list of all checks for settings that are not in effect, except those that add-ons declare in `remaining`. Every
  * command shows what a check returns, for own and downstream clusters.
  */
+
 import { orrery } from "../../config/command-name.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import type { Deployed } from "../../model/facts.ts";
 import { removalSteps } from "../../model/removal-hints.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { namingOf } from "../configuration/host-name.ts";
@@ -17,6 +19,8 @@ import { kubeProxyFindings, networkPluginFindings, podRangeFindings } from "./ne
 import { diskFindings } from "./volumes.ts";
 
 export interface RemainingOptions {
+  /** Has the records of the VMs. @default they are identified by their MAC addresses */
+  deployed?: Deployed;
   /** `sol/media` for a downstream cluster. */
   stack: string;
   cluster: RunningCluster;
@@ -71,9 +75,9 @@ function hostNameFindings({ node: { name, role }, plan, configuration }: NodeVie
   ];
 }
 
-async function vmFindings({ stack, cluster, planned = [], vms }: RemainingOptions): Promise<Finding[]> {
+async function vmFindings({ stack, cluster, planned = [], vms, deployed }: RemainingOptions): Promise<Finding[]> {
   const online = planned.filter(({ name }) => cluster.nodes.some((node) => node.name === name));
-  return (vms ? await findPendingVms(vms, cluster.name, online) : []).map(({ node, keys }) => ({
+  return (vms ? await findPendingVms(vms, online, deployed) : []).map(({ node, keys }) => ({
     node,
     kind: "vm",
     reason: `the VM has pending changes (${keys.join(", ")})`,

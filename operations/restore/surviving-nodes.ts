@@ -1,13 +1,10 @@
 /** Answers "what is left of this cluster?" before a recovery. Silence never counts as a loss. */
-import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
+import { gapIn, isHostOffline } from "../../machines/proxmox/vms/vm-inventory.ts";
 import {
-  gapIn,
-  type Inventory,
-  isHostOffline,
-  isSameVm,
-  type KnownVm,
-  vmOfNode,
-} from "../../machines/proxmox/vms/vm-inventory.ts";
+  type IdentifiedVms,
+  ownershipOf as ownershipOfVm,
+  type VmClaim,
+} from "../../machines/proxmox/vms/vm-ownership.ts";
 import { withQuorum } from "../backup/take.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -40,12 +37,9 @@ export interface Remains {
 }
 
 export interface KnownVms {
-  /** Tag of the VMs. */
-  cluster: string;
   /** By the name of the node. */
-  vms: ReadonlyMap<string, KnownVm>;
-  inventory: () => Promise<Observation<Inventory>>;
-  api: () => Promise<Client>;
+  vms: ReadonlyMap<string, VmClaim>;
+  inventory: () => Promise<Observation<IdentifiedVms>>;
   /** Hosts in the stack file. */
   hosts: string[];
 }
@@ -81,7 +75,7 @@ async function find(
     return isForeign ? { state: "foreign" } : unknown(`${node.name} answers with an error (${answer.reason})`);
   }
   const vm = known.vms.get(node.name);
-  if (vm) return answer.kind === "empty" ? { state: "lost", hasVm: true } : findVm({ ...vm, name: node.name }, known);
+  if (vm) return answer.kind === "empty" ? { state: "lost", hasVm: true } : findVm(vm, known);
   const problem = await unknownMachineProblem(node, tools);
   if (problem) return unknown(problem);
   return answer.kind === "empty" || (await findWaiting(node, tools))
@@ -89,22 +83,18 @@ async function find(
     : unknown(await describeMissing(node, tools));
 }
 
-/**
- * Looks for the VM of a node that does not answer.
- * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`; `nextid` needs
- * no privilege, and fails for a used ID).
- */
-export async function findVm(
-  vm: KnownVm & { name: string },
-  { cluster, inventory, api, hosts }: KnownVms,
-): Promise<ObservedNodeState> {
+/** Looks for the VM of a node that does not answer. */
+export async function findVm(vm: VmClaim, { inventory, hosts }: KnownVms): Promise<ObservedNodeState> {
   const silent = (detail: string) => unknown(`${vm.name} does not answer, and ${detail}`);
   const listed = await inventory();
   if (!listed.isKnown) return silent(`Proxmox VE cannot be read: ${listed.reason}`);
-  const guest = vmOfNode(listed.value, cluster, vm);
+  const ownership = ownershipOfVm(vm, listed.value);
+  const guest = "guest" in ownership ? ownership.guest : undefined;
   const host = guest?.host ?? vm.host ?? "";
   const gap = gapIn(listed.value, host) ?? (isHostOffline(listed.value, host) && `host ${host} is offline`);
   if (gap) return silent(gap);
+  if (guest && (ownership.kind === "restored" || ownership.kind === "copied"))
+    return silent(`VM ${guest.vmId} on ${host} is a copy of its VM; \`up\` tells you how to adopt it`);
   if (guest) return silent(`its VM on ${host} is ${guest.status}`);
   const found = listed.value.hosts.map(({ name }) => name);
   const absent = hosts.filter((name) => !found.includes(name));
@@ -113,12 +103,8 @@ export async function findVm(
       `Proxmox VE has no host ${absent.join(", ")}, only ${found.join(", ")}; check the endpoint and proxmox.hosts`,
     );
   }
-  // Another guest has taken its ID.
-  if (listed.value.guests.some((each) => isSameVm(each, vm))) return { state: "lost" };
   // A standalone host that was removed has no endpoint.
-  if (!found.includes(host)) return { state: "lost" };
-  const free = await observe(async () => clientOf(await api(), host).call("GET", `/cluster/nextid?vmid=${vm.vmId}`));
-  return free.isKnown ? { state: "lost" } : silent(`the token may lack VM.Audit for its VM: ${free.reason}`);
+  return ownership.kind === "unknown" && found.includes(host) ? silent(ownership.reason) : { state: "lost" };
 }
 
 async function isIdle(node: GateNode, { talosctl }: Tools): Promise<boolean> {

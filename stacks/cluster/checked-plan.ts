@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts";
-import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
+import { ConfigError, type StackFiles } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
-import { decided, type GuardName, guards } from "../../model/guards.ts";
+import { type GuardName, guards } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
-import { refused, stopsRun } from "../../model/verdict.ts";
+import { refused } from "../../model/verdict.ts";
 import { historyIn } from "../../operations/backup/retired-keys.ts";
 import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { rejectUnlessDestroyed, warnOfEarlyEnd } from "../../operations/guards/rejection.ts";
@@ -20,8 +20,6 @@ import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { checkRetiredKeys } from "../checks/backups/retired-keys.ts";
 import { withConfirmedSecureBoot } from "../checks/nodes/secure-boot.ts";
-import { reusedIdProblems } from "../checks/proxmox/reused-vms.ts";
-import { settingsVerdict } from "../checks/settings/settings-verdict.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/staging/canaries.ts";
 import { holdRelease } from "../checks/staging/hold-release.ts";
 import { bucketOf } from "../plan/backups/settings.ts";
@@ -41,6 +39,7 @@ import { type ComposedCheck, checkPlan, type RunKind } from "./plan-checks.ts";
 import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
+import { guardLostVms, withVmRecords } from "./vm-ownership.ts";
 
 /** Everything that the components are built from. */
 export interface CheckedPlan extends ClusterPlan, ClusterRun {
@@ -63,7 +62,13 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests: listed, deployed: observed, reference }: StackInputs & { reference: pulumi.StackReference },
+  {
+    available,
+    guests: listed,
+    deployed: observed,
+    owned,
+    reference,
+  }: StackInputs & { reference: pulumi.StackReference },
   args: ClusterRun,
 ): Promise<CheckedPlan> {
   const own = files.clusters[stack];
@@ -71,9 +76,7 @@ export async function checkedPlan(
   const guests = args.importing ? [] : listed;
   const deployed = await withLocatedMachines(observed, stack, files);
   args.leftovers.nodes = deployed.nodes;
-  const reused = args.importing ? [] : await reusedIdProblems(args.apiContext.api, deployed, own, stack);
-  if (stopsRun(decided("reused-vms", settingsVerdict(stack, reused))))
-    throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
+  if (!args.importing) await guardLostVms(stack, owned, args.destroying);
 
   if (!args.correctsState) watchRefusals();
   const isPreview = pulumi.runtime.isDryRun();
@@ -102,14 +105,24 @@ export async function checkedPlan(
   const staged = heldCharts ? await planWith({ ...compared, heldCharts }) : wanted;
   const plan = await withKeptNamespaces(staged, deployed, kind);
   const releases = await plannedReleases(plan, deployed, kind === "up" && args.isRefreshed);
-  const found = { releases, deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
+  const recorded = withVmRecords(deployed, args.ownVms, owned, plan);
+  const found = {
+    releases,
+    deployed: recorded,
+    owned,
+    confirmed,
+    guests,
+    published,
+    canaries,
+    heldBecause: held?.reason,
+  };
   const checkComposed = await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
   const history = historyIn(clusterOutputsIn(args.apiContext.state));
   const retiredKeys = destroying ? [] : await checkRetiredKeys(stack, history, bucketOf(plan.config), reference);
   const inherited = await readSharedSecrets(reference, inheritedKeys(plan), args.afterShared);
   return {
     ...args,
-    deployed,
+    deployed: recorded,
     ...(kind === "up" ? withParkedClusters(plan, deployed, guests, hookLog("warn")) : plan),
     destroying,
     published,
@@ -168,7 +181,7 @@ interface Target {
 async function targetOf(
   stack: string,
   files: StackFiles,
-  { available, guests, deployed }: StackInputs & { deployed: Located },
+  { available, guests, deployed }: Omit<StackInputs, "owned"> & { deployed: Located },
   { groups, importing }: ClusterRun,
   isPreview: boolean,
 ): Promise<Target> {

@@ -14,6 +14,7 @@ import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compa
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
+import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
@@ -49,6 +50,7 @@ import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
+import { removedVms } from "./vm-ownership.ts";
 import { clusterWarnings } from "./warnings.ts";
 
 /** A preview has the kind of the run that it previews. */
@@ -63,6 +65,7 @@ export interface CheckContext {
   /** Like `deployed`, with the versions and the Secure Boot status that the nodes report; absent in a destroy. */
   confirmed?: Confirmed;
   guests: StackInputs["guests"];
+  owned: StackInputs["owned"];
   published: SharedFacts;
   canaries?: PlannedCanaries;
   /** Why the cluster keeps its current release. */
@@ -161,10 +164,12 @@ function placementProblem({ run, plan, deployed }: CheckContext): string | undef
   return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
 }
 
-function checkRemovedVms({ plan, deployed, warn }: CheckContext): Verdict {
+function checkRemovedVms({ plan, deployed, owned, warn }: CheckContext): Verdict {
   const { problems, warnings } = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
   for (const warning of warnings) warn(warning);
-  return refusedIf(problems.join("\n"));
+  // A program can create further clusters, whose nodes are not in this plan.
+  const leaving = deployed.clusterNames.length > 1 ? [] : removedVms(owned, plan);
+  return refusedIf([...problems, ...leaving.flatMap((vm) => unprovenProblem(vm, "deleted") ?? [])].join("\n"));
 }
 
 async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<Verdict> {
@@ -191,10 +196,10 @@ async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext
   if (!isPreview) for (const warning of await unstartedWarnings(plan, deployed)) warn(warning);
 }
 
-async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise<string> {
+async function diskProblem({ run, plan, deployed, owned, warn }: CheckContext): Promise<string> {
   const { api } = run.apiContext;
   const disks = [
-    ...(await deletedDisks(api, plan.facts.nodes, deployed)),
+    ...deletedDisks(removedVms(owned, plan), deployed),
     ...(await observeRemovedDisks(api, plan, deployed)),
   ];
   for (const warning of await leftDiskWarnings(api, plan, deployed)) warn(warning);

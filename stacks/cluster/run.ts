@@ -4,7 +4,9 @@ import type { StackFiles } from "../../config/load.ts";
 import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import { registerStorageHooks } from "../../operations/nodes/vms/storage-hooks.ts";
+import { wantedVms } from "../../operations/observed/vm-claims.ts";
 import { destroyedRoutersCheck } from "../checks/network/router-lines.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
 import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
@@ -26,6 +28,7 @@ export interface ClusterRun extends ClusterPurpose {
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;
   leftovers: Leftovers;
+  ownVms: OwnVms;
   apiContext: ApiContext;
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
@@ -55,26 +58,38 @@ export async function beginClusterRun(
   const config = files.clusters[stack];
   const protection = new Protection(stack, config?.protect === true, options);
   const deployed = deployedIn(state);
+  const ownVms = new OwnVms(proxmox.api, deployed, wantedVms(config, stack, deployed, files.shared.proxmox.pool));
   const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
   const guard = await guardStack(opened, {
     destroyProblem: async () =>
       protection.problem ??
       conditions.destroyProblem ??
       (await vnetUsersProblem({ api: proxmox.api, state }, deployed)) ??
+      (await ownVms.destroyProblem()) ??
       routerProblem(),
     protect: () => protection.isProtected,
-    record: () => ({ ...protection.recordAfter(state), ...run.ruleLists?.outputs("vm") }),
+    record: () => ({
+      ...protection.recordAfter(state),
+      ...run.ruleLists?.outputs("vm"),
+      vmRecords: ownVms.recordsAtEnd(),
+    }),
     isIndivisible: true,
     isRunning: deployed.isBootstrapped === true,
     storedKubeconfig: deployed.kubeconfig,
   });
   const { apiContext, leftovers } = guard;
-  leftovers.beforeDeletion = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
+  ownVms.registerHooks();
+  const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
+  leftovers.beforeDeletion = async (step) => {
+    await ownVms.requireDeletable(step);
+    await waitForStorage(step);
+  };
   const run: ClusterRun = {
     ...purposeOf(options),
     deployed,
     builds: scriptsIn(state),
     leftovers,
+    ownVms,
     apiContext,
     deployedStack: apiContext.deployed,
     conditions,

@@ -2,15 +2,18 @@
 import { RunError, type StackReference } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { silentHost } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { readInventory, silentHost } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { enforceGuard } from "../../model/guards.ts";
 import type { Observed } from "../../model/observed.ts";
+import { observe } from "../../operations/observed/observation.ts";
+import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
+import type { StackClaim } from "../../operations/observed/vm-claims.ts";
 import { misreadProblem } from "../checks/proxmox/stale-endpoint-refresh.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
-import { hiddenVms, listGuests } from "../read/guests.ts";
+import { hiddenVms, listGuests, withNodes } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
-import { withRefreshedVms } from "../read/refreshed-vms.ts";
+import { withRecordedDisks, withRefreshedVms } from "../read/refreshed-vms.ts";
 import { readShared, sharedReference } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared/published-images.ts";
 import type { ClusterRun } from "./run.ts";
@@ -19,6 +22,8 @@ export interface StackInputs {
   /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
   available: SharedFacts;
   guests: Guest[];
+  /** Whether the VMs that the stack expects are its own. */
+  owned: OwnedVm<StackClaim>[];
   /** The deployed cluster, with the current hosts and marks of its VMs. */
   deployed: Observed;
 }
@@ -32,7 +37,8 @@ export async function readStackInputs(
     groups,
     afterShared,
     afterRefresh,
-  }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
+    ownVms,
+  }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "afterShared" | "afterRefresh">,
 ): Promise<StackInputs & { reference: StackReference }> {
   enforceGuard("misread-vms", misreadProblem(stack, deployed, files.shared.proxmox), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
@@ -44,11 +50,14 @@ export async function readStackInputs(
   const api = new ProxmoxApi(files.shared.proxmox);
   const isListed = (host = "") => listed.some((guest) => api.of(guest.host) === api.of(host));
   const unlisted = new Map([...deployed.nodes].filter(([, { host }]) => !isListed(host)));
-  const guests = [...listed, ...(await hiddenVms(api, { nodes: unlisted }))];
+  const hasClaims = ownVms.claims.some(({ isNew, vmId }) => !isNew || listed.some((guest) => guest.vmId === vmId));
+  const inventory = hasClaims ? await observe(() => readInventory(api)) : undefined;
+  const { owned = [], seen } = inventory ? await ownVms.observe(inventory) : {};
+  const guests = [...withNodes(listed, ownVms.claims, seen), ...(await hiddenVms(api, { nodes: unlisted }))];
   const silent = groups.flatMap(({ hosts, silence }) =>
     silence ? hosts.map((host) => silentHost(host, silence)) : [],
   );
-  const live = await withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), api, silent);
+  const live = withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), seen, silent);
   const { releases } = files.shared;
   const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
   const available = afterShared
@@ -59,5 +68,11 @@ export async function readStackInputs(
         ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
       }
     : outputs;
-  return { reference, available, guests, deployed: afterRefresh ? await withRefreshedVms(live, api) : live };
+  return {
+    reference,
+    available,
+    guests,
+    owned,
+    deployed: withRecordedDisks(afterRefresh ? withRefreshedVms(live, owned) : live, owned),
+  };
 }

@@ -15,6 +15,7 @@ import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../model/facts.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { isPartOf, nameOf } from "../../model/urn.ts";
+import { newestVmRecords, type VmRecords } from "../../model/vm-record.ts";
 import { earlierKeysIn } from "../../operations/backup/earlier-keys.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
@@ -62,6 +63,7 @@ export function deployedIn(state: State): Deployed {
     ...recordedAccess(records),
     ...recordedAddons(records),
     ...recordedDownstream(records),
+    vmRecords: recordedVms(records),
     ciliumObjects: ciliumObjectsIn(state),
     resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in records.stack ? () => records.stack : undefined,
@@ -95,6 +97,11 @@ function withListed(node: DeployedNode, { role, vmId, host, offline }: ListedNod
   const moved = host && node.host && host !== node.host ? { plannedHost: host } : {};
   const dropped = vmId && host && node.vmId === undefined ? { formerVm: { vmId, host } } : {};
   return { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped, ...(offline && { wasOffline: offline }) };
+}
+
+function recordedVms({ all }: Records): VmRecords | undefined {
+  const holders = [...ofType(all, types.talosCluster), ...ofType(all, types.deletionGuard)];
+  return newestVmRecords(holders.map(({ outputs }) => outputs.vmRecords as VmRecords | undefined));
 }
 
 /** Returns how the cluster was created, and how it was repaired since. */

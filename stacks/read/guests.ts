@@ -4,6 +4,8 @@ import { getVmsLegacy } from "@muhlba91/pulumi-proxmoxve/getVmsLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { clientOf } from "../../machines/proxmox/group-access.ts";
+import { ownVm } from "../../machines/proxmox/vms/identify-vms.ts";
+import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { type Guest, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
@@ -53,6 +55,15 @@ export function checkCopy(other: Guest, deployed: readonly Guest[], guests: read
   }
   if (other.isOff) return undefined;
   return `VM ${vmId} on ${other.host} has the ID and the name of ${name} on ${host}; if it is a copy, stop it, because both have the same addresses`;
+}
+
+/** Marks the guests that are proven to be the VMs of nodes. @param seen undefined if Proxmox VE does not answer */
+export function withNodes(guests: readonly Guest[], claims: readonly VmClaim[], seen?: IdentifiedVms): Guest[] {
+  return guests.map((guest) => {
+    const { vmId, host } = guest;
+    const claim = seen && claims.find((each) => each.vmId === vmId && ownVm(seen, { ...each, host }));
+    return claim ? { ...guest, node: claim.name } : guest;
+  });
 }
 
 /** The provider does not list the VMs of hosts that are offline. */

@@ -1,6 +1,5 @@
 /** Adds what Proxmox VE reports now to what the state says about the VMs of a cluster. */
 
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import {
   gapIn,
@@ -8,7 +7,6 @@ import {
   isHostOffline,
   isSameVm,
   type ListedHost,
-  readInventory,
   unavailableHosts,
 } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { marksIn } from "../../machines/proxmox/vms/vm-marks.ts";
@@ -21,14 +19,14 @@ import { type Guest, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
  * if only the provider can reach the API
  * @param silent hosts whose endpoints are down
  */
-export async function withLiveVms(
+export function withLiveVms(
   deployed: Deployed,
   guests: readonly Guest[],
   hosts: readonly string[],
-  api: Pick<ProxmoxApi, "call">,
+  inventory: Inventory | undefined,
   silent: ListedHost[] = [],
-): Promise<Observed> {
-  const read = vmsOf(deployed).length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
+): Observed {
+  const read = vmsOf(deployed).length > 0 ? inventory : undefined;
   // The provider has asked the host itself, whose answer is more recent.
   const runs = (id: number) => guests.some(({ vmId, isOff }) => vmId === id && !isOff);
   return withInventory(deployed, read ?? { ...inventoryOf(guests, hosts), hosts: silent }, runs);

@@ -30,6 +30,7 @@ export async function readRemaining({ plan, deployed, ...options }: RemainingReq
 
   const own = await findRemaining({
     ...options,
+    deployed,
     planned: plan?.facts.nodes,
     allowsPluginChange: plan?.config.allowNetworkPluginChange,
     addons: withChecks(addons),

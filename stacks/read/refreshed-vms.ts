@@ -3,20 +3,39 @@
  * refresh, so the program would check the plan against the state from before it.
  */
 
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { attachedDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Observed, ObservedNode } from "../../model/observed.ts";
+import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
 
 /** The refresh itself reports a VM that cannot be read. */
-export async function withRefreshedVms(deployed: Observed, api: Pick<ProxmoxApi, "call">): Promise<Observed> {
-  const nodes = [...deployed.nodes].map(async ([name, node]): Promise<[string, ObservedNode]> => {
-    if (!node.live || node.live.isOffline) return [name, node];
-    const path = `/nodes/${node.live.host}/qemu/${node.vmId}/config`;
-    const config = await api.call<VmConfig>("GET", path).catch(() => undefined);
-    return [name, config ? refreshed(node, config) : node];
+export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]): Observed {
+  const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
+    const { ownership } = owned.find(({ claim }) => claim.name === name && claim.vmId === node.vmId) ?? {};
+    return [name, ownership?.kind === "own" ? refreshed(node, ownership.guest.config) : node];
   });
-  return { ...deployed, nodes: new Map(await Promise.all(nodes)) };
+  return { ...deployed, nodes: new Map(nodes) };
+}
+
+/** Undoes what a refresh has stored for a disk that someone else had attached in the place of ours. */
+export function withRecordedDisks(deployed: Observed, owned: readonly OwnedVm[]): Observed {
+  const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
+    const { claim, ownership } = owned.find((each) => each.claim.name === name && each.claim.vmId === node.vmId) ?? {};
+    const recorded = claim?.record?.disks;
+    if (ownership?.kind !== "own" || !recorded) return [name, node];
+    const attached = attachedDisks(ownership.guest.config);
+    const disks = node.disks?.map((disk) => {
+      const [own, live] = [recorded, attached].map((all) => all.find((each) => each.interface === disk.interface));
+      const isBegun = recorded.some((each) => !each.volume && each.interface === disk.interface);
+      if (!own?.volume || !own.storage || own.sizeGiB === disk.sizeGiB || isBegun) return disk;
+      // Users enlarge our disk by hand, and the checks then need its new size.
+      const isEnlarged = live?.volume === own.volume && live.sizeGiB !== own.sizeGiB;
+      return isEnlarged ? disk : { ...disk, storage: own.storage, sizeGiB: own.sizeGiB };
+    });
+    return [name, { ...node, disks }];
+  });
+  return { ...deployed, nodes: new Map(nodes) };
 }
 
 function refreshed(node: ObservedNode, config: VmConfig): ObservedNode {

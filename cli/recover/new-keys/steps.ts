@@ -2,6 +2,7 @@
  * The steps of `recover --new-keys`. A running cluster is backed up and deleted, so that only a total loss remains. Its
  * recovery then drops the old keys from the state, which also has the progress, so any machine can continue.
  */
+
 import { orrery } from "../../../config/command-name.ts";
 import { enforceGuard } from "../../../model/guards.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -16,6 +17,7 @@ import {
   requireDeletableVms,
 } from "../../../operations/nodes/delete-machines.ts";
 import { gateNodesOf, once } from "../../../operations/nodes/node-operations.ts";
+import { nodeClaims } from "../../../operations/observed/vm-claims.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { backUp } from "../../backup/commands.ts";
 import { type ClusterCommand, withStoredCluster } from "../../context/with-cluster.ts";
@@ -117,9 +119,8 @@ function machinesIn(
   const planned = new Map(gateNodesOf(facts).map((node) => [node.name, node]));
   return {
     cluster: { ...cluster, nodes: cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })) },
-    vms: (clusterState.stored?.nodes ?? []).flatMap(({ name, vmId, host, formerVm }) =>
-      vmId === undefined ? (formerVm ? [{ name, ...formerVm }] : []) : [{ name, vmId, host }],
-    ),
+    vms: nodeClaims(clusterState.deployed, facts.nodes),
+    deployed: clusterState.deployed,
     api: once(() => proxmoxOf(engine, name, files.shared.proxmox)),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
     log,

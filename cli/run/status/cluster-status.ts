@@ -16,6 +16,7 @@ import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
 import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
+import { reportCopiedVms } from "./copied-vms.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
 import { reportGit } from "./git-status.ts";
@@ -41,6 +42,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   const store = storeOf(run.fleet.engine.folders, run.stack);
   if (store) await reportSnapshots(cluster, store);
   reportOfflineNodes(cluster);
+  if (!isBehind) await reportCopiedVms(run, clusterState.deployed);
   await reportDataBackups(cluster, store);
   await reportCertificates(cluster);
 

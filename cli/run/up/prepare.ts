@@ -9,6 +9,7 @@ import type { EngineStack } from "../../engine/engine.ts";
 import { setLabSecrets } from "../../lab/random-secrets.ts";
 import { requireRightEndpoints, requireSameGroups } from "../../state-repair/endpoints.ts";
 import { leftToGit, managedByGitIn } from "../../state-repair/git-managed.ts";
+import { correctLostVms } from "../../state-repair/lost-vms.ts";
 import { takeOver } from "../../state-repair/runner-tag.ts";
 import { settle } from "../../state-repair/settle.ts";
 import { requirePushAccess } from "../gitops/push-access.ts";
@@ -54,6 +55,7 @@ export async function repairState(run: StackRun, stack: EngineStack): Promise<vo
   }
   if (request.exclusive) await takeOver(stack);
   run.note(await settle(stack, run.operation, proxmox, run.plan?.facts.nodes));
+  run.outcome.warnings.push(...(await correctLostVms(stack, selection.files, "up", run.operation)));
   if (request.refresh) {
     requireSameGroups(stack, proxmox);
     await excludeUnreadableImages(run, stack);

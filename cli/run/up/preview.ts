@@ -13,6 +13,7 @@ import { resourcesOf } from "../../state/format.ts";
 import { plainOutputs } from "../../state/secrets.ts";
 import { withoutMisreadVms } from "../../state-repair/endpoints.ts";
 import { lacksWriteOnlyInputs } from "../../state-repair/frozen-inputs.ts";
+import { withEditedVmIds } from "../../state-repair/lost-vms.ts";
 import { summaryOf } from "../../summary/stack-summary.ts";
 import { requirePushAccess } from "../gitops/push-access.ts";
 import { isUpToDate } from "../last-up.ts";
@@ -84,7 +85,8 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
     Object.keys(files.clusters).map(async (stack) => {
       const state = (await engine.readState(stack)) ?? {};
       if (plans[stack]) await requireCurrent({ name: stack, engine, opened: state });
-      const deployed = deployedOf(withoutMisreadVms(state, files.shared.proxmox) ?? state);
+      const own = withoutMisreadVms(state, files.shared.proxmox) ?? state;
+      const deployed = deployedOf(plans[stack] ? await withEditedVmIds(engine, stack, own, files) : own);
       const next = plans[stack]?.facts.release;
       if (!next || !dependsOnNodes(deployed, next)) return { stack, deployed };
       return { stack, deployed: { ...deployed, release: await runningRelease(engine, stack, next) } };

@@ -25,6 +25,8 @@ export interface ListedGuest extends Marks {
   /** @default unknown */
   name?: string;
   tags: string[];
+  /** @default none, or the token cannot see it */
+  pool?: string;
   /** `running`, `stopped` or `unknown`. */
   status: string;
   /** Task that blocks others, such as `backup` or `migrate`. @default none */
@@ -50,6 +52,7 @@ interface Resource {
   status?: string;
   lock?: string;
   hastate?: string;
+  pool?: string;
 }
 
 /** @throws Error if no endpoint can be read */
@@ -106,9 +109,10 @@ async function readGroup(api: Client): Promise<Inventory> {
       status,
       freeMiB: Math.floor((maxmem - mem) / 1024 ** 2),
     })),
-    guests: resources.map(({ type, vmid, node, name, tags, status = "unknown", lock, hastate, template }) => ({
+    guests: resources.map(({ type, vmid, node, name, tags, status = "unknown", lock, hastate, template, pool }) => ({
       ...{ vmId: vmid, isVm: type === "qemu", host: node, name, tags: tagsIn(tags), status, lock },
       ...(template ? { isTemplate: true as const } : {}),
+      ...(pool ? { pool } : {}),
       ...(hastate && hastate !== "ignored" ? { haState: hastate } : {}),
       ...marksIn(tagsIn(tags), names),
     })),
@@ -125,12 +129,4 @@ export function unavailableHosts({ hosts, guests }: Inventory): Map<string, stri
     ...hosts.flatMap(({ name, status }) => (status === "offline" ? [[name, "is offline"] as const] : [])),
     ...guests.flatMap(({ maintainedHost: host }) => (host ? [[host, "is in maintenance"] as const] : [])),
   ]);
-}
-
-/** Returns the VM of a node; undefined if it does not exist, or if another machine has taken its ID. */
-export function vmOfNode({ guests }: Inventory, cluster: string, node: KnownVm & { name: string }) {
-  return guests.find(
-    (guest) =>
-      isSameVm(guest, node) && guest.isVm && ((guest.name ?? node.name) === node.name || guest.tags.includes(cluster)),
-  );
 }

@@ -21,6 +21,8 @@ export interface MachineTemplate {
   firewall?: TemplateFirewall;
 }
 
+export const templateDisk = { interface: "scsi0", sizeGiB: 10 };
+
 /**
  * Returns the arguments of the template. A clone boots Talos from the drive, reads its configuration from the drive
  * that the provider adds as ide0, and installs itself on the disk. The provider sets disk size, cores and memory of the
@@ -39,7 +41,16 @@ export function vmTemplateArguments(template: MachineTemplate): VmLegacyArgs {
     ...hardware(release, storage),
     cpu: { cores: 2, type: "host" },
     memory: { dedicated: 2048 },
-    disks: [{ interface: "scsi0", datastoreId: storage, size: 10, fileFormat: "raw", discard: "on", ssd: true }],
+    disks: [
+      {
+        interface: templateDisk.interface,
+        datastoreId: storage,
+        size: templateDisk.sizeGiB,
+        fileFormat: "raw",
+        discard: "on",
+        ssd: true,
+      },
+    ],
     cdrom: { interface: "ide2", fileId: image.fileIds[host] },
     ...(firewall && { networkDevices: [{ ...firewall.device, model: "virtio", firewall: true }] }),
     bootOrders: ["scsi0", "ide2"],

@@ -3,15 +3,18 @@
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import type { VmAddress } from "../../../machines/proxmox/vms/vm-control.ts";
 import { isBootImage, noImage, VmDrives } from "../../../machines/proxmox/vms/vm-drive.ts";
-import { isHostOffline, readInventory, vmOfNode } from "../../../machines/proxmox/vms/vm-inventory.ts";
 import { waitUntil } from "../../../machines/wait.ts";
-import type { NodePlan } from "../../../model/facts.ts";
+import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { Operation, type OperationOptions } from "../../clients/cluster-tools.ts";
+import { ownVmsOf } from "../../observed/planned-vms.ts";
+import type { PlannedNode } from "../../observed/vm-claims.ts";
 
 interface BootImagesOptions extends Pick<OperationOptions, "cluster" | "log"> {
   api: Pick<ProxmoxApi, "call" | "run">;
-  nodes: readonly Pick<NodePlan, "name" | "vm">[];
+  nodes: readonly PlannedNode[];
+  /** Has the records of the VMs. */
+  deployed: Deployed | undefined;
   /** The boot image of the cluster's release, by host. */
   fileIds: Record<string, string>;
 }
@@ -83,14 +86,12 @@ export class BootImages extends Operation<BootImagesOptions> {
 
   /** Leaves out imported VMs, those that `maintain` holds, and those of offline hosts. */
   private async ownVms(): Promise<NodeVm[]> {
-    const { api, cluster, nodes } = this.options;
-    const own = nodes.filter(({ vm }) => vm && !vm.isImported);
-    const inventory = own.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
-    if (!inventory) return [];
-    return own.flatMap(({ name, vm }) => {
-      const guest = vmOfNode(inventory, cluster.name, { name, vmId: vm?.vmId, host: vm?.host });
-      if (!guest || guest.maintainedHost || isHostOffline(inventory, guest.host)) return [];
-      return { node: name, vmId: guest.vmId, host: guest.host };
-    });
+    const { api, nodes, deployed } = this.options;
+    const own = await ownVmsOf(
+      api,
+      nodes.filter(({ vm }) => !vm?.isImported),
+      deployed,
+    );
+    return own.map(({ node, guest: { vmId, host } }) => ({ node: node.name, vmId, host }));
   }
 }

@@ -5,7 +5,7 @@
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
-import { optionsIn } from "../../../machines/proxmox/vms/manual-settings.ts";
+import { attachedDisks, isOwnDisk, unusedVolumes } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { VmUpdate } from "./update-blockers.ts";
@@ -16,13 +16,14 @@ import type { VmUpdate } from "./update-blockers.ts";
  * @param isGivenUp returns whether `allowDataLoss` names the disk at an interface
  */
 export function detachedVolumes(
-  { old, next, config, isImported }: VmUpdate,
+  { old, next, config, isImported, ownDisks }: VmUpdate,
   isGivenUp: (disk: string) => boolean,
 ): string[] {
   if (isImported || !config.isKnown) return [];
-  return removedDisks(old, next).flatMap(({ interface: name, datastoreId, pathInDatastore }) => {
-    const volume = volumeIn(config.value[name]);
-    return isGivenUp(name) && volume === `${datastoreId}:${pathInDatastore}` ? volume : [];
+  const attached = attachedDisks(config.value);
+  return removedDisks(old, next).flatMap(({ interface: name }) => {
+    const disk = attached.find((each) => each.interface === name);
+    return disk && isGivenUp(name) && isOwnDisk(disk, ownDisks) ? disk.volume : [];
   });
 }
 
@@ -37,7 +38,7 @@ export async function deleteDetached(
   for (const volume of volumes) {
     try {
       const config = await api.call<VmConfig>("GET", path);
-      const key = Object.keys(config).find((name) => /^unused\d+$/.test(name) && volumeIn(config[name]) === volume);
+      const key = unusedVolumes(config).find((each) => each.volume === volume)?.key;
       if (!key) throw new Error("it is not an unused disk of the VM");
       await api.run("POST", path, { delete: key });
     } catch (error) {
@@ -47,8 +48,4 @@ export async function deleteDetached(
     }
   }
   return warnings;
-}
-
-function volumeIn(setting: unknown = ""): string {
-  return optionsIn(String(setting), "file").file ?? "";
 }

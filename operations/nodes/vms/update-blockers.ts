@@ -7,6 +7,7 @@ import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-order.ts";
+import { misplacedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { revertedSettings } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { devicesDiffer, isEmptied, mtuProblem } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { type VmAddress, type VmConfig, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
@@ -21,6 +22,7 @@ import {
   storagesOf,
   type VmValues,
 } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import type { RecordedDisk } from "../../../model/vm-record.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
 import { foreignCards, foreignDisks } from "../../observed/vm-devices.ts";
 
@@ -32,6 +34,8 @@ export interface VmUpdate {
   config: Observation<VmConfig>;
   /** Whether the provider leaves its devices and volumes alone. */
   isImported: boolean;
+  /** As in the VM's record. */
+  ownDisks: readonly RecordedDisk[];
 }
 
 /** The part of a VM that cannot change, and why. */
@@ -61,11 +65,13 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
   const migrates = old.nodeName !== next.nodeName && old.started !== false && !lock;
   const checks: [part: string, applies: boolean, find: () => Promise<string | undefined>][] = [
     ["hardware", true, () => revertProblem(update, read)],
+    ["disks", changes("disks"), async () => misplacedDiskProblem(update, read())],
     ["disks", changes("disks"), async () => diskProblem(update, read())],
     ["disks", changes("disks"), async () => shiftProblem(old, next, refresh)],
     ["disks", !isImported && removedDisks(old, next).length > 0, snapshots("delete a disk")],
     ["NIC", changes("networkDevices"), async () => cardProblem(update, read())],
     ["NIC", changes("networkDevices"), () => bridgeProblem(api, update)],
+    ["system disk", isEmptied(old) || isEmptied(next), async () => systemDiskProblem(update, read())],
     ["system disk", isEmptied(old) || isEmptied(next), snapshots("delete its system disk")],
     ["storage", moved.some((name) => name !== cloudInit), snapshots("move its volumes")],
     ["storage", moved.includes(cloudInit), () => driveProblem(api, update, read())],
@@ -92,8 +98,25 @@ async function bridgeProblem(api: Api, { old, next }: VmUpdate): Promise<string 
   return mtuProblem(old.networkDevices, next.networkDevices, await api.call("GET", `/nodes/${next.nodeName}/network`));
 }
 
-function diskProblem({ stack, old, next }: VmUpdate, config: VmConfig): string | undefined {
-  const disks = foreignDisks(config, old, next);
+/** The provider would give the interface an empty disk, or keep the one that has taken it. */
+function misplacedDiskProblem({ stack, old, next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
+  const { vmId, host } = addressOf(old);
+  const problems = misplacedDisks(config, ownDisks)
+    .filter((disk) => disksOf(next).some((each) => each.interface === disk.interface))
+    .map(
+      ({ interface: name, volume, key }) =>
+        `its disk ${name} (${volume}) is now ${key}, and the node would lose its data; in Proxmox VE, attach it to VM ${vmId} on ${host} as ${name} again and run \`${orrery(`up ${stack} --refresh`)}\`, or remove it from the VM if the data is not needed`,
+    );
+  return problems.length > 0 ? problems.join("\n") : undefined;
+}
+
+function systemDiskProblem({ next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
+  const disk = foreignDisks(config, ownDisks, next).find((each) => each.interface === "scsi0");
+  return disk && `scsi0 (${disk.volume}, ${disk.sizeGiB} GiB) was attached by hand; move it to another interface first`;
+}
+
+function diskProblem({ stack, old, next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
+  const disks = foreignDisks(config, ownDisks, next);
   if (disks.length === 0) return undefined;
   const { vmId, host } = addressOf(old);
   const listed = disks.map((disk) => `${disk.interface} (${disk.volume}, ${disk.sizeGiB} GiB)`).join(", ");

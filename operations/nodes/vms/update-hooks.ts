@@ -10,6 +10,7 @@ import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import type { HaMembership } from "../../../machines/proxmox/ha/membership.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
+import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import {
   devicesDiffer,
   disksGrow,
@@ -31,6 +32,7 @@ import { addressOf, movedVolumes } from "../../../machines/proxmox/vms/vm-volume
 import { decided } from "../../../model/guards.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../../model/verdict.ts";
+import type { RecordedDisk } from "../../../model/vm-record.ts";
 import { Lock } from "../../guards/lock.ts";
 import { type Step, verdictLog, withPreflight } from "../../hooks/guard-hooks.ts";
 import { hookLog, previewHook, resourceHook, valuesLog } from "../../hooks/hooks.ts";
@@ -57,6 +59,8 @@ interface VmGates {
   isImported?: (node: string) => boolean;
   /** Returns a node with the current host of its VM. @default unknown */
   deployedNode?: (node: string) => ObservedNode | undefined;
+  /** Returns the disks in the record of a node's VM; undefined if they are not recorded yet. */
+  recordedDisks: (node: string) => readonly RecordedDisk[] | undefined;
   /** Names the removed disks whose volumes are deleted. @default none */
   allowDataLoss?: readonly string[];
   /** Asks the node and Ceph whether they use the disks that an update detaches. @default not asked */
@@ -190,6 +194,7 @@ async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGat
     next: newInputs,
     config: await observeConfig(gates.api, addressOf(oldOutputs)),
     isImported: gates.isImported?.(name) === true,
+    ownDisks: gates.recordedDisks(name) ?? describedDisks(oldOutputs),
   };
 }
 

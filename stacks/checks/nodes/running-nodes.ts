@@ -28,7 +28,10 @@ export async function checkRunningNodes(
 ): Promise<{ verdict: Verdict; unfinished: UnfinishedVm[] }> {
   const unknown = unknownVms(onlineNodes(nodes), guests, deployed);
   if (unknown.length === 0) return { verdict: allowed, unfinished: [] };
-  const vms = guests.filter(({ name, vmId }) => unknown.some((node) => node.name === name && node.vm?.vmId === vmId));
+  const vms = guests.flatMap((guest) => {
+    const node = unknown.find(({ name, vm }) => name === guest.node && vm?.vmId === guest.vmId);
+    return node ? { ...guest, name: node.name } : [];
+  });
   const off = vms.filter(({ isOff }) => isOff);
   const misplaced = otherGroupProblems(unknown, off, groups);
   if (misplaced.length > 0) return { verdict: settingsVerdict(stack, misplaced), unfinished: [] };

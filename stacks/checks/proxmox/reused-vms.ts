@@ -1,38 +1,125 @@
-/** Finds VM IDs in the state that other guests have taken. The provider finds VMs by ID, so it would change or delete them. */
-import type { ClusterConfig, Problem } from "../../../config/index.ts";
-import { macAddressOf } from "../../../machines/nodes/node-identities.ts";
-import { planMembers } from "../../../machines/nodes/node-members.ts";
-import type { Client } from "../../../machines/proxmox/group-access.ts";
-import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
-import { hasPlannedIdentity } from "../../../machines/proxmox/vms/planned-identity.ts";
-import { isSameVm, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
-import type { Deployed } from "../../../model/facts.ts";
-import { storedClaims } from "../../../operations/observed/vm-claims.ts";
+/**
+ * Decides what a run does about VMs that are no longer at their ID. The program refuses a state that still acts on
+ * another guest's ID, and `orrery` corrects that state first. Pure functions.
+ */
+import { correctionHint, orrery, stackFileCommand } from "../../../config/command-name.ts";
+import type { ConfiguredGuest } from "../../../machines/proxmox/vms/guest-configs.ts";
+import { isSameVm } from "../../../machines/proxmox/vms/vm-inventory.ts";
+import {
+  copiesOf,
+  describeGuest,
+  foreignGuestIn,
+  type IdentifiedVms,
+} from "../../../machines/proxmox/vms/vm-ownership.ts";
+import { removalSteps } from "../../../model/removal-hints.ts";
+import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
+import type { StackClaim, WantedVm } from "../../../operations/observed/vm-claims.ts";
 
-export async function reusedIdProblems(
-  api: Client,
-  deployed: Deployed,
-  config: ClusterConfig | undefined,
-  stack: string,
-): Promise<Problem[]> {
-  const members = config ? planMembers(config, config.name ?? stack, deployed.nodes).members : [];
-  const claims = storedClaims(
-    deployed,
-    new Map(members.map((each) => [each.name, config ? macAddressOf(config, each) : ""])),
-  );
-  const inventory = claims.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
-  if (!inventory) return [];
-  const holders = inventory.guests.filter((guest) => claims.some((claim) => isSameVm(guest, claim)));
-  const guests = await new GuestConfigs(api, inventory).read(holders);
-  return claims.flatMap((claim): Problem | [] => {
-    const guest = guests.find((each) => isSameVm(each, claim));
-    if (!guest?.config || (guest.isVm && hasPlannedIdentity(claim, guest.config))) return [];
-    const kind = guest.isVm ? "VM" : "container";
-    return {
-      path: "",
-      value: claim.vmId,
-      message: `the VM ID of ${claim.name} is now used by the ${kind} "${guest.name}" on host ${guest.host}`,
-      hint: `give the ${kind} another VM ID, so that Pulumi does not change or delete it`,
-    };
+export type VmDecision =
+  | { action: "keep"; warning?: string }
+  /** The stack file must change first. `isTaken`: another guest has an ID that the state acts on. */
+  | { action: "refuse"; problem: string; isTaken: boolean }
+  /** The resources must leave the state, without a request to Proxmox VE. */
+  | { action: "drop"; finding: string }
+  /** The resources must get the ID of the restored VM. */
+  | { action: "adopt"; finding: string; guest: ConfiguredGuest };
+
+/** @param isDestroy whether no VM is created, so that the stack file does not matter */
+export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: string, isDestroy: boolean): VmDecision {
+  if (claim.isNew || ownership.kind === "own") return { action: "keep" };
+  if (ownership.kind === "unknown" || ownership.kind === "unproven") return { action: "keep" };
+  const { name, vmId, urns } = claim;
+  const wanted = isDestroy ? undefined : claim.wanted;
+  const other = foreignGuestIn(ownership);
+  const taken = other && `the VM ID of ${name} is now used by ${describeGuest(other)}`;
+  const isTaken = other !== undefined && urns.length > 0;
+  const refuse = (problem: string): VmDecision => ({ action: "refuse", problem, isTaken });
+  const leave = (finding: string | undefined): VmDecision =>
+    isTaken
+      ? { action: "drop", finding: finding ?? "" }
+      : { action: "keep", warning: urns.length > 0 ? finding : undefined };
+
+  if (ownership.kind === "lost") {
+    if (!other || wanted?.vmId !== vmId) return leave(taken);
+    const ways = `set \`overrides.${wanted.key}.vmId\` to an unused ID, or ${removalWay(wanted)}`;
+    return refuse(`${taken}, so the node's own VM is lost; to leave that guest alone, ${ways}`);
+  }
+  const { guest } = ownership;
+  const place = `VM ${guest.vmId} on ${guest.host}`;
+  if (ownership.kind === "copied") {
+    const copy = `${place} is a clone or a backup of ${name} with a new identity`;
+    if (!wanted) return leave(`${copy}, so it stays`);
+    const confirm = [`run \`${identityCommand(claim, wanted, guest)}\` on ${guest.host}, then stop and start it`];
+    if (guest.vmId !== wanted.vmId) confirm.push(`set ${overridesFor(claim, wanted, guest)}`);
+    return refuse(
+      `the VM of ${name} no longer exists, but ${copy}; if it is the node, ${poolStep(wanted, guest)}${confirm.join(", and ")}; otherwise, ${removalWay(wanted)}`,
+    );
+  }
+  const finding = `the VM of ${name} was restored as ${place}`;
+  const isAdopted = wanted ? wanted.vmId === guest.vmId : claim.template !== undefined;
+  if (wanted && !isAdopted) {
+    const adoption = `${poolStep(wanted, guest)}set ${overridesFor(claim, wanted, guest)} and run ${stackFileCommand(`up ${stack}`, stack)}`;
+    return refuse(`${finding}, and a new one would have the same addresses; to adopt it, ${adoption}`);
+  }
+  if (!isAdopted) return leave(`${finding}, which stays; delete it yourself, or it can join the cluster again`);
+  if (urns.length === 0) return { action: "keep" };
+  // Each endpoint has its own provider, which takes an existing VM over when it creates it.
+  const isSameEndpoint = isSameVm(guest, { vmId: guest.vmId, host: claim.host });
+  return isSameEndpoint ? { action: "adopt", finding, guest } : { action: "drop", finding };
+}
+
+/** Returns why neither `up` nor a destroy can use a state; undefined if they can. */
+export function reusedIdProblem(decisions: readonly VmDecision[], stack: string): string | undefined {
+  const destroy = `or \`${orrery(`destroy ${stack}`)}\` to delete the cluster`;
+  const problems = decisions.flatMap((decision) => {
+    if (decision.action === "refuse") return decision.isTaken ? decision.problem : [];
+    if (decision.action === "keep") return [];
+    return `${decision.finding}; ${correctionHint(stack)} and leaves other guests alone, ${destroy}`;
   });
+  return problems.length > 0 ? problems.join("\n") : undefined;
+}
+
+/** Returns why `up` would create a VM that conflicts with an existing one; undefined if it would not. */
+export function twinProblem(decisions: readonly VmDecision[]): string | undefined {
+  const problems = new Set(decisions.flatMap((each) => (each.action === "refuse" ? each.problem : [])));
+  return problems.size > 0 ? [...problems].join("\n") : undefined;
+}
+
+/** Returns a warning for each running VM that descends from a node's VM. */
+export function copyWarnings({ claim, ownership }: OwnedVm, seen: IdentifiedVms): string[] {
+  const copies = ownership.kind === "own" ? copiesOf(claim, ownership.guest, seen) : [];
+  return copies
+    .filter(({ status }) => status === "running")
+    .map(
+      (guest) =>
+        `VM ${guest.vmId} "${guest.name}" on ${guest.host} is a running copy of ${claim.name}, with its keys and its address; stop it with \`qm stop ${guest.vmId}\``,
+    );
+}
+
+function removalWay({ role }: WantedVm): string {
+  return role === "controlplane" ? removalSteps(role) : "remove the node from the stack file";
+}
+
+/** A restored VM is in no pool, and the token can only change the VMs in its own. */
+function poolStep({ pool }: WantedVm, guest: ConfiguredGuest): string {
+  return pool && !guest.pool ? `add it to the pool (\`pveum pool modify ${pool} --vms ${guest.vmId}\`), ` : "";
+}
+
+function overridesFor({ host }: StackClaim, { key }: WantedVm, guest: ConfiguredGuest): string {
+  const id = `\`overrides.${key}.vmId: ${guest.vmId}\``;
+  return guest.host === host ? id : `${id} and \`overrides.${key}.host: ${guest.host}\``;
+}
+
+/** Talos selects its NIC by the MAC address, and derives the key for `diskEncryption: nodeID` from the UUID. */
+function identityCommand(
+  { record }: StackClaim,
+  { macAddress }: WantedVm,
+  { vmId, config = {} }: ConfiguredGuest,
+): string {
+  const net0 = String(config.net0).replace(/=(?:[\da-f]{2}:){5}[\da-f]{2}/i, `=${macAddress.toUpperCase()}`);
+  const others = String(config.smbios1 ?? "")
+    .split(",")
+    .filter((option) => option && !option.startsWith("uuid="));
+  const smbios = record?.uuid ? ` --smbios1 ${[`uuid=${record.uuid}`, ...others].join()}` : "";
+  return `qm set ${vmId}${smbios}${config.net0 === undefined ? "" : ` --net0 ${net0}`}`;
 }

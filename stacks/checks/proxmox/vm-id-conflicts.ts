@@ -18,6 +18,8 @@ export interface Guest {
   vmId: number;
   name: string;
   host: string;
+  /** The node whose VM it is proven to be. @default none, or it was not checked */
+  node?: string;
   /** @default none */
   tags?: string[];
   /** @default false */
@@ -68,16 +70,14 @@ export function takenVmProblems(
       .members.flatMap((member) => identifiersOf(config, member))
       .flatMap((identifier) => (identifier.kind === "VM ID" ? [[identifier.node, identifier]] : [])),
   );
-  // A name of the user's choice can belong to any VM, which must not pass for one that an interrupted `up` has left.
-  const isOwnVm = ({ name, derivedName }: NodePlan, guest: Guest) =>
-    isVmOf(name, guest) &&
-    (derivedName === undefined ||
-      deployed?.nodes.get(name)?.vmId === guest.vmId ||
-      guest.tags?.includes(clusterName) === true);
+  // It only leads to a refusal. A name of the user's choice can belong to any VM.
+  const resemblesNode = ({ name, derivedName }: NodePlan, guest: Guest) =>
+    guest.node === name ||
+    (hasName(name, guest) && (derivedName === undefined || guest.tags?.includes(clusterName) === true));
   // An empty state has no VMs. The names count, because the cluster ID in the stack file may have changed as well.
   const unknown =
     deployed && !deployed.hasSecrets && !deployed.isRebuilt
-      ? nodes.filter((node) => node.vm && guests.some((guest) => isOwnVm(node, guest)))
+      ? nodes.filter((node) => node.vm && guests.some((guest) => resemblesNode(node, guest)))
       : [];
   if (unknown.length > 0) {
     // The secrets of a cluster are created before its VMs, so a state without secrets cannot belong to them.
@@ -93,9 +93,9 @@ export function takenVmProblems(
     const all = byId.get(vm.vmId) ?? [];
     const guest = all.find(({ host }) => !separation(server, [host, vm.host])) ?? all[0];
     // A deployed node that would get another VM ID is reported with its pool.
-    if (!guest || isOwnVm(node, guest) || deployed?.nodes.get(name)?.vmId !== undefined) return [];
+    if (!guest || guest.node === name || deployed?.nodes.get(name)?.vmId !== undefined) return [];
     // Without the state, such a VM can be the deployed one.
-    if (!deployed && isVmOf(name, guest)) return [];
+    if (!deployed && hasName(name, guest)) return [];
     const problem = {
       path: ids.get(name)?.path ?? "id",
       value: vm.vmId,
@@ -119,7 +119,7 @@ export function takenVmProblems(
 export function unknownVms(nodes: NodePlan[], guests: Guest[], deployed: Deployed): NodePlan[] {
   const byId = Map.groupBy(guests, ({ vmId }) => vmId);
   return nodes.filter(({ name, vm }) => {
-    const exists = vm && byId.get(vm.vmId)?.some((guest) => isVmOf(name, guest));
+    const exists = vm && byId.get(vm.vmId)?.some((guest) => guest.node === name);
     return exists && deployed.nodes.get(name)?.vmId === undefined;
   });
 }
@@ -141,7 +141,7 @@ export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Ob
   return nodes.flatMap((node) => {
     const { name, role, vm } = node;
     const { vmId, host, live } = deployed.nodes.get(name) ?? {};
-    const guest = guests.find((each) => each.vmId === vmId && isVmOf(name, each));
+    const guest = guests.find((each) => each.vmId === vmId && each.node === name);
     if (!vm || !guest || host === undefined || guest.host === host || live?.maintainedHost) return [];
     const next =
       role === "worker" || vm.host === guest.host
@@ -153,7 +153,7 @@ export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Ob
   });
 }
 
-function isVmOf(node: string, { kind, name }: Guest): boolean {
+function hasName(node: string, { kind, name }: Guest): boolean {
   return kind === "VM" && name === node;
 }
 

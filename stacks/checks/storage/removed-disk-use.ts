@@ -1,12 +1,13 @@
 /** Reports the data disks that leave a VM. */
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { unusedVolumes } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import type { Observed } from "../../../model/observed.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { observeDiskUse } from "../../../operations/nodes/vms/disk-use.ts";
+import type { DeletedDisk } from "../../../operations/observed/deleted-disks.ts";
 import { foreignDisks, observeConfig } from "../../../operations/observed/vm-devices.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
-import type { DeletedDisk } from "./disks-deleted-with-vm.ts";
 import { entryOf, removedFrom } from "./removed-disks.ts";
 
 /** Asks the nodes what is on the disks that this run deletes. The VM of an offline node does not change. */
@@ -51,17 +52,15 @@ export async function leftDiskWarnings(
   deployed: Observed,
 ): Promise<string[]> {
   const found = facts.nodes.map(async (node) => {
-    const { vmId, live, disks } = deployed.nodes.get(node.name) ?? {};
+    const { vmId, live } = deployed.nodes.get(node.name) ?? {};
     const isNamed = config.allowDataLoss.some((entry) => entry.startsWith(`${node.name}/`));
     if (!isNamed || vmId === undefined || !live || live.isOffline) return [];
     const seen = await observeConfig(api, { vmId, host: live.host });
     if (!seen.isKnown) return [];
-    const attached = foreignDisks(seen.value, { disks }).filter((disk) =>
+    const attached = foreignDisks(seen.value, deployed.nodes.get(node.name)?.disks ?? []).filter((disk) =>
       config.allowDataLoss.includes(entryOf(node, disk)),
     );
-    const unused = Object.keys(seen.value)
-      .filter((key) => /^unused\d+$/.test(key))
-      .map((key) => ({ interface: key, volume: String(seen.value[key]) }));
+    const unused = unusedVolumes(seen.value).map(({ key, volume }) => ({ interface: key, volume }));
     return [...attached, ...unused].map(
       (disk) =>
         `${node.name} has the disk ${disk.interface} (${disk.volume}), which an unfinished removal can have left; if it is the removed disk, delete it with \`qm disk unlink ${vmId} --idlist ${disk.interface} --force\` on ${live.host}; otherwise, remove the node's entries from allowDataLoss`,

@@ -43,17 +43,14 @@ describe("destroying a cluster in the lab", () => {
     site.changeWorld(({ parts }) => {
       const vm = parts.proxmox?.vms[102022];
       assert.ok(vm);
-      vm.config = { name: "web" };
+      Object.assign(vm, { config: { name: "web" }, identity: { uuid: crypto.randomUUID() } });
     });
     const mark = site.mark();
     const refusal = /the VM ID of lunawk02 is now used by the VM .?"web.?"/;
     const errors = await withPulumi(site, "luna", (stack, options) => stack.destroy({ ...options, runProgram: true }));
     assert.deepEqual(site.recordsSince(mark, "vm.delete"), []);
     assert.match(errors.join("\n"), refusal);
-    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
     await assert.rejects(site.succeed("up luna --only"), refusal);
-    await assert.rejects(site.succeed("destroy luna --yes"), refusal);
-    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 2 } } }));
     site.changeWorld(({ parts }) => delete parts.proxmox?.vms[102022]);
     await destroy();
   });

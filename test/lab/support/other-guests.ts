@@ -67,6 +67,7 @@ export class Administrator {
     if (newId !== vmId) delete ha?.resources[`vm:${vmId}`];
     const restored = { ...(unique ? withNewIdentity(original) : original), vmId: newId };
     vms[newId] = restored;
+    if (newId !== vmId) delete restored.config.poolId;
     if (rules) firewall[`vm/${newId}`] = rules;
     if (machine) {
       machines[`vm/${newId}`] = machine;

@@ -6,7 +6,7 @@ import { urnOf } from "../../../model/urn.ts";
 import { checkedPlan } from "../../../stacks/cluster/checked-plan.ts";
 import { readStackInputs } from "../../../stacks/cluster/stack-inputs.ts";
 import { connectGroups, formerGroup } from "../../../stacks/proxmox-groups.ts";
-import { testGuard } from "../../support/guards.ts";
+import { testGuard, withHooks } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
 
 describe("the guards against the wrong hosts and VMs", () => {
@@ -58,10 +58,22 @@ describe("the guards against the wrong hosts and VMs", () => {
     ),
   );
 
-  testGuard("reused-vms", /the VM ID of xwk01 is now used/, (isHarmful) => {
-    const guests = [{ kind: "VM", vmId: 100, name: isHarmful ? "web" : "xwk01", host: "a" }];
-    return untilRead("correctsState", { leftovers: {} }, (run) =>
-      checkedPlan("x", { clusters: {} }, { guests, deployed: deployedWith(vmOn("a")) }, run),
+  const other = { vmId: 100, isVm: true, host: "a", name: "web", config: {} };
+  const wanted = { name: "xwk01", key: "xwk01", role: "worker", vmId: 100 };
+  const planWith = (ownership: object) => {
+    const owned = [{ claim: { name: "xwk01", vmId: 100, urns: ["vm"], wanted }, ownership }];
+    return withHooks(() =>
+      untilRead("correctsState", { leftovers: {}, destroying: false }, (run) =>
+        checkedPlan("x", { clusters: {} }, { guests: [], owned, deployed: deployedWith(vmOn("a")) }, run),
+      ),
     );
-  });
+  };
+
+  testGuard("reused-vms", /the VM ID of xwk01 is now used/, (isHarmful) =>
+    planWith({ kind: "lost", other: isHarmful ? other : undefined }),
+  );
+
+  testGuard("lost-vms", /was restored as VM 777/, (isHarmful) =>
+    planWith(isHarmful ? { kind: "restored", guest: { ...other, vmId: 777 } } : { kind: "lost" }),
+  );
 });

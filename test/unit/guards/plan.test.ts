@@ -47,6 +47,7 @@ describe("the guards of a cluster's plan", () => {
     nodes = {},
     api = {},
     guests = [],
+    removedVm = undefined,
     addon = "",
     hasChart = true,
     isPreview = false,
@@ -67,7 +68,8 @@ describe("the guards of a cluster's plan", () => {
       conditions: new ConditionGuard("x", {}, {}),
     };
     const published = { releases: plan.shared.releases, images: {} };
-    const context = { stack: "x", plan, run, deployed, confirmed: deployed, guests, published, warn() {} };
+    const owned = removedVm ? [{ claim: { name: "xwk01", vmId: 50_021, isStored: true }, ownership: removedVm }] : [];
+    const context = { stack: "x", plan, run, owned, deployed, confirmed: deployed, guests, published, warn() {} };
     if (!updatesChart) return withHooks(() => checkPlan("up", { ...context, isPreview }));
     const program = async (watch: () => void): Promise<void> => {
       await checkPlan("up", context);
@@ -93,7 +95,7 @@ describe("the guards of a cluster's plan", () => {
   const credentials = { talosconfig: () => "credentials" };
   const hostDown = (host: string) => ({ unavailableHosts: new Map([[host, "is offline"]]) });
   const onSecondHost = { ...worker, overrides: { xwk01: { host: "pve2" } } };
-  const unknownVm = { kind: "VM", vmId: 50_021, name: "xwk01", host: "pve2" };
+  const unknownVm = { kind: "VM", vmId: 50_021, name: "xwk01", node: "xwk01", host: "pve2" };
 
   testGuard("state", /belongs to another cluster/, (isHarmful) => {
     answerStatus(isHarmful);
@@ -196,7 +198,7 @@ describe("the guards of a cluster's plan", () => {
       before: worker,
       next: {},
       nodes: { xwk01: { live: { host: "pve" } } },
-      api: { config: isHarmful ? new Error("forbidden") : {} },
+      removedVm: isHarmful ? { kind: "unknown", reason: "forbidden" } : { kind: "own", guest: { config: {} } },
     }),
   );
 
@@ -237,7 +239,18 @@ describe("the guards of a cluster's plan", () => {
       before: worker,
       next: {},
       nodes: { xwk01: { live: { host: "pve" } } },
-      api: { config: { [isHarmful ? "scsi5" : "unused0"]: "lvm:vm-50021-disk-5,size=10G" } },
+      removedVm: {
+        kind: "own",
+        guest: { config: { [isHarmful ? "scsi5" : "unused0"]: "lvm:vm-50021-disk-5,size=10G" } },
+      },
+    }),
+  );
+
+  testGuard("removed-vms", /VM 50021 cannot be deleted as that of xwk01/, (isHarmful) =>
+    up({
+      before: worker,
+      next: isHarmful ? {} : worker,
+      removedVm: { kind: "unproven", reason: "of its MAC address" },
     }),
   );
 

@@ -96,7 +96,11 @@ describe("the guards of single steps", () => {
 
     testGuard("vm-changes", /cannot add a TPM/, (isHarmful) =>
       runMocked(() => {
-        const { beforeUpdate } = vmHooks("x", { api: apiWith({ config: {} }), site: { stack: "x" } });
+        const { beforeUpdate } = vmHooks("x", {
+          api: apiWith({ config: {} }),
+          site: { stack: "x" },
+          recordedDisks() {},
+        });
         const oldOutputs = { vmId: 50_011, nodeName: "pve", memory: { dedicated: 4096 } };
         const newInputs = { ...oldOutputs, memory: { dedicated: 8192 }, ...(isHarmful && { tpmState: {} }) };
         return preflightGuardsOf(beforeUpdate)[0]({ name: "xcp01", oldOutputs, newInputs });

@@ -4,6 +4,7 @@ import { openProxmox } from "../../../../lab/proxmox/open.ts";
 import { openRest } from "../../../../lab/proxmox/rest.ts";
 import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
 import { VmControl } from "../../../../machines/proxmox/vms/vm-control.ts";
+import { macAddress } from "../../../../model/addressing.ts";
 import type { HostedCluster } from "../../../../operations/hosts/hosted-cluster.ts";
 import { site } from "../proxmox/data-center.ts";
 import { openRig } from "./operations-rig.ts";
@@ -36,6 +37,7 @@ async function openHostsRig() {
     const name = `node${suffix}`;
     const config = {
       ...{ name, tags: ["luna"], onBoot: true, agent: { enabled: true } },
+      networkDevices: [{ bridge: "vmbr0", macAddress: macAddress(102, Number(suffix)).toUpperCase() }],
       ...{ cpu: { cores: 2, type: "host" }, memory: { dedicated: 4096 }, disks: [{ interface: "scsi0", size: 40 }] },
     };
     state.vms[idOf(name)] = { vmId: idOf(name), host, status: "running", config, volumes: {} };

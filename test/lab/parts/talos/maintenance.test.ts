@@ -60,7 +60,7 @@ describe("the maintenance of a host", () => {
     config.usbs = [{ mapping: "zigbee" }];
     assert.equal(await first(), "node11: it uses devices of its host");
     // Another machine has taken the ID.
-    Object.assign(config, { name: "nas", tags: [] });
+    Object.assign(config, { name: "nas", networkDevices: [] });
     const { steps, others } = await plan();
     assert.deepEqual(
       [steps.map(({ node }) => node), others],
@@ -125,9 +125,9 @@ describe("the maintenance of a host", () => {
   });
 
   it("shuts a VM down whose migration fails, unless the cluster needs it", async () => {
-    for (const node of ["node11", "node21"]) rig.vmOf(node).config.networkDevices = [{ bridge: "vmbr9" }];
+    for (const node of ["node11", "node21"]) rig.vmOf(node).config.networkDevices[0].bridge = "vmbr9";
     rig.vmOf("node22").host = "pve01";
-    rig.vmOf("node22").config.networkDevices = [{ bridge: "vmbr9" }];
+    rig.vmOf("node22").config.networkDevices[0].bridge = "vmbr9";
     await assert.rejects(maintain(), /would have no node for its pods/);
     rig.vmOf("node22").host = "pve02";
     assert.deepEqual([actions(), changedVms()], [[], []]);

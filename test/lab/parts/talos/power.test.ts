@@ -5,6 +5,7 @@ import { HaMembership } from "../../../../machines/proxmox/ha/membership.ts";
 import { describePending, findPendingVms } from "../../../../operations/gate/pending-vms.ts";
 import { Reboot } from "../../../../operations/gate/reboot.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
+import { inventoryFor } from "../../../../operations/hosts/hosted-cluster.ts";
 import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../../../operations/hosts/power-on.ts";
 import { Resumption } from "../../../../operations/hosts/resumption.ts";
@@ -19,7 +20,7 @@ describe("the power of VMs", () => {
 
   const { signal } = new AbortController();
   const stopAll = async (force = false) =>
-    shutDownClusters([rig.hosted], await rig.vms.inventory(), { timeoutSeconds: 60, force });
+    shutDownClusters([rig.hosted], await inventoryFor([rig.hosted], rig.vms), { timeoutSeconds: 60, force });
   const shutDown = async (force = false) => (await stopAll(force)).failures;
   async function powerOn() {
     const { failures, skipped } = await new PowerOn(rig.hosted).run();
@@ -201,7 +202,8 @@ describe("the power of VMs", () => {
     rig.vmOf("node11").applied = { ...applied, cores: "1" };
     rig.vmOf("node21").applied = { ...applied, vga: "std" };
     rig.vmOf("node22").applied = { ...applied, agent: "0", memory: "2048" };
-    const found = async () => (await findPendingVms(rig.vms, "luna", nodes)).map((vm) => describePending(vm, "luna"));
+    const found = async () =>
+      (await findPendingVms(rig.vms, nodes, undefined)).map((vm) => describePending(vm, "luna"));
     const [own, foreign, withoutAgent] = await found();
     assert.equal(own, "the VM of node11 has pending changes (cores): `up` drains and restarts it");
     assert.match(

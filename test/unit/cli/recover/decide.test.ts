@@ -4,7 +4,7 @@ import { dataReportOf } from "../../../../cli/recover/losses.ts";
 import { inOrder } from "../../../../cli/recover/recover.ts";
 import type { StackFiles } from "../../../../config/load.ts";
 import type { Client } from "../../../../machines/proxmox/group-access.ts";
-import { readInventory } from "../../../../machines/proxmox/vms/vm-inventory.ts";
+import { identifyVms } from "../../../../machines/proxmox/vms/identify-vms.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import { findVm, type NodeRemains } from "../../../../operations/restore/surviving-nodes.ts";
 
@@ -115,9 +115,9 @@ describe("a silent node whose VM is not listed", () => {
           return (path === "/nodes" ? [{ node, status: "online" }] : []) as T;
         },
       };
-      const inventory = () => observe(() => readInventory(api));
-      const known = { cluster: "luna", vms: new Map(), inventory, api: async () => api, hosts: [configured] };
-      assert.equal((await findVm({ name: "cp", vmId: 100, host: "pve1" }, known)).state, expected);
+      const claim = { name: "cp", vmId: 100, host: "pve1" };
+      const inventory = () => observe(() => identifyVms(api, [claim]));
+      assert.equal((await findVm(claim, { vms: new Map(), inventory, hosts: [configured] })).state, expected);
     });
   }
 });

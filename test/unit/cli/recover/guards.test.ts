@@ -24,6 +24,7 @@ import { testCluster, testShared } from "../../../support/site.ts";
 describe("the guards of recover", () => {
   toolReplies();
   const env = { PROXMOX_VE_API_TOKEN: "token" };
+  const net0 = "virtio=BC:24:11:10:20:11";
   let host: { url: string; close: () => void };
   let replies: Record<string, object>;
   let changes: string[];
@@ -33,6 +34,7 @@ describe("the guards of recover", () => {
     replies = {
       nodes: [{ node: "a", status: "online" }],
       resources: [{ type: "qemu", vmid: 102_011, node: "a", name: "lunacp01" }],
+      config: { net0 },
       current: { status: "running" },
       status: { status: "stopped", exitstatus: "OK" },
     };
@@ -81,7 +83,8 @@ describe("the guards of recover", () => {
   const machinesWith = (vmId = 102_011) =>
     ({
       cluster: { name: "luna", talos: "v1.13.9", nodes: [], talosconfig: async () => "" },
-      vms: [{ name: "lunacp01", vmId, host: "a" }],
+      vms: [{ name: "lunacp01", vmId, host: "a", macAddresses: ["bc:24:11:10:20:11"] }],
+      deployed: { nodes: new Map() },
       api: async () => new ProxmoxApi({ insecure: false, hosts: { a: { endpoint: host.url } } }, env),
       log() {},
     }) as unknown as Machines;
@@ -98,7 +101,7 @@ describe("the guards of recover", () => {
     );
   }
   testGuard("new-keys-vms", /it is protected/, (isHarmful) => {
-    replies.config = { protection: Number(isHarmful) };
+    replies.config = { net0, protection: Number(isHarmful) };
     return remove(isHarmful);
   });
   testGuard("new-keys-vms", /owns the volumes of proxmox-csi/, (isHarmful) => {
@@ -112,8 +115,18 @@ describe("the guards of recover", () => {
     return requireDeletableVms({ ...machinesWith(), api: async () => api });
   });
 
+  testGuard("new-keys-vms", /would delete scsi3 .* attached by hand/, (isHarmful) => {
+    replies.config = { net0, scsi3: `lvm:vm-${isHarmful ? 102_011 : 500}-disk-3,size=9G` };
+    return remove(isHarmful);
+  });
+  testGuard("new-keys-vms", /does not have the node's MAC address/, (isHarmful) => {
+    if (isHarmful) replies.config = { name: "lunacp01" };
+    return remove(isHarmful);
+  });
+
   it("delete no other VM that has got the ID of a node", async () => {
-    replies.resources = [{ type: "qemu", vmid: 102_011, node: "a", name: "web" }];
+    replies.resources = [{ type: "qemu", vmid: 102_011, node: "a", name: "web", tags: "luna" }];
+    replies.config = { name: "web", tags: "luna", net0: "virtio=BC:24:11:00:00:01" };
     await deleteMachines(machinesWith());
     assert.deepEqual(changes, []);
   });

@@ -55,7 +55,11 @@ describe("the deletion of a cluster for new keys", () => {
       { name: "xwk01", formerVm: { vmId: 21, host: "b" } },
       { name: "box" },
     ];
-    const found = { clusterState: { stack, stored: { nodes } }, cluster: { name: "x", nodes }, log() {} };
+    const found = {
+      clusterState: { stack, stored: { nodes }, deployed: { nodes: new Map(nodes.map((node) => [node.name, node])) } },
+      cluster: { name: "x", nodes },
+      log() {},
+    };
     const session = {
       request: { discard: ["shop/cache"] },
       terminal: { options: { stop: { run: stop.signal } } },
@@ -78,10 +82,13 @@ describe("the deletion of a cluster for new keys", () => {
     assert.deepEqual(steps(), [...preparations, "delete"]);
     assert.deepEqual(calls.get("backups").slice(1), [items, ["shop/cache"]]);
     assert.equal(earlierKeysIn(state.deployment.resources).step, "deleting");
-    assert.deepEqual(calls.get("delete")[0].vms, [
-      { name: "xcp01", vmId: 11, host: "a" },
-      { name: "xwk01", vmId: 21, host: "b" },
-    ]);
+    assert.deepEqual(
+      calls.get("delete")[0].vms.map(({ name, vmId, host }) => ({ name, vmId, host })),
+      [
+        { name: "xcp01", vmId: 11, host: "a" },
+        { name: "xwk01", vmId: 21, host: "b" },
+      ],
+    );
   });
 
   for (const failsAt of preparations) {

@@ -5,8 +5,9 @@ import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
 import { stackVariables } from "../../../../machines/proxmox/credentials.ts";
 import { checkEndpoints, describeEndpointProblem } from "../../../../machines/proxmox/group-access.ts";
 import { nameGroups } from "../../../../machines/proxmox/stored-groups.ts";
+import { identifyVms } from "../../../../machines/proxmox/vms/identify-vms.ts";
 import { VmControl } from "../../../../machines/proxmox/vms/vm-control.ts";
-import { vmOfNode } from "../../../../machines/proxmox/vms/vm-inventory.ts";
+import { ownershipOf } from "../../../../machines/proxmox/vms/vm-ownership.ts";
 import { freePort } from "../../../support/ports.ts";
 
 describe("groups of hosts", () => {
@@ -57,9 +58,10 @@ describe("groups of hosts", () => {
   it("takes no VM of another group for a node, and none of a silent group for deleted", async () => {
     const api = client({ a: await host("a"), b: await host("b") });
     const [vms, node] = [new VmControl(api), { name: "wk", vmId: 100, host: "b" }];
-    assert.equal(vmOfNode(await vms.inventory(), "x", node)?.host, "b");
+    const verdict = async () => ownershipOf({ ...node, isNew: true }, await identifyVms(api, [node]));
+    assert.equal((await verdict()).other?.host, "b");
     open.pop().close();
-    assert.equal(vmOfNode(await vms.inventory(), "x", node), undefined);
+    assert.equal((await verdict()).kind, "unknown");
     await assert.rejects(vms.locate(node), /ECONNREFUSED/);
     await assert.rejects(vms.locate({ vmId: 101 }), /host b cannot be read/);
     await assert.rejects(api.call("GET", "/cluster/resources?type=vm"), /ECONNREFUSED/);

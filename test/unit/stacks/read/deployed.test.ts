@@ -292,7 +292,9 @@ it("the first worker of a cluster causes a warning, because pods leave the contr
 });
 
 describe("VMs of a cluster that are not in the state", () => {
-  const guests = Object.entries(luna).map(([name, vmId]): Guest => ({ kind: "VM", vmId, name, host: "pve01" }));
+  const guests = Object.entries(luna).map(
+    ([name, vmId]): Guest => ({ kind: "VM", vmId, name, node: name, host: "pve01" }),
+  );
 
   it("are rejected if the state is empty", () => {
     const wrongBackend = [
@@ -305,13 +307,20 @@ describe("VMs of a cluster that are not in the state", () => {
   it("are checked on the nodes if the state has the cluster's secrets", () => {
     assert.deepEqual(problems({}, deployedIn(stateOf({})), guests), []);
   });
+
+  it("are not taken for the leftovers of an interrupted `up` because of their names", () => {
+    const namesake = { ...guests[3], node: undefined };
+    assert.match(problems({}, deployedIn(stateOf({})), [namesake]).join(), /lunawk01 is used by the VM "lunawk01"/);
+  });
 });
 
 describe("missing VMs of a cluster", () => {
   const workers = { wk: { count: 1 }, db: { count: 1, firstSuffix: 41 } };
   const files = { shared: testShared(), clusters: { luna: testCluster({ id: 102, workers }, "luna") } };
   const { nodes } = planCluster("luna", files).facts;
-  const guests = Object.entries(luna).map(([name, vmId]): Guest => ({ kind: "VM", vmId, name, host: "pve01" }));
+  const guests = Object.entries(luna).map(
+    ([name, vmId]): Guest => ({ kind: "VM", vmId, name, node: name, host: "pve01" }),
+  );
 
   it("are reported with the command that refreshes them", () => {
     assert.deepEqual(lostVmWarnings(nodes, guests, deployedIn(stateOf(luna)), "luna"), []);

@@ -10,7 +10,20 @@ describe("the volumes of disks that leave a VM", () => {
     })),
   });
   const deleted = (value: object, named: string): string[] => {
-    const update = { stack: "x", old: vm(0, 1, 2), next: vm(0), config: { isKnown: true, value }, isImported: false };
+    const ownDisks = [1, 2].map((n) => ({
+      interface: `scsi${n}`,
+      storage: "tank",
+      sizeGiB: 8,
+      volume: `tank:vm-1-disk-${n}`,
+    }));
+    const update = {
+      ownDisks,
+      stack: "x",
+      old: vm(0, 1, 2),
+      next: vm(0),
+      config: { isKnown: true, value },
+      isImported: false,
+    };
     return detachedVolumes(update as never, (disk) => disk === named);
   };
 

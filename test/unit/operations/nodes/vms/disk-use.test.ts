@@ -195,7 +195,12 @@ describe("a data disk that leaves its VM", () => {
     };
     let result: unknown;
     await runMocked(async () => {
-      const { beforeUpdate } = vmHooks("x", { api: apiWith({ config: {} }), site: { stack: "x" }, diskUse } as never);
+      const { beforeUpdate } = vmHooks("x", {
+        api: apiWith({ config: {} }),
+        site: { stack: "x" },
+        diskUse,
+        recordedDisks() {},
+      } as never);
       const oldOutputs = { vmId: 50_011, nodeName: "pve", disks };
       result = await preflightGuardsOf(beforeUpdate)[0]({
         name: "wk",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ProxmoxApi } from "../../../../../machines/proxmox/api.ts";
 import { blockingVolume } from "../../../../../machines/proxmox/leftover-volumes.ts";
+import { describedDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
 import type { VmConfig } from "../../../../../machines/proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../../../../machines/proxmox/vms/vm-lock.ts";
 import { findObstacle } from "../../../../../operations/nodes/vms/update-blockers.ts";
@@ -17,12 +18,24 @@ describe("obstacles to the update of a VM", () => {
   async function find(change: object, value?: VmConfig, replies: Record<string, unknown> = {}): Promise<string> {
     const call = async (_: string, path: string) => replies[path.replace(/.*\/|\?.*/g, "")] ?? assert.fail("no reply");
     const config = value ? { isKnown: true as const, value } : { isKnown: false as const, reason: "no reply" };
-    const update = { stack: "x", old, next: { ...old, ...change }, config, isImported: false };
+    const update = {
+      stack: "x",
+      old,
+      next: { ...old, ...change },
+      config,
+      isImported: false,
+      ownDisks: describedDisks(old),
+    };
     return (await findObstacle({ call } as ProxmoxApi, update))?.reason ?? "";
   }
 
   it("are foreign disks on any bus, but no drives, unused disks or volumes of pods", async () => {
-    const own = { scsi0: "lvm:vm-7-disk-0", scsi1: "lvm:vm-9999-pvc-1", ide0: "none,media=cdrom", unused0: "lvm:a" };
+    const own = {
+      scsi0: `lvm:vm-7-disk-0,size=${old.disks[0].size}G`,
+      scsi1: "lvm:vm-9999-pvc-1",
+      ide0: "none,media=cdrom",
+      unused0: "lvm:a",
+    };
     assert.equal(await find(grown, own), "");
     const config = { ...own, sata0: "/dev/disk/by-id/usb-0:0,size=3907018584K", virtio3: "lvm:vm-8-disk-0,size=1T" };
     assert.match(

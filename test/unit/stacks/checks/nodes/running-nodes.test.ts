@@ -36,7 +36,8 @@ describe("checkRunningNodes", () => {
 
   describe("for VMs that are not in the state", () => {
     const guests = [102_011, 102_021].map((vmId, index): Guest => {
-      return { kind: "VM", vmId, name: ["lunacp01", "lunawk01"][index] ?? "", host: "pve01" };
+      const name = ["lunacp01", "lunawk01"][index] ?? "";
+      return { kind: "VM", vmId, name, node: name, host: "pve01" };
     });
 
     it("accepts those that wait for a configuration or accept the credentials in the state", async () => {

@@ -1,0 +1,36 @@
+/** Warns about VMs that are not where the state has them, and about running copies of nodes. */
+import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
+import { identifyWith } from "../../../machines/proxmox/vms/identify-vms.ts";
+import { type ListedGuest, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
+import { ownershipOf } from "../../../machines/proxmox/vms/vm-ownership.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import { stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
+import { copyWarnings, decideVm, reusedIdProblem, twinProblem } from "../../../stacks/checks/proxmox/reused-vms.ts";
+import { proxmoxOf } from "../../engine/proxmox.ts";
+import type { StackRun } from "../stack-run.ts";
+
+/** Reports nothing without credentials for Proxmox VE, which `status` does not require. */
+export async function reportCopiedVms({ stack, fleet, outcome }: StackRun, deployed: Deployed): Promise<void> {
+  const { shared, clusters } = fleet.selection.files;
+  const claims = stackClaims(deployed, wantedVms(clusters[stack], stack, deployed, shared.proxmox.pool)).filter(
+    ({ isNew }) => !isNew,
+  );
+  if (claims.length === 0) return;
+  const seen = await observe(async () => {
+    const api = await proxmoxOf(fleet.engine, stack, shared.proxmox);
+    const configs = new GuestConfigs(api, await readInventory(api));
+    // Skips the nodes of other clusters, or a site with many clusters would read each VM once for each of them.
+    const mayBeCopy = ({ status, name = "", tags }: ListedGuest): boolean =>
+      status === "running" &&
+      (!tags.includes("talos") || deployed.clusterNames.some((each) => tags.includes(each) || name.includes(each)));
+    return identifyWith(api, claims, configs, mayBeCopy);
+  });
+  if (!seen.isKnown) return;
+  const owned = claims.map((claim) => ({ claim, ownership: ownershipOf(claim, seen.value) }));
+  const decisions = owned.map((vm) => decideVm(vm, stack, false));
+  const problems = [reusedIdProblem(decisions, stack), twinProblem(decisions)].flatMap(
+    (each) => each?.split("\n") ?? [],
+  );
+  outcome.warnings.push(...new Set(problems), ...owned.flatMap((vm) => copyWarnings(vm, seen.value)));
+}

@@ -1,0 +1,75 @@
+/** Reads from Proxmox VE what `ownershipOf` needs for some claims. */
+import { messageOf } from "../../../model/message.ts";
+import { type Client, clientOf } from "../group-access.ts";
+import { type ConfiguredGuest, GuestConfigs } from "./guest-configs.ts";
+import { type Inventory, isSameVm, type ListedGuest, readInventory } from "./vm-inventory.ts";
+import { type IdentifiedVms, ownershipOf, type VmClaim } from "./vm-ownership.ts";
+
+/**
+ * Reads the VMs at the claimed IDs. It only reads all other VMs if one of ours is missing, which can have another ID.
+ * @param listed @default it is read
+ * @throws Error if no endpoint can be read
+ */
+export async function identifyVms(api: Client, claims: readonly VmClaim[], listed?: Inventory): Promise<IdentifiedVms> {
+  return identifyWith(api, claims, new GuestConfigs(api, listed ?? (await readInventory(api))));
+}
+
+/** Like {@link identifyVms}, for a caller that reads further configurations. @param also VMs to read in any case */
+export async function identifyWith(
+  api: Client,
+  claims: readonly VmClaim[],
+  configs: GuestConfigs,
+  also: (guest: ListedGuest) => boolean = () => false,
+): Promise<IdentifiedVms> {
+  const { inventory } = configs;
+  const vms = inventory.guests.filter(({ isVm }) => isVm);
+  const deployed = claims.filter(({ isNew }) => !isNew);
+  const hiddenIds = await hiddenIdsOf(api, deployed, inventory);
+  const read = async (wanted: ListedGuest[]): Promise<IdentifiedVms> => {
+    const found = await configs.read(wanted);
+    const byGuest = new Map<ListedGuest, ConfiguredGuest | undefined>(wanted.map((each, at) => [each, found[at]]));
+    return { ...inventory, hiddenIds, guests: inventory.guests.map((guest) => byGuest.get(guest) ?? guest) };
+  };
+  const first = await read(vms.filter((vm) => also(vm) || claims.some((claim) => isSameVm(vm, claim))));
+  const isSettled = (claim: VmClaim): boolean => {
+    const found = ownershipOf(claim, first);
+    if (found.kind !== "own" || claim.reportedUuid === undefined) return ["own", "unknown"].includes(found.kind);
+    return String(found.guest.config.smbios1).toLowerCase().includes(claim.reportedUuid);
+  };
+  return deployed.every(isSettled) ? first : read(vms);
+}
+
+/**
+ * Finds the claimed IDs that are in use although no listed guest has them, because the credentials lack `VM.Audit`.
+ * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`nextid` needs no privilege, and fails for a used ID).
+ */
+async function hiddenIdsOf(api: Client, claims: VmClaim[], { guests, hosts }: Inventory): Promise<Map<number, string>> {
+  // A standalone host can be down, or was removed with its endpoint.
+  const hasEndpoint = ({ host }: VmClaim) =>
+    (api.groups?.length ?? 1) < 2 || hosts.some(({ name, problem }) => name === host && !problem);
+  const missing = claims.filter((claim) => hasEndpoint(claim) && !guests.some((guest) => isSameVm(guest, claim)));
+  const hidden = missing.map(({ vmId, host }) =>
+    clientOf(api, host)
+      .call("GET", `/cluster/nextid?vmid=${vmId}`)
+      .then(
+        (): [number, string][] => [],
+        (error): [number, string][] => [[vmId, `the token may lack VM.Audit for its VM: ${messageOf(error)}`]],
+      ),
+  );
+  return new Map((await Promise.all(hidden)).flat());
+}
+
+/** Returns the VM of a claim; undefined if it is lost or cannot be proven to be ours. */
+export function ownVm(seen: IdentifiedVms, claim: VmClaim | undefined): ConfiguredGuest | undefined {
+  const found = claim && ownershipOf(claim, seen);
+  return found?.kind === "own" ? found.guest : undefined;
+}
+
+/**
+ * Like {@link ownVm}, but also returns a VM that cannot be read, for example because its host is off. Use it to find out
+ * where a VM is, and ask again before a change.
+ */
+export function expectedVm(seen: IdentifiedVms, claim: VmClaim | undefined): ConfiguredGuest | undefined {
+  const found = claim && ownershipOf(claim, seen);
+  return found?.kind === "own" || found?.kind === "unknown" ? found.guest : undefined;
+}

@@ -1,0 +1,49 @@
+/**
+ * What Orrery has proven about the VMs of a stack. The records are outputs of components, because a refresh overwrites
+ * the inputs and outputs of a VM with those of whichever guest has its ID.
+ */
+
+export interface RecordedDisk {
+  interface: string;
+  storage: string;
+  sizeGiB: number;
+  /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create, enlarge or move the disk */
+  volume?: string;
+}
+
+export interface VmRecord {
+  vmId: number;
+  host: string;
+  /** SMBIOS UUID, in lower case. Orrery never sets it, because `diskEncryption: nodeID` derives its key from it. */
+  uuid?: string;
+  macAddress?: string;
+  /** Time of its creation in seconds, which a clone and a restored backup keep. Old VMs have none. */
+  ctime?: number;
+  /** Addresses on its cloud-init drive, which a copy keeps too. */
+  ipConfig?: string;
+  /** Its disks, including detached ones. @default they are not proven yet */
+  disks?: RecordedDisk[];
+  /** Unused volumes that it had before its first record, or that a move to another storage has left. @default none */
+  spareVolumes?: string[];
+  /** Whether an `up` can have created another VM in its place, and failed before it recorded that one. @default false */
+  mayBeReplaced?: true;
+}
+
+/**
+ * `TalosCluster` stores the records before the first change of a run. The deletion guard stores them with the VMs that
+ * the run has created or changed, but only if the run succeeds.
+ */
+export interface VmRecords {
+  /** Grows with each run that starts with other records than the stored ones. */
+  revision: number;
+  /** By the name of the VM's resource. */
+  vms: Record<string, VmRecord>;
+}
+
+export const noVmRecords: VmRecords = { revision: 0, vms: {} };
+
+/** @param stored in the order in which a run writes them */
+export function newestVmRecords(stored: readonly (VmRecords | undefined)[]): VmRecords | undefined {
+  const known = stored.filter((each): each is VmRecords => typeof each?.revision === "number");
+  return known.toSorted((a, b) => a.revision - b.revision).at(-1);
+}

@@ -1,0 +1,186 @@
+/**
+ * Checks before each step of the engine that a VM is still ours, and records the VMs that a run creates or changes. The
+ * plan has checked them too, but an update can take hours.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { correctionHint } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
+import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
+import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
+import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
+import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
+import { describeGuest, foreignGuestIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
+import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { decided } from "../../../model/guards.ts";
+import { types } from "../../../model/resource-types.ts";
+import { chainOf } from "../../../model/urn.ts";
+import { allowed, enforce, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
+import type { VmRecords } from "../../../model/vm-record.ts";
+import { afterUp } from "../../hooks/after-up.ts";
+import { refusalHook } from "../../hooks/guard-hooks.ts";
+import { resourceHook, whenRegistered } from "../../hooks/hooks.ts";
+import { disksDeletedWith } from "../../observed/deleted-disks.ts";
+import { type Observation, observe } from "../../observed/observation.ts";
+import { type ObservedVms, type OwnedVm, observeOwnership, unprovenProblem } from "../../observed/owned-vms.ts";
+import { claimOf, type StackClaim, stackClaims, vmIdIn, type WantedVm } from "../../observed/vm-claims.ts";
+import { observeConfig } from "../../observed/vm-devices.ts";
+import { type PlannedVm, recordOf } from "../../observed/vm-records.ts";
+
+type Step = pulumi.ResourceHookArgs;
+type Verb = "created" | "changed" | "deleted";
+
+/** Resources that the provider finds by a VM ID. */
+const guardedTypes: readonly string[] = [types.vm, types.firewallRules, types.firewallOptions, types.haResource];
+
+export class OwnVms {
+  readonly claims: StackClaim[];
+  private readonly api: Client;
+  /** With the records as they are now. */
+  private deployed: Deployed;
+  /** @default the run has no plan yet */
+  private planned?: ReadonlyMap<string, PlannedVm>;
+  private readonly vms: pulumi.Resource[] = [];
+  /** MAC addresses that the program gives its VMs, by name. */
+  private readonly macAddresses: Map<string, string>;
+
+  constructor(api: Client, deployed: Deployed, wanted: readonly WantedVm[]) {
+    this.api = api;
+    this.deployed = deployed;
+    this.claims = stackClaims(deployed, wanted);
+    this.macAddresses = new Map(wanted.map(({ name, macAddress }) => [name, macAddress]));
+  }
+
+  /** Returns the verdicts for the plan. */
+  observe(inventory: Observation<Inventory>): Promise<ObservedVms<StackClaim>> {
+    const sources = { api: this.api, inventory, cluster: async () => this.deployed };
+    return observeOwnership(this.claims, { ...sources, writesRecords: !pulumi.runtime.isDryRun() });
+  }
+
+  /** Must be called before the first VM is registered. */
+  begin(vmRecords: VmRecords, planned: ReadonlyMap<string, PlannedVm>): void {
+    this.deployed = { ...this.deployed, vmRecords };
+    this.planned = planned;
+  }
+
+  /** Resolves when all VMs have been created or changed. Must be called after the last one is registered. */
+  async recordsAtEnd(): Promise<VmRecords | string | undefined> {
+    if (this.vms.length === 0 && !this.deployed.vmRecords?.revision) return undefined;
+    // The deletion guard stores nothing after a failure.
+    await whenRegistered(this.vms).catch(() => {});
+    return afterUp(this.deployed.vmRecords);
+  }
+
+  registerHooks(): void {
+    const hook = (verb: Verb, valuesOf: (step: Step) => Step["newInputs"]): pulumi.ResourceHook =>
+      resourceHook(`own-vm-${verb}`, (step) => this.require(step, valuesOf(step), verb));
+    const create = hook("created", ({ newInputs }) => newInputs);
+    // The provider sends an update to the VM's present host, and then migrates it.
+    const update = hook("changed", ({ type, oldOutputs, newInputs }) => (type === types.vm ? oldOutputs : newInputs));
+    const remove = hook("deleted", ({ oldOutputs }) => oldOutputs);
+    const record = resourceHook("record-vm", (step) => this.record(step));
+    const rule = refusalHook("ha-rules", "own-ha-rule", (step) => this.ruleProblem(step));
+    pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
+      const { hooks = {} } = opts;
+      const { beforeCreate = [], beforeUpdate = [], beforeDelete = [], afterCreate = [], afterUpdate = [] } = hooks;
+      if (type === types.haRule) {
+        const ofRule = { beforeUpdate: [rule, ...beforeUpdate], beforeDelete: [rule, ...beforeDelete] };
+        return { props, opts: { ...opts, hooks: { ...hooks, ...ofRule } } };
+      }
+      if (!guardedTypes.includes(type)) return undefined;
+      const first = { beforeCreate: [create, ...beforeCreate], beforeUpdate: [update, ...beforeUpdate] };
+      if (type !== types.vm)
+        return { props, opts: { ...opts, hooks: { ...hooks, ...first, beforeDelete: [remove, ...beforeDelete] } } };
+      this.vms.push(resource);
+      const macAddress: unknown = props.networkDevices?.[0]?.macAddress;
+      if (typeof macAddress === "string" && !this.macAddresses.has(name)) this.macAddresses.set(name, macAddress);
+      const last = { afterCreate: [record, ...afterCreate], afterUpdate: [...afterUpdate, record] };
+      return { props, opts: { ...opts, hooks: { ...hooks, ...first, ...last } } };
+    });
+  }
+
+  /** The last check before a VM is deleted. The engine only calls the hooks that the state has, so an older one runs it. */
+  requireDeletable(step: Step): Promise<void> {
+    return this.require(step, step.oldOutputs, "deleted");
+  }
+
+  /** Returns why a destroy would stop at a VM, after it has deleted the add-ons. */
+  async destroyProblem(): Promise<string | undefined> {
+    if (!this.planned) return undefined;
+    const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
+    const verdicts = owned.map((vm) => this.verdictOn(vm, types.vm, "deleted"));
+    const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
+    // The hook of a rule that cannot be read refuses its deletion.
+    const ofRules = await Promise.all(rules.map((each) => this.ruleProblem(each).catch(() => undefined)));
+    const ofVms = verdicts.map((each) => (each.kind === "refused" ? each.text : undefined));
+    return [...ofVms, ...ofRules].filter(Boolean).join("\n") || undefined;
+  }
+
+  private async ruleProblem({ urn, name }: Pick<Step, "urn" | "name">): Promise<string | undefined> {
+    if (!chainOf(urn).includes(types.talosCluster)) return undefined;
+    const host = [...this.deployed.nodes.values()].find(({ haSettings }) => haSettings)?.host;
+    const ids = this.claims.map(({ vmId }) => vmId);
+    return foreignMemberProblem(clientOf(this.api, host), name, ids);
+  }
+
+  private async require({ urn, type, name }: Step, values: Step["newInputs"] = {}, verb: Verb): Promise<void> {
+    const vmId = vmIdIn({ urn, type, outputs: values });
+    if (vmId === undefined) return;
+    const host = values.nodeName ?? this.deployed.vmRecords?.vms[name]?.host;
+    const isNew = verb === "created" && type === types.vm && !this.deployed.nodes.has(name);
+    const [vm] = await this.judge([{ name, vmId, host, ...(isNew && { isNew }) }]);
+    if (vm) enforce(decided("vm-ownership", this.verdictOn(vm, type, verb)));
+  }
+
+  private async judge(vms: readonly Pick<StackClaim, "name" | "vmId" | "host" | "isNew">[]): Promise<OwnedVm[]> {
+    if (vms.length === 0) return [];
+    const { api, deployed } = this;
+    const claims = vms.map((vm) => ({ ...claimOf(deployed, vm, this.macAddresses.get(vm.name)), isNew: vm.isNew }));
+    const inventory = await observe(() => readInventory(api));
+    return (await observeOwnership(claims, { api, inventory, cluster: async () => deployed, writesRecords: false }))
+      .owned;
+  }
+
+  private verdictOn(vm: OwnedVm, type: string, verb: Verb): Verdict {
+    const { claim, ownership } = vm;
+    const { name, vmId } = claim;
+    const isVm = type === types.vm;
+    const refusal = `the ${isVm ? "VM" : type === types.haResource ? "HA resource" : "firewall"} of ${name} was not ${verb}`;
+    if (ownership.kind === "own") {
+      const { config } = ownership.guest;
+      const disks =
+        isVm && verb === "deleted" ? disksDeletedWith({ name, vmId, config }, this.deployed, "deletion") : [];
+      return refusedIf(disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n"));
+    }
+    if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
+    if (ownership.kind === "unknown") {
+      // The plan has found the ID free in the provider's own list of guests.
+      if (isVm && verb === "created" && !ownership.guest) return allowed;
+      return unknown(`${refusal}, because VM ${vmId} cannot be identified: ${ownership.reason}`);
+    }
+    const other = foreignGuestIn(ownership);
+    if (other)
+      return refused(
+        `${refusal}, because its ID ${vmId} is used by ${describeGuest(other)}; ${correctionHint(hintedStack())}`,
+      );
+    if (!isVm || verb !== "created" || ownership.kind === "lost") return allowed;
+    return refused(
+      `${refusal}, because it would be a twin of VM ${ownership.guest.vmId}; ${correctionHint(hintedStack())}`,
+    );
+  }
+
+  /** A VM that cannot be read gets its record in the next run. */
+  private async record({ urn, type, name, newInputs, newOutputs = {}, oldOutputs }: Step): Promise<void> {
+    const { vmRecords } = this.deployed;
+    if (!vmRecords || vmIdIn({ urn, type, outputs: newOutputs }) === undefined) return;
+    const vm = addressOf(newOutputs);
+    const config = await observeConfig(this.api, vm);
+    const { revision, vms } = this.deployed.vmRecords ?? vmRecords;
+    const { [name]: stored, ...others } = vms;
+    const before = oldOutputs && Object.keys(oldOutputs).length > 0 ? stored : undefined;
+    const isImported = this.planned?.get(name)?.isImported === true;
+    const evidence = { before, wanted: describedDisks(newInputs), stored: describedDisks(newOutputs), isImported };
+    const record = config.isKnown ? recordOf(vm, config.value, evidence) : before;
+    this.deployed = { ...this.deployed, vmRecords: { revision, vms: record ? { ...others, [name]: record } : others } };
+  }
+}

@@ -1,0 +1,67 @@
+/** Writes the records of a stack's VMs. A state can already be wrong, so only a VM that is proven gets one. Pure functions. */
+import { isDeepStrictEqual } from "node:util";
+import { type DiskEvidence, describedDisks, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
+import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
+import { identityIn } from "../../machines/proxmox/vms/vm-ownership.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { types } from "../../model/resource-types.ts";
+import { noVmRecords, type RecordedDisk, type VmRecord, type VmRecords } from "../../model/vm-record.ts";
+import type { OwnedVm } from "./owned-vms.ts";
+import type { StackClaim } from "./vm-claims.ts";
+
+/** What the plan says about a node's VM or a template. */
+export interface PlannedVm {
+  disks: readonly RecordedDisk[];
+  /** @default false */
+  isImported?: boolean;
+  /** The host of a template. The provider replaces a template that is on another one. @default it migrates */
+  fixedHost?: string;
+}
+
+export function recordOf({ vmId, host }: VmAddress, config: VmConfig, evidence: Omit<DiskEvidence, "host">): VmRecord {
+  return asStored({ vmId, host, ...identityIn(config), ...provenDisks(config, { ...evidence, host }) });
+}
+
+/**
+ * Returns the records with which a run begins. They are the stored ones if nothing has changed.
+ * @param planned by the name of the resource
+ */
+export function recordsAtStart(
+  deployed: Deployed,
+  owned: readonly OwnedVm<StackClaim>[],
+  planned: ReadonlyMap<string, PlannedVm>,
+): VmRecords {
+  const stored = deployed.vmRecords ?? noVmRecords;
+  const vms: Record<string, VmRecord> = {};
+  // A node has two claims while its firewall is still at the ID of a lost VM.
+  for (const { claim, ownership } of owned.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    const { name, record: before, isStored } = claim;
+    const { disks: wanted = [], isImported = false, fixedHost } = planned.get(name) ?? {};
+    const guest = ownership.kind === "own" ? ownership.guest : undefined;
+    const evidence = { before, wanted, stored: storedDisks(deployed, name), isImported };
+    const record = guest ? recordOf(guest, guest.config, evidence) : before;
+    const isMoved = fixedHost !== undefined && fixedHost !== claim.host;
+    const mayBeCreated = planned.has(name) && (!isStored || isMoved || ownership.kind === "lost");
+    if (record) vms[name] = mayBeCreated ? { ...record, mayBeReplaced: true } : record;
+  }
+  return isDeepStrictEqual(vms, stored.vms) ? stored : { revision: stored.revision + 1, vms };
+}
+
+/** Returns the disks that count as ours. Until they are recorded, these are the ones in the state. */
+export function ownDisksOf(deployed: Deployed, name: string): RecordedDisk[] {
+  return deployed.vmRecords?.vms[name]?.disks ?? storedDisks(deployed, name);
+}
+
+function storedDisks({ nodes, resources }: Deployed, name: string): RecordedDisk[] {
+  const isVm = (each: { type: string; name: string }): boolean => each.type === types.vm && each.name === name;
+  return nodes.get(name)?.disks ?? describedDisks(resources?.().find(isVm)?.outputs);
+}
+
+function rankOf({ ownership }: OwnedVm): number {
+  return Number(ownership.kind === "own");
+}
+
+/** The state has no undefined values. */
+function asStored(record: VmRecord): VmRecord {
+  return JSON.parse(JSON.stringify(record));
+}

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
+import { disksDeletedWith } from "../../../../../operations/observed/deleted-disks.ts";
+
+const volume = (number: number, storage = "lvm", vmId = 100) => `${storage}:vm-${vmId}-disk-${number}`;
+const disk = (number: number, sizeGiB: number, ...place) => `${volume(number, ...place)},size=${sizeGiB}G`;
+const system = { interface: "scsi0", storage: "lvm", sizeGiB: 40 };
+const data = { interface: "scsi1", storage: "lvm", sizeGiB: 100 };
+const record = {
+  vmId: 100,
+  host: "a",
+  disks: [
+    { ...system, volume: volume(0) },
+    { ...data, volume: volume(1) },
+  ],
+};
+const scsi0 = disk(0, 40);
+
+describe("the data disk in a VM's next record", () => {
+  const first = { before: undefined };
+  const rows: [situation: string, config: object, evidence: object, expected: string][] = [
+    ["nothing has changed", { scsi1: disk(1, 100) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    ["the stack file describes it for the first record", { scsi1: disk(5, 100) }, first, "scsi1 lvm:vm-100-disk-5 100"],
+    [
+      "only the state describes it for the first record",
+      { scsi1: disk(1, 500) },
+      { ...first, stored: [system, { ...data, sizeGiB: 500 }] },
+      "none",
+    ],
+    [
+      "the first record finds an unused volume",
+      { scsi1: disk(1, 100), unused0: volume(7) },
+      first,
+      "scsi1 lvm:vm-100-disk-1 100, spare lvm:vm-100-disk-7",
+    ],
+    ["an unused volume appears later", { scsi1: disk(1, 100), unused0: volume(7) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    ["another disk has its interface and volume name", { scsi1: disk(1, 500) }, {}, "scsi1 planned 100"],
+    [
+      "the stack file describes that disk",
+      { scsi1: disk(1, 500) },
+      { wanted: [system, { ...data, sizeGiB: 500 }] },
+      "scsi1 lvm:vm-100-disk-1 500",
+    ],
+    [
+      "this run enlarges it",
+      { scsi1: disk(1, 100) },
+      { wanted: [system, { ...data, sizeGiB: 200 }] },
+      "scsi1 lvm:vm-100-disk-1 100, scsi1 planned 200",
+    ],
+    ["it was detached", { unused0: volume(1) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    [
+      "it was detached, and a disk like it has its interface",
+      { scsi1: disk(2, 100), unused0: volume(1) },
+      {},
+      "scsi1 lvm:vm-100-disk-1 100",
+    ],
+    ["it was attached to another interface", { scsi4: disk(1, 100) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    [
+      "it was moved to the storage in the stack file",
+      { scsi1: disk(0, 100, "tank"), unused0: volume(1) },
+      { wanted: [system, { ...data, storage: "tank" }] },
+      "scsi1 tank:vm-100-disk-0 100, spare lvm:vm-100-disk-1",
+    ],
+    ["a migration has renamed it", { scsi1: disk(2, 100) }, { host: "b", wanted: [] }, "scsi1 lvm:vm-100-disk-2 100"],
+    ["it has another name without a migration", { scsi1: disk(2, 100) }, { wanted: [] }, ""],
+    [
+      "a restore has renamed it",
+      { scsi0: disk(0, 40, "lvm", 777), scsi1: disk(1, 100, "lvm", 777) },
+      { wanted: [] },
+      "scsi1 lvm:vm-777-disk-1 100",
+    ],
+    [
+      "the user has enlarged it on an imported VM",
+      { scsi1: disk(1, 150) },
+      { isImported: true },
+      "scsi1 lvm:vm-100-disk-1 150",
+    ],
+    [
+      "the user has moved it on an imported VM",
+      { scsi1: disk(3, 100, "tank") },
+      { isImported: true },
+      "scsi1 tank:vm-100-disk-3 100",
+    ],
+    ["the user has exchanged it on an imported VM", { scsi1: disk(3, 150) }, { isImported: true }, ""],
+    ["a pod's volume has its interface", { scsi1: "lvm:vm-9999-pvc-1,size=100G" }, {}, "scsi1 planned 100"],
+  ];
+  for (const [situation, config, evidence, expected] of rows) {
+    it(`is "${expected}" if ${situation}`, () => {
+      const usual = { before: record, host: "a", wanted: [system, data], stored: [system, data], isImported: false };
+      const { disks, spareVolumes = [] } = provenDisks({ scsi0, ...config }, { ...usual, ...evidence });
+      const entries = disks?.filter((each) => each.interface !== "scsi0");
+      const texts = entries?.map((each) => `${each.interface} ${each.volume ?? "planned"} ${each.sizeGiB}`) ?? ["none"];
+      assert.equal([...texts, ...spareVolumes.map((each) => `spare ${each}`)].join(", "), expected);
+    });
+  }
+});
+
+describe("a disk that would be deleted with its VM", () => {
+  const rows: [situation: string, config: object, onRemoval: string, onDestroy: string, vm?: object][] = [
+    ["it is ours", { scsi1: disk(1, 100) }, "", ""],
+    ["it is the system disk, enlarged by hand", { scsi0: disk(0, 60) }, "", ""],
+    ["it is ours, on another interface", { scsi4: disk(1, 100) }, "", ""],
+    ["it has the interface of ours", { scsi1: disk(4, 100) }, "refused", "refused"],
+    ["it has the interface and the name of ours", { scsi1: disk(1, 500) }, "refused", "refused"],
+    ["it belongs to another VM ID", { scsi2: disk(0, 9, "lvm", 1100) }, "", ""],
+    ["it is ours, and detached", { unused0: volume(1) }, "refused", "warned"],
+    ["it was added and detached by hand", { unused0: volume(7) }, "refused", "refused"],
+    [
+      "it was unused before the first record",
+      { unused0: volume(7) },
+      "warned",
+      "warned",
+      { ...record, spareVolumes: [volume(7)] },
+    ],
+    ["it is unused, and the disks have no record", { unused0: volume(7) }, "warned", "warned", { vmId: 100 }],
+    [
+      "it is not in the state, and the disks have no record",
+      { scsi1: disk(1, 500) },
+      "refused",
+      "refused",
+      { vmId: 100 },
+    ],
+  ];
+  for (const [situation, config, onRemoval, onDestroy, vm = record] of rows) {
+    it(`is ${onRemoval || "allowed"} for a removal and ${onDestroy || "allowed"} for a destroy if ${situation}`, () => {
+      const deployed = { nodes: new Map([["wk", { disks: [system, data] }]]), vmRecords: { vms: { wk: vm } } };
+      const results = ["removal", "deletion"].map((cause) =>
+        disksDeletedWith({ name: "wk", vmId: 100, config: { scsi0, ...config } }, deployed, cause)
+          .map(({ isRefused }) => (isRefused ? "refused" : "warned"))
+          .join(),
+      );
+      assert.deepEqual(results, [onRemoval, onDestroy]);
+    });
+  }
+});
