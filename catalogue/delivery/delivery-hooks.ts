@@ -3,6 +3,7 @@
  * old delivery's resource is deleted from the program. The hooks ensure that this deletes nothing from the cluster, and
  * that a disabled add-on is deleted completely, unless another tool manages it.
  */
+
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../model/facts.ts";
@@ -56,6 +57,7 @@ import { waitForDefinition } from "./late-definitions.ts";
 import { gitHooks } from "./left-in-git.ts";
 import { keepNetworkHook, networkResources } from "./network-hook.ts";
 import { type ChartInputs, updateOwnDefinitions } from "./own-definitions.ts";
+import { recreatedNamespaceHook } from "./recreated-namespace.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { retainHook } from "./retained-volumes.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
@@ -315,7 +317,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       beforeUpdate: [...keepsData, newClasses],
       beforeDelete: [keep, git.remove, leaveFlux],
     }),
-    namespaces: { beforeCreate: [whole, live.namespace], beforeDelete: [keep, git.remove] },
+    namespaces: {
+      beforeCreate: [whole, live.namespace],
+      beforeUpdate: [recreatedNamespaceHook(`${name}-recreated-namespace`, kubeconfig)],
+      beforeDelete: [keep, git.remove],
+    },
     keptNamespaces: { beforeCreate: [live.inside] },
     objects: (resource, isUpdatedProvider) => {
       const first = network.has(resource) ? [keepNetwork] : [];

@@ -22,6 +22,9 @@ const workloadKinds = ["CronJob", "DaemonSet", "Deployment", "StatefulSet"];
 /** Kubernetes creates the first two in each namespace, and `render` writes the last. */
 const standardObjects = ["ConfigMap kube-root-ca.crt", "ServiceAccount default", "ConfigMap rendered-cluster"];
 
+/** Keys that encrypt an add-on's data. They leave the state before their namespace does, but stay in the cluster. */
+const retainedKeys = ["Secret openbao-unseal", "Secret zitadel-masterkey"];
+
 interface OwnParts {
   /** IDs of the objects and Helm releases in the state. */
   ids: ReadonlySet<string>;
@@ -44,12 +47,24 @@ export function namespaceDeletionProblem(
 ): string | undefined {
   const { namespace } = contents;
   const found = userObjectsIn(contents, stored);
-  if (found.length === 0) return undefined;
+  const recreated = recreationOf(contents);
+  if (found.length === 0 && !recreated) return undefined;
   // Other resources are the manifests of an add-on.
   const keep = urn.endsWith(`::${cluster}-namespace-${namespace}`)
     ? "restore its add-on with `keepNamespace: true`, run `up`, and then remove the add-on"
     : `run ${cli("pulumi")} state delete '${urn}' --target-dependents`;
+  if (recreated) return `cannot delete namespace ${namespace}: ${recreated}; to keep it, ${keep}`;
   return `cannot delete namespace ${namespace}: it has objects that no add-on has created: ${shortened(found)}; delete them, or keep the namespace: ${keep}`;
+}
+
+/**
+ * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the managers,
+ * whereas a refresh copies the UID and the labels of any namespace with that name.
+ */
+export function recreationOf({ live }: NamespaceContents): string | undefined {
+  if (!live || isRendered(live) || managersOf(live).some(isProvider)) return undefined;
+  const tool = managersOf(live).find((manager) => userTools.includes(manager));
+  return tool && `${tool} has created or replaced it, and not this stack`;
 }
 
 /** Returns names such as `Deployment player`. A Helm release stands for its objects. */
@@ -110,6 +125,9 @@ function isOfUser(object: LiveObject, { ids, addons, local }: OwnParts): boolean
   // The controller manager writes the status of all workloads.
   const managers = managersOf(object).filter((manager) => manager !== "kube-controller-manager");
   if (managers.some((manager) => userTools.includes(manager))) return true;
+  // Another Pulumi program. A server-side apply has such a suffix, and the provider's Helm has none.
+  const isApplied = managers.some((manager) => manager.startsWith("pulumi-kubernetes-"));
+  if (isApplied && !retainedKeys.includes(titleOf(object))) return true;
   // Controllers leave many Secrets and custom objects without an owner, but few workloads.
   const isController = (manager: string): boolean => isAddon(manager) || /manager|operator|controller/.test(manager);
   const isHelper = isAddon(object.metadata.name) || object.metadata.name.endsWith("-manager");

@@ -10,6 +10,8 @@ const derivedTypes = `endpoints endpointslices.discovery.k8s.io events events.ev
 
 export interface NamespaceContents {
   namespace: string;
+  /** The namespace itself. @default it does not exist */
+  live?: LiveObject;
   objects: LiveObject[];
   /** Objects of Argo CD, Flux and Sveltos in the whole cluster. */
   deliverers: LiveObject[];
@@ -22,8 +24,9 @@ export function readNamespace(kubeconfig: KubeconfigText, namespace: string): Pr
 }
 
 export async function namespaceContents(kubectl: Kubectl, namespace: string): Promise<NamespaceContents> {
-  const { deliverers } = await readInventory(kubectl, { objects: [], records: "none" });
-  return { namespace, objects: await objectsIn(kubectl, namespace), deliverers };
+  const { deliverers, objects } = await readInventory(kubectl, { objects: [], records: "none" });
+  const live = [...objects.values()].find(({ kind, metadata }) => kind === "Namespace" && metadata.name === namespace);
+  return { namespace, live, objects: await objectsIn(kubectl, namespace), deliverers };
 }
 
 async function objectsIn(kubectl: Kubectl, namespace: string): Promise<LiveObject[]> {

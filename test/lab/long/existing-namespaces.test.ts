@@ -64,4 +64,20 @@ describe("add-ons next to the user's applications", function () {
     assert.deepEqual(objects()["Namespace.//media"].metadata.labels, labels);
     assert.deepEqual(objects()["Namespace.//recipes"].metadata.labels, { [levelLabel]: "baseline" });
   });
+
+  it("neither relabel nor delete a namespace that the user has recreated, even after a refresh", async () => {
+    assert.equal(await up({ shop: { chart } }), "");
+    await byHand(site, "home", async ({ api, settle }) => {
+      api.delete("v1", "Namespace", "shop");
+      await settle();
+      await settle();
+      api.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop", labels } });
+    });
+    await site.refresh("home");
+    assert.match(await up({ shop: { chart, podSecurity: "restricted" } }), /cannot change namespace shop/);
+    assert.match(await up({}), /cannot delete namespace shop: kubectl has created/);
+    assert.equal(await up({ shop: { chart, keepNamespace: true } }), "");
+    assert.equal(await up({}), "");
+    assert.deepEqual(objects()["Namespace.//shop"].metadata.labels, labels);
+  });
 });

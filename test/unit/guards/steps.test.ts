@@ -4,6 +4,7 @@ import { backupSecretKey, storeSecretName } from "../../../catalogue/addons/talo
 import { keepHook } from "../../../catalogue/delivery/deletion-hook.ts";
 import { gitHooks } from "../../../catalogue/delivery/left-in-git.ts";
 import { keepNetworkHook } from "../../../catalogue/delivery/network-hook.ts";
+import { recreatedNamespaceHook } from "../../../catalogue/delivery/recreated-namespace.ts";
 import { fixedClaimsHook, quorumHook } from "../../../catalogue/delivery/stateful-sets.ts";
 import { usedPoolsHook } from "../../../catalogue/delivery/storage-classes.ts";
 import { removalHooks } from "../../../components/downstream-clusters/deletion-hooks.ts";
@@ -216,6 +217,14 @@ describe("the guards of single steps", () => {
     testGuard("addon-deletion", /cannot delete .*minio: 1 claim/, (isHarmful) => {
       bindVolume("minio");
       return callHook(() => keepHook("keep", platform({ allowDataLoss: isHarmful ? [] : ["minio"] })), namespace);
+    });
+
+    testGuard("recreated-namespace", /cannot change namespace minio: kubectl-create has created/, (isHarmful) => {
+      const managers = ["kubectl-create", ...(isHarmful ? [] : ["pulumi-kubernetes-1a2b"])];
+      const metadata = { name: "minio", managedFields: managers.map((manager) => ({ manager })) };
+      replies.set(/get namespaces/, { kind: "List", items: [{ ...namespace.oldInputs, metadata }] });
+      replies.set(/api-resources/, "secrets");
+      return callHook(() => recreatedNamespaceHook("recreated", kubeconfig), { newInputs: namespace.oldInputs });
     });
 
     it("delete no namespace whose volumes are unknown, even with allowDataLoss", async () => {

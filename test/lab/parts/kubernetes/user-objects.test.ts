@@ -64,6 +64,18 @@ describe("the user's objects in the namespace of an add-on", () => {
     assert.deepEqual(await found(), expected);
   });
 
+  it("include what another Pulumi program has applied, but not the stack's objects or a retained key", async () => {
+    for (const name of ["login", "own"]) create(`v1 Secret ${name}`, "pulumi-kubernetes-1a2b");
+    const own = { apiVersion: "v1", kind: "Secret", metadata: { name: "own", namespace } };
+    assert.deepEqual(await found([release, own]), ["Secret login"]);
+    const keys = catalogue().flatMap(({ secrets, settings, example }) =>
+      (secrets?.(facts, settings.parse(example ?? {})) ?? []).filter(({ encrypts }) => encrypts),
+    );
+    assert.ok(keys.length >= 2);
+    for (const { name } of keys) create(`v1 Secret ${name}`, "pulumi-kubernetes-1a2b");
+    assert.deepEqual(await found([release, own]), ["Secret login"]);
+  });
+
   it("do not include what Kubernetes, controllers and the jobs of charts leave", async () => {
     create("v1 ServiceAccount default", "kubectl");
     create("coordination.k8s.io/v1 Lease leader", "kubectl");
