@@ -1,5 +1,8 @@
 import { z } from "zod";
 import { compareVersions } from "../config/compatibility.ts";
+import { type Problem, problemIf } from "../config/problems.ts";
+import { hasChange } from "../model/defaults/changes.ts";
+import { isInZone } from "../model/dns-zones.ts";
 import { type ClusterFacts, deployments, secretPlaceholder, type Values } from "./addon.ts";
 import { gatewayApiNeed } from "./routes.ts";
 import { chartVersionOf } from "./versions/chart-version.ts";
@@ -38,7 +41,35 @@ export const externalDnsSettings = z.strictObject({
     .regex(/^\S+\/$/, 'a prefix such as "internal.example.net/"')
     .optional(),
 });
-type ExternalDnsSettings = z.output<typeof externalDnsSettings>;
+
+/** Settings for providers that store the owner of each record. */
+export const ownedRecordSettings = externalDnsSettings.extend({
+  /**
+   * Owner in the TXT records. It must differ for all clusters that write to a zone, even in other sites. After a change,
+   * delete the records of the previous owner, which external-dns no longer updates. @default the cluster's name
+   */
+  ownerId: z
+    .string()
+    .regex(/^[\w.-]+$/, "letters, digits, dots, hyphens and underscores")
+    .optional(),
+});
+type ExternalDnsSettings = z.output<typeof ownedRecordSettings>;
+
+/**
+ * Requires an owner for domains that other sites can share. No default can replace the cluster's name, because
+ * external-dns would abandon the existing records, and its migration flag also takes those of the other site.
+ * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), registry/txt/registry.go.
+ */
+export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }: ExternalDnsSettings): Problem[] {
+  const { name, domain } = facts;
+  const shared = domains.find((each) => domain === undefined || !isInZone(each, domain));
+  return problemIf(shared && ownerId === undefined && hasChange(facts, "dnsOwner"), {
+    path: "domains",
+    value: shared,
+    message: `is outside the cluster's domain, and external-dns would change or delete the records of any other cluster named ${name} there`,
+    hint: `set ownerId to a name that no other cluster has, or to ${name} if this one already has records`,
+  });
+}
 
 export const externalDnsSources: readonly string[] = [
   "https://github.com/kubernetes-sigs/external-dns, external-dns-helm-chart-1.21.1: charts/external-dns/values.yaml, templates/deployment.yaml",
@@ -94,7 +125,7 @@ export function externalDnsValues(
   entry: string,
   provider: DnsProvider,
   { name, domain }: ClusterFacts,
-  { sources, domains, policy, annotationPrefix }: ExternalDnsSettings,
+  { sources, domains, policy, annotationPrefix, ownerId }: ExternalDnsSettings,
 ): Values {
   return {
     fullnameOverride: entry,
@@ -104,7 +135,7 @@ export function externalDnsValues(
     annotationPrefix: annotationPrefix ?? usualPrefix,
     // TXT records store the owner, so that clusters can share a zone.
     registry: "txt",
-    txtOwnerId: name,
+    txtOwnerId: ownerId ?? name,
     // A TXT record cannot have the same name as a CNAME.
     txtPrefix: "%{record_type}-owner.",
     // Processes changed objects immediately, and all objects every five minutes, because providers limit requests.

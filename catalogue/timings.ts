@@ -75,6 +75,11 @@ const dnsDomains = [
   }),
 ];
 
+const ownedRecords = [
+  ...dnsDomains,
+  keys("ownerId", "unobserved", { note: "delete the records of the previous owner at the DNS provider" }),
+];
+
 export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = {
   capsule: [keys("forceTenantPrefix", "unobserved", { note: "existing namespaces keep their names" })],
   "cert-manager": [
@@ -99,9 +104,9 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
       note: "**after you add IPv4, [recreate the Services of the gateways](networks.md#add-an-address-family)**",
     }),
   ],
-  "external-dns-cloudflare": dnsDomains,
+  "external-dns-cloudflare": ownedRecords,
   "external-dns-pihole": dnsDomains,
-  "external-dns-powerdns": dnsDomains,
+  "external-dns-powerdns": ownedRecords,
   "external-secrets": [
     keys("infisical vault", "delayed", {
       note: "at the next refresh of each ExternalSecret, so never with `refreshPolicy: CreatedOnce`",

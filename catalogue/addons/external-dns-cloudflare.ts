@@ -1,8 +1,14 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
-import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
+import {
+  externalDnsEntry,
+  externalDnsSources,
+  externalDnsValues,
+  ownedRecordSettings,
+  sharedZoneHazards,
+} from "../external-dns.ts";
 
-const settings = externalDnsSettings.extend({
+const settings = ownedRecordSettings.extend({
   /** Routes traffic through Cloudflare's proxies, unless an object's annotation disables it. @default false */
   proxied: z.boolean().default(false),
   /**
@@ -42,6 +48,7 @@ export default defineAddon({
   ],
   movable: true,
   settings,
+  hazards: sharedZoneHazards,
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
     labelFilter:

@@ -1,10 +1,16 @@
 import { z } from "zod";
 import { isInZone } from "../../model/dns-zones.ts";
 import { type ClusterFacts, defineAddon, type Platform } from "../addon.ts";
-import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
+import {
+  externalDnsEntry,
+  externalDnsSources,
+  externalDnsValues,
+  ownedRecordSettings,
+  sharedZoneHazards,
+} from "../external-dns.ts";
 import { extraPathWarnings } from "../url-paths.ts";
 
-const settings = externalDnsSettings.extend({
+const settings = ownedRecordSettings.extend({
   /** URL of the PowerDNS API: `https://dns.example.net:8081`. */
   url: z.url({ protocol: /^https?$/ }),
   /** Server ID, if PowerDNS is behind a proxy. @default localhost */
@@ -33,6 +39,7 @@ export default defineAddon({
     "https://github.com/kubernetes-sigs/external-dns/issues/3028: names of TXT records",
   ],
   settings,
+  hazards: sharedZoneHazards,
   example: { url: "https://dns.example.net:8081" },
   warnings: (facts, chosen, platform) => [
     ...extraPathWarnings("url", chosen.url, /\/api(\/v1(\/.*)?|\/)?$/),

@@ -133,6 +133,7 @@ config:
         namespace: network
         settings:
           domains: [example.net] # the zone
+          ownerId: home # must differ for each cluster in the zone
           sources: [gateway-httproute]
           labels: { public: "true" }
           proxied: true

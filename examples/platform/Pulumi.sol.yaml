@@ -52,7 +52,7 @@ config:
       # The router forwards this zone to the address. Names that PowerDNS itself needs, such as pve01, are outside of it.
       powerdns: { settings: { zones: [k8s.example.net], address: 10.101.27.53 } }
       external-dns-powerdns:
-        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [k8s.example.net] }
+        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [k8s.example.net], ownerId: sol }
 
       cluster-api-operator: true
       sveltos: true

@@ -24,7 +24,7 @@ config:
       openbao: { settings: { host: bao.k8s.example.net, selfSetUp: {} } }
       powerdns: { settings: { zones: [k8s.example.net], address: 10.110.27.53 } }
       external-dns-powerdns:
-        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [k8s.example.net] }
+        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [k8s.example.net], ownerId: hub }
       minio: { delivery: flux }
 
       cluster-api-operator: true

@@ -67,6 +67,16 @@ export const defaultChanges = {
     addons: ["longhorn"],
     text: "Longhorn always gets its drain policy, tolerations and autoscaler setting from Orrery, which overwrites those set in its UI",
   },
+  dnsOwner: {
+    since: "next",
+    addons: ["external-dns-cloudflare", "external-dns-powerdns"],
+    text: "external-dns needs an ownerId to manage a domain outside the cluster's own",
+  },
+  sharedSnapshots: {
+    since: "next",
+    addons: ["talos-backup"],
+    text: "etcd snapshots no longer expire if you have renamed them, or while another site's cluster of the same name writes to their folder",
+  },
 } satisfies Record<string, DefaultChange>;
 
 export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {

@@ -1,7 +1,7 @@
 /**
  * Protects the snapshots of a lost cluster from the cluster that replaces it. In the folder of the snapshots:
  * - `kept/*.txt` list snapshots that the scheduled job never deletes. A restore adds a list, and so does the first job
- *   of a new cluster.
+ *   of a new cluster, and a job that finds another cluster in `writers`.
  * - `started-empty.txt` names the last snapshot before etcd started empty. After a later restore, its second line names
  *   the last snapshot of the empty cluster.
  */

@@ -1,6 +1,7 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
 
 import { keysIn } from "../../../config/public-keys.ts";
+import { hasChange } from "../../../model/defaults/changes.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../model/defaults/images.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
@@ -54,15 +55,18 @@ export function snapshotJob(
       ...trust.volumeMounts,
     ],
   };
+  const sparesOthers = hasChange(facts, "sharedSnapshots");
+  const scripts = ["./unlock.sh", "./keep-earlier.sh", ...(sparesOthers ? ["./keep-shared.sh"] : [])];
   const retention = {
     name: "retention",
     image: imageOf("rclone", facts),
-    command: thenExpire(new URL("./unlock.sh", import.meta.url), new URL("./keep-earlier.sh", import.meta.url)),
+    command: thenExpire(...scripts.map((script) => new URL(script, import.meta.url))),
     workingDir: "/tmp",
     ...container({
       ...rcloneVariables(settings, prefix),
       VOLUMES: `:s3:${bucket}/${prefix.replace(/^etcd/, "data")}/volume`,
-      PATTERN: "/*.snap.age",
+      // The names of talos-backup and of Orrery end with a time.
+      PATTERN: sparesOthers ? "/*T??:??:*[0-9Z].snap.age" : "/*.snap.age",
       KEEP_DAYS: String(keepDays),
       KEEP_AT_LEAST: String(keepAtLeast),
       TOKEN_FILE: "/account/token",

@@ -116,6 +116,16 @@ describe("the recovery files in a bucket", () => {
     assert.equal(await save({ luna: at(10) }, { luna: at(11) }), undefined);
   });
 
+  it("do not expire the files of another site with the same name, or those of the user", async () => {
+    objects.set("recovery/site/2020-audit.tar.age", Buffer.from("x"));
+    for (const time of [1, 2, 3]) await save({ luna: at(time - 1, "other") }, { luna: at(time, "other") });
+    // As with `--accept-states`.
+    await store.add(await store.list(), Buffer.from("x"), { stacks: { luna: at(4) }, publicKey: "key" });
+    for (const time of [5, 6, 7, 8]) await save({ luna: at(time - 1) }, { luna: at(time) });
+    assert.deepEqual(await times(), [1, 2, 3, 6, 7, 8]);
+    assert.ok(objects.has("recovery/site/2020-audit.tar.age"));
+  });
+
   it("continue once a missing state is back", async () => {
     await save({}, { shared: at(1), luna: at(2) });
     assert.ok(await save({ luna: at(2) }, { luna: at(3) }));
