@@ -7,13 +7,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { settingsIn } from "../../model/api-settings.ts";
+import type { PlannedChange } from "../../model/effects.ts";
 import { decided } from "../../model/guards.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../model/urn.ts";
 import { allowed, enforce, refused, refusedIf, unknown } from "../../model/verdict.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { verdictLog, withPreflight } from "../../operations/hooks/guard-hooks.ts";
-import { changeLog, hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
+import { changeLog, deletionLog, hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 
 export interface ApiContext {
@@ -49,7 +50,7 @@ export class ApiResources<T> {
   private readonly context: ApiContext;
   private readonly plan: Planner<T>;
   /** Makes the changes of a resource, or describes them in a preview. */
-  private readonly run: (name: string, plan: () => Promise<ChangePlan>) => Promise<void>;
+  private readonly run: (step: pulumi.ResourceHookArgs, plan: () => Promise<ChangePlan>) => Promise<void>;
   private readonly hooks: pulumi.ResourceHookBinding;
   private readonly resources = new Map<string, { resource: pulumi.Resource; repairs: Promise<string> }>();
 
@@ -60,7 +61,7 @@ export class ApiResources<T> {
     this.run = pulumi.runtime.isDryRun() ? this.describer() : this.applier();
     const change = resourceHook(
       `${kind}-changes`,
-      ({ name, newInputs, oldOutputs }) => this.run(name, () => plan(settingsIn(newInputs), settingsIn(oldOutputs))),
+      (args) => this.run(args, () => plan(settingsIn(args.newInputs), settingsIn(args.oldOutputs))),
       { onDryRun: true },
     );
     withPreflight(change, async ({ newInputs, oldOutputs }) => {
@@ -78,7 +79,7 @@ export class ApiResources<T> {
 
   /** Creates a hook that makes the changes of a deletion. With `retainOnDelete`, it can take a provider's place. */
   deletionHook(name: string, plan: (args: pulumi.ResourceHookArgs) => Promise<ChangePlan>): pulumi.ResourceHook {
-    return resourceHook(name, (args) => this.run(args.name, () => plan(args)), { onDryRun: true });
+    return resourceHook(name, (args) => this.run(args, () => plan(args)), { onDryRun: true });
   }
 
   /** Returns the settings in the state. */
@@ -117,7 +118,7 @@ export class ApiResources<T> {
 
   private applier() {
     const warn = hookLog("warn");
-    return async (_name: string, plan: () => Promise<ChangePlan>) => {
+    return async (_step: pulumi.ResourceHookArgs, plan: () => Promise<ChangePlan>) => {
       const { changes, warnings = [], refusal } = await plan();
       enforce(decided("proxmox-objects", refusedIf(refusal)));
       for (const warning of warnings) warn(warning);
@@ -126,15 +127,18 @@ export class ApiResources<T> {
   }
 
   private describer() {
-    const [report, warn, judge] = [changeLog(), hookLog("warn"), verdictLog()];
-    return async (name: string, read: () => Promise<ChangePlan>) => {
+    const [report, reportDeletion, warn, judge] = [changeLog(), deletionLog(), hookLog("warn"), verdictLog()];
+    return async ({ name, urn, newInputs }: pulumi.ResourceHookArgs, read: () => Promise<ChangePlan>) => {
       const plan = await observe(read);
       if (!plan.isKnown) return judge(unknown(plan.reason));
       const { changes, warnings = [], refusal } = plan.value;
       if (refusal !== undefined) return judge(decided("proxmox-objects", refused(refusal)));
       for (const warning of warnings) warn(warning);
       const lines = ["settings of Proxmox VE", ...changes.map(({ text }) => text)];
-      if (changes.length > 0) report({ what: lines.join("\n"), impact: "none" }, this.resources.get(name)?.resource);
+      if (changes.length === 0) return;
+      const change: PlannedChange = { what: lines.join("\n"), impact: "none" };
+      if (newInputs) report(change, this.resources.get(name)?.resource);
+      else reportDeletion(change, urn);
     };
   }
 }

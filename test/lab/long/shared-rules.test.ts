@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Properties } from "../../../lab/protocol/properties.ts";
 import { withPulumi } from "../support/automation.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
+import { importOf } from "../support/import.ts";
 import type { TestSite } from "../support/site.ts";
 
 const byHand = { type: "in", action: "ACCEPT", proto: "tcp", dport: "30080", comment: "by hand" };
@@ -49,6 +50,14 @@ describe("firewall rules that an administrator adds to a node and to its securit
     assert.deepEqual([proxmox().firewall, proxmox().securityGroups], [before.firewall, before.securityGroups]);
   });
 
+  it("stop the provider's update if they could not be read for the plan", async () => {
+    set({ enabled: true, managementRanges: ["10.0.20.0/24"] });
+    const fault = { operation: "GET /cluster/firewall/groups/{group}", kind: "error", times: 1 } as const;
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.up(options), [fault]);
+    assert.match(errors.join(), /would delete rules that Orrery did not add: IN ACCEPT proto tcp dport 30080/);
+    assert.equal(ofGroup()?.[0], "by hand");
+  });
+
   it("survive a new management range, which the preview shows", async () => {
     set({ enabled: true, managementRanges: ["10.0.20.0/24"] });
     const { luna } = await site.succeed("preview luna --only");
@@ -72,6 +81,10 @@ describe("firewall rules that an administrator adds to a node and to its securit
 
   it("are all that is left when the firewall is disabled", async () => {
     set({ enabled: false });
+    const { luna } = await site.succeed("preview luna --only");
+    const effects = luna?.changes.map(({ effect }) => effect).join("\n") ?? "";
+    assert.match(effects, /- rule of VM 102021: GROUP cluster-102/);
+    assert.doesNotMatch(effects, /by hand|- security group/);
     await site.succeed("up luna");
     assert.deepEqual([ofWorker(), ofGroup()], [["by hand"], ["by hand"]]);
   });
@@ -82,6 +95,14 @@ describe("firewall rules that an administrator adds to a node and to its securit
     assert.deepEqual([ofWorker(), ofGroup()?.[0], ranges()], [["by hand", ofNode], "by hand", ["10.0.20.0/24"]]);
     assert.deepEqual([proxmox().firewall[worker]?.options?.enabled, site.recordsSince(0, "vm.cut-off")], [true, []]);
     await isUnchanged();
+  });
+
+  it("survive the import of a lost state", async () => {
+    const before = [ofWorker(), ofGroup()];
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    assert.doesNotMatch((await importOf(site, "luna")).warnings.join(), /not imported/);
+    await site.succeed("up luna");
+    assert.deepEqual([ofWorker(), ofGroup()], before);
   });
 
   it("survive a destroy, and so does a group that another guest uses", async () => {

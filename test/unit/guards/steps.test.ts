@@ -164,6 +164,23 @@ describe("the guards of single steps", () => {
       ),
     );
 
+    testGuard("proxmox-objects", /VNet vnet50, because it is used by VM 50011/, (isHarmful) => {
+      const settings = (value: object) => ({ environment: { ORRERY_SETTINGS: JSON.stringify(value) } });
+      // Another guest has the ID of a node that this destroy has passed.
+      const state = {
+        [urn("vnet", types.localCommand)]: { type: types.localCommand, outputs: settings(vnet) },
+        [urn("xcp01", types.talosCluster, types.vm)]: { type: types.vm, outputs: { vmId: 50_011 } },
+      };
+      const api = {
+        vnets: [{ vnet: "vnet50", ...vnet.values }],
+        resources: [{ type: "qemu", vmid: 50_011, node: "pve" }],
+        permissions: { "/vms": { "VM.Audit": 1 } },
+        config: { net0: `virtio,bridge=${isHarmful ? "vnet50" : "vmbr0"}` },
+      };
+      const hook = () => new SdnResources({ ...context(api), state }, []).bridges.hooks.beforeDelete[0];
+      return callHook(hook, { oldOutputs: settings({ zone: "evpn", vnet: "vnet50" }) });
+    });
+
     testGuard("pending-sdn", /pending changes that Orrery did not make/, (isHarmful) => {
       const api = { zones: [{ zone: isHarmful ? "office" : "evpn", state: "new" }], all: { fabrics: [], nodes: [] } };
       return callHook(() => new SdnResources(context(api), ["evpn"]).guards[0]);

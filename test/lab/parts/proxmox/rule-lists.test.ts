@@ -12,6 +12,7 @@ import { openRest } from "../../../../lab/proxmox/rest.ts";
 import type { FaultRule } from "../../../../lab/world/faults.ts";
 import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
 import { nodeRule } from "../../../../machines/proxmox/firewall/vm-filter.ts";
+import { filterTemplate } from "../../../../machines/proxmox/template-firewall.ts";
 import { newDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const rule = (comment: string, action = "ACCEPT") => ({ type: "in", action, comment });
@@ -128,6 +129,19 @@ describe("Orrery's rules among those of an administrator", () => {
     const { list, state } = await groupWith([office], [fault]);
     state.containers = { 300: { host: "pve01", name: "dns" } };
     await assert.rejects(planRemoval(list, () => false));
+  });
+
+  it("are only added to a template", async () => {
+    const { lab, state, list } = await groupWith([]);
+    await lab.create(tokens.download, talosIso);
+    await lab.create(tokens.vm, vmArgs(100));
+    state.firewall["vm/100"] = scope(first);
+    const firewall = { device: { bridge: "vmbr0", mtu: 1500 }, rules: [{ comment: "ping" }] };
+    for (const _ of ["first", "repeated"]) await filterTemplate(list.api, "pve01", "100", firewall);
+    assert.deepEqual(
+      state.firewall["vm/100"].rules.map((each) => each.comment),
+      ["ping", "first"],
+    );
   });
 
   it("are added to and deleted from a VM, whose own reference does not keep the group", async () => {
