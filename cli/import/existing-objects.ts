@@ -23,8 +23,9 @@ export interface ImportContext {
 }
 
 /** Returns whether the creation of a resource changes nothing that runs. */
-export function isOnlyRecorded({ urn, type, custom }: DeploymentResource): boolean {
+export function isOnlyRecorded({ urn, type, custom, inputs }: DeploymentResource): boolean {
   if (!custom || isOfFamily(type, "pulumi")) return true;
+  if (settingsIn(inputs)) return false;
   // A site can have its own resources of these types.
   return (
     isPartOf(urn, types.talosImage, types.schematic) ||

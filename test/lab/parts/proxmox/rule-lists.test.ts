@@ -134,12 +134,12 @@ describe("Orrery's rules among those of an administrator", () => {
   it("are only added to a template", async () => {
     const { lab, state, list } = await groupWith([]);
     await lab.create(tokens.download, talosIso);
-    await lab.create(tokens.vm, vmArgs(100));
-    state.firewall["vm/100"] = scope(first);
+    await lab.create(tokens.vm, vmArgs(50_011));
+    state.firewall["vm/50011"] = scope(first);
     const firewall = { device: { bridge: "vmbr0", mtu: 1500 }, rules: [{ comment: "ping" }] };
-    for (const _ of ["first", "repeated"]) await filterTemplate(list.api, "pve01", "100", firewall);
+    for (const _ of ["first", "repeated"]) await filterTemplate(list.api, "pve01", "50011", firewall);
     assert.deepEqual(
-      state.firewall["vm/100"].rules.map((each) => each.comment),
+      state.firewall["vm/50011"].rules.map((each) => each.comment),
       ["ping", "first"],
     );
   });
