@@ -3,6 +3,7 @@
 import { compareVersions } from "../../config/compatibility.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
+import { settingsIn } from "../../model/api-settings.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
@@ -29,7 +30,7 @@ export function completed(
 ): ExportedState {
   const isCurrent = runsStoredSystem(state, nodes, config);
   const resources = resourcesOf(state).map((each) => {
-    if (isPartOf(each.urn, types.talosCluster, types.localCommand)) {
+    if (isPartOf(each.urn, types.talosCluster, types.localCommand) && !settingsIn(each.inputs)) {
       return withValues(each, { create: bootstrapProgram });
     }
     if (each.type === types.helmRelease) return withPlannedValues(each, planned);

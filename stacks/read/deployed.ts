@@ -10,6 +10,7 @@ import {
   type StoredResource,
 } from "../../components/talos-cluster/deployed-cluster.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
+import { settingsIn } from "../../model/api-settings.ts";
 import { deployedCanaries } from "../../model/canaries.ts";
 import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../model/facts.ts";
@@ -106,7 +107,7 @@ function recordedVms({ all }: Records): VmRecords | undefined {
 
 /** Returns how the cluster was created, and how it was repaired since. */
 function recordedBootstrap({ all, own, stack, cluster, keys }: Records): Partial<Deployed> {
-  const commands = ofType(own, types.localCommand);
+  const commands = ofType(own, types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
   const variable = (key: string): string | undefined =>
     commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
   return {

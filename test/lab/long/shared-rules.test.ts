@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Properties } from "../../../lab/protocol/properties.ts";
 import { withPulumi } from "../support/automation.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
-import { importOf } from "../support/import.ts";
+import { changesOf, importOf } from "../support/import.ts";
 import type { TestSite } from "../support/site.ts";
 
 const byHand = { type: "in", action: "ACCEPT", proto: "tcp", dport: "30080", comment: "by hand" };
@@ -101,6 +101,8 @@ describe("firewall rules that an administrator adds to a node and to its securit
     const before = [ofWorker(), ofGroup()];
     rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
     assert.doesNotMatch((await importOf(site, "luna")).warnings.join(), /not imported/);
+    const { luna } = await site.succeed("preview luna --only");
+    assert.doesNotMatch(changesOf(luna).join(), /-rules|RulesLegacy|GroupLegacy/);
     await site.succeed("up luna");
     assert.deepEqual([ofWorker(), ofGroup()], before);
   });

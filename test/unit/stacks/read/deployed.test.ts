@@ -138,6 +138,9 @@ describe("deployedIn", () => {
     const bootstrap = { type: "command:local:Command", outputs: {} };
     const after = deployedIn({ ...state, [`${component}$command:local:Command::luna-bootstrap`]: bootstrap });
     assert.equal(after.isBootstrapped, true);
+    const rules = { ...bootstrap, outputs: { environment: { ORRERY_SETTINGS: "{}" } } };
+    const withRules = deployedIn({ ...state, [`${component}$command:local:Command::lunacp01-rules`]: rules });
+    assert.equal(withRules.isBootstrapped, undefined);
   });
 
   it("is empty before the first up", () => {
