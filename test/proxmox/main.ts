@@ -17,6 +17,8 @@
  * - `ORRERY_PROXMOX_ADMIN_TOKEN` is the token of an administrator. It enables the tests that CHANGE THE WHOLE DATA
  *   CENTER: firewall, SDN, high availability and users. Create the other token for stack files that have `sdn`, `ha`
  *   and the firewall.
+ * - `ORRERY_PROXMOX_PREVIOUS` is the path of an installed checkout of an earlier release, which then runs the first `up` of
+ *   each site in the file `ownership`. That file needs a token for a stack file with `downstream`, and a backup storage.
  * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
  * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
  *   of this Proxmox cluster. They enable the file `standalone`.

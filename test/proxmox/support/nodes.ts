@@ -16,6 +16,8 @@ export class Nodes {
   private readonly target: Target;
   readonly power: MachinePower;
   private readonly seen = new Map<number, Seen>();
+  /** Machines of the VMs that have exchanged them. */
+  private readonly keys = new Map<number, string>();
   private last: Promise<void> = Promise.resolve();
   private next?: Promise<void>;
 
@@ -34,6 +36,17 @@ export class Nodes {
     return this.next;
   }
 
+  /** Gives the node of a stopped VM, with its disks, to the VM that a restore is about to create. */
+  async handOver(vmId: number, newId: number): Promise<void> {
+    await this.follow();
+    const [key, other] = [this.keyOf(vmId), this.keyOf(newId)];
+    this.keys.set(newId, key).set(vmId, other);
+  }
+
+  private keyOf(vmId: number): string {
+    return this.keys.get(vmId) ?? `vm/${vmId}`;
+  }
+
   private async compare(): Promise<void> {
     const { api, firstVmId, lastVmId } = this.target;
     const resources: Open[] = await api.get("/cluster/resources");
@@ -41,7 +54,7 @@ export class Nodes {
     for (const vmId of this.seen.keys()) {
       if (own.some(({ vmid }) => vmid === vmId)) continue;
       this.seen.delete(vmId);
-      this.power.destroyed(`vm/${vmId}`);
+      this.power.destroyed(this.keyOf(vmId));
     }
     const ofHost = async (host: string) => {
       const isOffline = resources.some(({ id, status }) => id === `node/${host}` && status === "offline");
@@ -56,7 +69,7 @@ export class Nodes {
   }
 
   private async update(vmId: number, host: string, pid?: number): Promise<void> {
-    const key = `vm/${vmId}`;
+    const key = this.keyOf(vmId);
     const before = this.seen.get(vmId);
     const isMigrated = before?.pid !== undefined && pid !== undefined && before.host !== host;
     if (before?.pid === pid || isMigrated) return void this.seen.set(vmId, { ...before, host, pid });
@@ -76,6 +89,7 @@ function hardwareOf(key: string, config: Record<string, string>): MachineHardwar
   const controller = "/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2";
   return {
     key,
+    uuid: /uuid=([^,]+)/.exec(config.smbios1 ?? "")?.[1],
     cores: Number(config.cores ?? 1) * Number(config.sockets ?? 1),
     memoryMiB: Number(config.memory ?? 512),
     disks: disks.sort().map((name, index) => ({

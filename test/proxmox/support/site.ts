@@ -12,7 +12,7 @@ import type { Open } from "./client.ts";
 import { type Environment, openEnvironment } from "./environment.ts";
 import { guestsOf, type Target } from "./target.ts";
 
-const fleet = join(import.meta.dirname, "../../../cli/main.ts");
+const project = join(import.meta.dirname, "../../..");
 
 interface Run {
   code: number;
@@ -74,11 +74,14 @@ export class RealSite {
     this.files.edit(stack, change);
   }
 
-  /** Runs the fleet program with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=fleet` shows its progress. */
-  async run(line: string | string[], env: NodeJS.ProcessEnv = {}): Promise<Run> {
+  /**
+   * Runs the fleet program with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=fleet` shows its progress.
+   * @param checkout of the release that runs. @default this one
+   */
+  async run(line: string | string[], env: NodeJS.ProcessEnv = {}, checkout = project): Promise<Run> {
     await this.environment.nodes.follow();
     const words = typeof line === "string" ? line.split(" ") : line;
-    const args = [...nodeFlags, fleet, ...words, "--json", "--folder", this.files.folder];
+    const args = [...nodeFlags, join(checkout, "cli/main.ts"), ...words, "--json", "--folder", this.files.folder];
     const child = spawn(process.execPath, args, {
       env: { ...this.environment.env, ...env },
       stdio: ["ignore", "pipe", "pipe"],
@@ -101,6 +104,12 @@ export class RealSite {
     });
   }
 
+  /** Returns the state of a stack as JSON. */
+  async state(stack: string): Promise<string> {
+    const options = { env: this.environment.env, cwd: this.files.folder, maxBuffer: 2 ** 26 };
+    return (await promisify(execFile)("pulumi", ["stack", "export", "--stack", stack], options)).stdout;
+  }
+
   async setSecret(stack: string, key: string, value: string): Promise<void> {
     const options = { env: this.environment.env, cwd: this.files.folder };
     const run = promisify(execFile)("pulumi", ["config", "set", "--secret", key, "--stack", stack], options);
@@ -109,8 +118,8 @@ export class RealSite {
   }
 
   /** Runs the fleet program, which must succeed. Returns the result of its last stack, if it has stacks. */
-  async succeed(line: string): Promise<StackOutcome> {
-    const run = await this.run(line);
+  async succeed(line: string, checkout?: string): Promise<StackOutcome> {
+    const run = await this.run(line, {}, checkout);
     assert.equal(run.code, 0, `${line}: ${reasonsOf(run)}`);
     return run.output.stacks?.at(-1);
   }
