@@ -9,6 +9,7 @@ import type { World } from "../world/world.ts";
 import { policyRefusal } from "./admission-policies.ts";
 import { validateDatabase } from "./cloudnative-pg.ts";
 import { admit } from "./cluster-api/webhooks.ts";
+import { keepKeys } from "./encryption-keys.ts";
 import { ApiError, noMatch, notFound } from "./errors.ts";
 import { recordType } from "./helm-record.ts";
 import { type Kind, type Kinds, kindsOf, qualifiedPlural } from "./kinds.ts";
@@ -76,6 +77,7 @@ export class ClusterApi {
     // The API server's default for a volume that a user creates.
     if (kind.kind === "PersistentVolume" && !before)
       stored.spec = { persistentVolumeReclaimPolicy: "Retain", ...stored.spec };
+    if (kind.kind === "Secret") keepKeys(this.state, stored, encodedData(admitted));
     this.state.objects[key] = stored;
     const deleted = this.state.deletedWorkloads?.[key];
     if (deleted && stored.metadata.annotations?.[releaseAnnotation]) this.state.workloads[key] = deleted;

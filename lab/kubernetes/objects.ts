@@ -8,6 +8,7 @@ import type { World } from "../world/world.ts";
 import { type Connect, encodedData, reachable } from "./api.ts";
 import { ApiError } from "./errors.ts";
 import { noteProvider } from "./managers.ts";
+import { liveInputs, otherManagers } from "./read-back.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { assertDeclared } from "./validation.ts";
 import { isNeverPending, waitFor } from "./wait-for.ts";
@@ -77,7 +78,11 @@ export function objectType(world: World, connect: Connect): ResourceType {
       const problem = `failed to read resource state due to unreachable cluster. ${unreachableAdvice}`;
       const api = reachable(connect(context), () => problem);
       const live = api.live({ ...outputs, ...inputs } as KubernetesObject);
-      return live && { id, inputs, outputs: outputsOf(inputs, live) };
+      if (!live) return undefined;
+      const found = liveInputs(api, live, inputs);
+      const managedFields = otherManagers(inputs, found, outputs);
+      const metadata = { ...live.metadata, ...(managedFields.length > 0 && { managedFields }) };
+      return { id, inputs: found, outputs: outputsOf(found, { ...live, metadata }) };
     },
 
     async update(_id, oldInputs, _outputs, news, context) {

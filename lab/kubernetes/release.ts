@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { filesIn } from "../../catalogue/charts/archive.ts";
+import { hasSameValues } from "../../catalogue/delivery/stored-inputs.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../protocol/provider.ts";
@@ -60,7 +61,8 @@ export function releaseType(connect: Connect): ResourceType {
     },
 
     diff(_id, _oldInputs, outputs, news) {
-      const changed = changedKeys((outputs.__inputs ?? {}) as Properties, news);
+      const edited = changedKeys((outputs.__inputs ?? {}) as Properties, news);
+      const changed = [...new Set([...edited, ...driftedKeys(outputs, news)])];
       return { changed, replaces: changed.filter((key) => key === "name" || key === "namespace") };
     },
 
@@ -78,7 +80,10 @@ export function releaseType(connect: Connect): ResourceType {
       const problem = "failed to read resource state due to unreachable cluster";
       const api = reachable(connect(context), () => problem);
       const found = releaseState(api, inputs as ReleaseInputs);
-      return found && { ...settled(id, inputs, found), inputs };
+      if (!found) return undefined;
+      // The inputs stay. The outputs get the version that runs.
+      const { outputs } = settled(id, inputs, found);
+      return { id, inputs, outputs: { ...outputs, version: found.status.version ?? inputs.version } };
     },
 
     async update(id, _oldInputs, _outputs, news, context) {
@@ -95,6 +100,18 @@ export function releaseType(connect: Connect): ResourceType {
       await uninstallRelease(api, { ...outputs, ...inputs } as ReleaseInputs);
     },
   };
+}
+
+/**
+ * Returns the inputs for which a refresh has found other values. Values that were only added do not count.
+ * Source: pulumi-kubernetes v4.32.0, helm_release.go (`Diff`: a three-way merge with the outputs).
+ */
+function driftedKeys(outputs: Properties, news: Properties): string[] {
+  const found = (outputs.values ?? news.values) as Properties;
+  return [
+    ...(outputs.version === news.version ? [] : ["version"]),
+    ...(isRecord(news.values) && !hasSameValues(found, mergeValues(found, news.values)) ? ["values"] : []),
+  ];
 }
 
 /** Returns the state of a release. @throws PartialFailure if it did not become ready */

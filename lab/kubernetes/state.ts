@@ -169,6 +169,8 @@ export interface ClusterState {
   byKubectl?: Record<string, Record<string, unknown>>;
   /** Keys of the objects that the Kubernetes provider has written. */
   byProvider?: Record<string, true>;
+  /** Masked values of the Secrets with encryption keys, by their digests. */
+  encryptionKeys?: Record<string, string>;
   /** Namespaces that are being deleted, with the earliest time of their removal. */
   terminating?: Record<string, number>;
   /** Leaders of the controller manager and the scheduler, by the name of their lease. */

@@ -7,6 +7,7 @@ import { withCustomStatus } from "../../kubernetes/custom-status.ts";
 import { runPsql } from "../../kubernetes/databases.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
 import { placed } from "../../kubernetes/documents.ts";
+import { withKeys } from "../../kubernetes/encryption-keys.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
 import { qualifiedPlural } from "../../kubernetes/kinds.ts";
@@ -239,7 +240,8 @@ function getType(command: Command, words: string[]): ToolResult | string {
   const found = type
     .split(",")
     .flatMap((each) => selected(command, each))
-    .map((each) => (each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : withCustomStatus(api, each)));
+    .map((each) => (each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : withCustomStatus(api, each)))
+    .map((each) => withKeys(api.state, each));
   const lenient = parsed.switches["ignore-not-found"] ?? false;
   const present = lenient ? names.filter((name) => found.some(({ metadata }) => metadata.name === name)) : names;
   if (names.length > 0 && present.length === 0) return "";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { releaseToken } from "../../../../lab/kubernetes/release.ts";
 import { unwrap } from "../../../../lab/protocol/properties.ts";
+import { isSetByOtherTool } from "../../../../model/field-managers.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 const pool = {
@@ -134,6 +135,43 @@ describe("objects of the lab's Kubernetes", () => {
     await rig.type(namespaceToken).delete(made.id, namespace("a"), made.outputs, rig.context);
     assert.equal(await read(), undefined);
   });
+
+  it("reads edited fields back into the inputs, and ignores added ones", async () => {
+    await rig.create(namespaceToken, namespace("a"));
+    const map = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "m", namespace: "a" },
+      data: { a: "1", b: "2" },
+    };
+    const type = rig.type("kubernetes:core/v1:ConfigMap");
+    const made = await rig.create("kubernetes:core/v1:ConfigMap", map);
+    assert.deepEqual((await type.read(made.id, map, made.outputs, rig.context)).inputs, map);
+    rig.kubernetes.api("luna").apply({ ...map, data: { a: "edited", c: "added" } });
+    const { inputs, outputs } = await type.read(made.id, map, made.outputs, rig.context);
+    assert.deepEqual([inputs.data, outputs.__inputs.data], [{ a: "edited" }, { a: "edited" }]);
+    assert.deepEqual(type.diff(made.id, inputs, outputs, map, rig.context).changed, ["data"]);
+    const again = await type.read(made.id, inputs, outputs, rig.context);
+    assert.ok(isSetByOtherTool(again.outputs, ["data", "a"]));
+    assert.ok(!isSetByOtherTool(await type.update(made.id, inputs, outputs, map, rig.context), ["data", "a"]));
+  });
+
+  for (const name of ["openbao-unseal", "login"]) {
+    it(`reads the Secret ${name} back into the inputs`, async () => {
+      await rig.create(namespaceToken, namespace("a"));
+      const secret = {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name, namespace: "a" },
+        stringData: { key: "old" },
+      };
+      const made = await rig.create(secretToken, secret);
+      const read = async () => (await rig.type(secretToken).read(made.id, secret, made.outputs, rig.context)).inputs;
+      assert.deepEqual(await read(), secret);
+      rig.kubernetes.api("luna").apply({ ...secret, stringData: { key: "new" } });
+      assert.match((await read()).stringData.key, name === "login" ? /^sha256:/ : /^new$/);
+    });
+  }
 
   it("accepts a namespace that is being deleted, rejects new objects in it, and still deletes it", async () => {
     await rig.create(namespaceToken, namespace("a"));
