@@ -87,6 +87,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
       ...(args.startedCharts && { startedCharts: args.startedCharts }),
       ...(args.startedDefaults && { startedDefaults: args.startedDefaults }),
       ...args.chartRecords,
+      ...args.records,
     });
     created?.(this);
   }

@@ -277,8 +277,9 @@ export const clusterSchema = z.strictObject({
    * PVCs. `downstream/<name>` allows the deletion of a downstream cluster with all its machines,
    * `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or
    * `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an
-   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data, and `<node>/scsi1` the [removal
-   * of a data disk](disks.md#remove-a-data-disk). @default none
+   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data, or [another encryption
+   * key](enable-add-ons.md#secrets) in that Secret. `<node>/scsi1` allows the [removal of a data
+   * disk](disks.md#remove-a-data-disk). @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
   /**

@@ -5,6 +5,7 @@
 
 import type { Defaults } from "../config/defaults.ts";
 import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
+import type { AddonRecords } from "./addon-records.ts";
 import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
 import type { VmRecords } from "./vm-record.ts";
@@ -327,6 +328,16 @@ export interface Versions {
 }
 
 /** A downstream cluster in the state of a stack. */
+export interface DeployedChart {
+  delivery: string;
+  /** The values that run: a refresh can have read them. @default unknown */
+  values?: Record<string, unknown>;
+  /** Outputs of the Helm release, or of the object that gives an engine the values. */
+  resource?: Record<string, unknown>;
+  /** Whether the state has lost that resource, so that only a record shows the add-on. @default false */
+  isDropped?: true;
+}
+
 export interface DeployedDownstream extends Versions {
   /** Address of its API. */
   vip?: string;
@@ -411,7 +422,9 @@ export interface Deployed {
   /** Durations of the last upgrade that was not interrupted. @default unknown */
   upgradeTimes?: UpgradeTimes;
   /** Returns the chart of a deployed add-on. A function, because its values can contain secrets. @default unknown */
-  chartOf?: (addon: string) => { delivery: string; values?: Record<string, unknown> } | undefined;
+  chartOf?: (addon: string) => DeployedChart | undefined;
+  /** Returns what Orrery has deployed into Kubernetes, whatever a refresh has found. @default no run has recorded it */
+  records?: () => AddonRecords;
   /** Returns all resources of the state. A function, because their outputs contain secrets. @default unknown */
   resources?: () => readonly {
     urn: string;

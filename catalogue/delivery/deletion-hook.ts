@@ -18,6 +18,7 @@ import { withOwnerReleases } from "../../operations/observed/storage/claim-relea
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import type { StoredObjects } from "../ownership/footprints.ts";
+import { readHistory, replacedReleaseProblem } from "../ownership/replaced-release.ts";
 import { namespaceDeletionProblem } from "../ownership/user-objects.ts";
 import { withDeployedNamespaces } from "../plan/addon-namespaces.ts";
 import {
@@ -79,6 +80,9 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
   const lossOf = lossReader(isAhead, isKept);
   const planned = plannedObjects(cluster, args.addons);
   const verdicts = new Map<string, Verdict>();
+  // A disabled Cilium stays installed.
+  const isUninstalled = (addon: string): boolean =>
+    addon !== "cilium" && !args.addons.some(({ name }) => name === addon);
 
   return async (step) => {
     const { urn, name: resource, oldInputs = {} } = step;
@@ -115,6 +119,14 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
           `cannot delete ${deletion.kind} ${deletion.name}: the chart of ${release} now contains it; remove the old resource from Pulumi's state instead: ${cli("pulumi")} state delete '${urn}'`,
         );
       }
+    }
+    if (step.type === types.helmRelease && isUninstalled(String(oldInputs.name))) {
+      const [config, place] = [await configuration(step), { name: oldInputs.name, namespace: oldInputs.namespace }];
+      // The run can be the one that repairs the cluster, so only the deletion itself needs an answer.
+      const history =
+        config && (await readHistory(config, place).catch((error) => (isAhead ? [] : Promise.reject(error))));
+      const problem = history && replacedReleaseProblem(urn, place, history);
+      if (problem) return refused(problem);
     }
     const risk = deletionRiskOf(deletion, {
       ...args,

@@ -6,6 +6,7 @@
 
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
+import type { AddonRecords } from "../../model/addon-records.ts";
 import { groupOf } from "../../model/facts.ts";
 import { appsApplication, platformApplication } from "../../model/git-objects.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
@@ -94,6 +95,8 @@ export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   deployed: DeployedStack;
   /** Returns the namespace in which an add-on is deployed. @default that of the catalogue */
   namespaceOf?: (addon: string) => string | undefined;
+  /** Encryption keys that Orrery has deployed. @default the state shows them */
+  deployedKeys?: AddonRecords["keys"];
   /** What the stack has created, to find the user's objects in a namespace. @default only volumes are checked */
   stored?: StoredObjects;
   /** Former names of the resources whose objects move to another add-on. @default none */
@@ -163,7 +166,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     await removeChangedClasses(after.name, before.values, after.values, config);
   });
   const secrets = addons.flatMap((addon) => addon.secrets);
-  const fixedSecrets = fixedSecretsHook(`${name}-fixed-secrets`, secrets, kubeconfig);
+  const fixedSecrets = fixedSecretsHook(`${name}-fixed-secrets`, secrets, kubeconfig, args);
   const keepsData = [
     fixedClaimsHook(`${name}-fixed-claims`, kubeconfig),
     quorumHook(`${name}-quorum`, kubeconfig),

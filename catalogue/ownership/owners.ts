@@ -4,6 +4,7 @@
  * provider/pkg/version/version.go (the user agent, after which the API server names the manager of Helm's records).
  */
 
+import { isProvider } from "../../model/field-managers.ts";
 import { restoredAnnotation } from "../../operations/backup/data/folders.ts";
 import {
   type GitReader,
@@ -128,8 +129,4 @@ export function isRendered({ metadata: { labels = {}, annotations = {} } }: Live
     options.endsWith("SkipDryRunOnMissingResource=true") &&
     ((/^Prune=\w+,Skip/.test(options) && Number.isInteger(wave)) || wave >= 999);
   return isInWave || Object.entries(partOf).every(([key, value]) => labels[key] === value);
-}
-
-export function isProvider(manager: string): boolean {
-  return manager.startsWith("pulumi-kubernetes");
 }

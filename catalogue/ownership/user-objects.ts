@@ -3,13 +3,14 @@
  * add-ons are uninstalled. Claims are left to the guard of volumes.
  */
 import { cli } from "../../config/command-name.ts";
+import { isProvider } from "../../model/field-managers.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
 import type { NamespaceContents } from "../../operations/observed/namespace-contents.ts";
 import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/observed/owner-inventory.ts";
 import { catalogue } from "../addons/index.ts";
 import { shortened } from "../plan/lost-volumes.ts";
 import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
-import { applicationOf, isFromRook, isProvider, isRendered, releaseIdOf } from "./owners.ts";
+import { applicationOf, isFromRook, isRendered, releaseIdOf } from "./owners.ts";
 
 /** Field managers of the clients and tools that people create objects with. An edit, as by `kubectl-patch`, does not count. */
 const userTools =

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Deployed } from "../../model/facts.ts";
+import type { AddonRecord } from "../../model/addon-records.ts";
+import type { Deployed, DeployedChart } from "../../model/facts.ts";
 import type { AddonPlan, Values } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
+import { deployedValue } from "../delivery/deployed-values.ts";
 import { movedProblems } from "./addon-namespaces.ts";
 import { classChanges } from "./chart-classes.ts";
 import { shrunkDatabases } from "./database-sizes.ts";
@@ -38,16 +40,46 @@ function sharedNamespaces({ urns }: Deployed, addons: readonly AddonPlan[]): Pro
   );
 }
 
+/** What is known of a deployed add-on. */
+export interface DeployedAddon {
+  record?: AddonRecord;
+  chart?: Pick<DeployedChart, "values" | "resource">;
+}
+
 /** Returns the `fixedSettings` of an add-on that differ between its deployed and its planned chart values. */
-export function fixedSettingProblems({ name, values }: AddonPlan, deployed: Values | undefined): Problem[] {
-  const { fixedSettings = {} } = catalogue().find((entry) => entry.name === name) ?? {};
-  return Object.entries(fixedSettings).flatMap(([setting, { value, reason }]) =>
-    problemIf(differsAt(value, deployed, values), {
-      path: `addons.${name}.settings.${setting}`,
+export function fixedSettingProblems(addon: AddonPlan, deployed: DeployedAddon): Problem[] {
+  return comparedSettings(addon, deployed).flatMap(({ path, reason, isSame, editedIn }) =>
+    problemIf(!isSame, {
+      path,
       message: `cannot change, because ${reason}`,
-      hint: "restore the previous value; to use another one, copy the data, remove the add-on, then add it again",
+      hint: editedIn
+        ? `another tool has set the value in ${editedIn}; put the value that the existing data needs there and into the stack file, then run \`up --refresh\``
+        : "restore the previous value; to use another one, copy the data, remove the add-on, then add it again",
     }),
   );
+}
+
+/** Returns the `fixedSettings` that have no record, and that the stack file has taken over from a manual edit. */
+export function unprovenSettingWarnings(addon: AddonPlan, deployed: DeployedAddon): string[] {
+  return comparedSettings(addon, deployed).flatMap(({ path, reason, isSame, editedIn }) =>
+    isSame && editedIn
+      ? `${path}: another tool has set this value in ${editedIn}; check that the add-on was installed with it, because ${reason}`
+      : [],
+  );
+}
+
+function comparedSettings({ name, values }: AddonPlan, { record, chart }: DeployedAddon) {
+  const { fixedSettings = {} } = catalogue().find((entry) => entry.name === name) ?? {};
+  return Object.entries(fixedSettings).flatMap(([setting, { value, reason }]) => {
+    const before = deployedValue(value, record, chart);
+    if (!before) return [];
+    const isSame = isDeepStrictEqual(before.value, valueAt(values, value));
+    return { path: `addons.${name}.settings.${setting}`, reason, isSame, editedIn: before.editedIn };
+  });
+}
+
+export function deployedAddon({ chartOf, records }: Deployed, name: string): DeployedAddon {
+  return { record: records?.().addons[name], chart: chartOf?.(name) };
 }
 
 function differsAt(path: readonly string[], deployed: Values | undefined, planned: Values): boolean {
@@ -55,18 +87,19 @@ function differsAt(path: readonly string[], deployed: Values | undefined, planne
   return before !== undefined && !isDeepStrictEqual(before, valueAt(planned, path));
 }
 
-function valueProblems({ chartOf = () => undefined }: Deployed, addons: readonly AddonPlan[]): Problem[] {
+function valueProblems(deployed: Deployed, addons: readonly AddonPlan[]): Problem[] {
   const entries = new Map(catalogue().map((entry) => [entry.name, entry]));
   return addons.flatMap((addon): Problem[] => {
     const { name, values, delivery } = addon;
     const { claimValues = [], voters } = entries.get(name) ?? {};
-    const chart = chartOf(name);
+    const chart = deployed.chartOf?.(name);
     const servers = (of: unknown) => Number(valueAt(of, voters?.value.split(".") ?? []));
+    const hasFewerVoters = () => voters && servers(chart?.values) > servers(values);
     const parts = () => [
       ...claimValues
         .filter((path) => differsAt(path.split("."), chart?.values, values))
         .map((path) => `chart value ${path}, which existing volumes keep`),
-      ...(voters && servers(chart?.values) > servers(values) ? [`chart value ${voters.value}`] : []),
+      ...(hasFewerVoters() ? [`chart value ${voters?.value}`] : []),
       ...Object.values(classChanges(chart?.values, values)).flatMap((names) =>
         names.map((each) => `storage class ${each}`),
       ),
@@ -74,7 +107,13 @@ function valueProblems({ chartOf = () => undefined }: Deployed, addons: readonly
     // With the same delivery, hooks check or prepare these changes.
     const [part] = chart && chart.delivery !== delivery ? parts() : [];
     return [
-      ...fixedSettingProblems(addon, chart?.values),
+      ...fixedSettingProblems(addon, { record: deployed.records?.().addons[name], chart }),
+      // The hook for the quorum only sees updates.
+      ...problemIf(chart?.isDropped && hasFewerVoters(), {
+        path: `addons.${name}`,
+        message: `cannot get a smaller ${voters?.value} while it is installed again, because its servers could lose their quorum`,
+        hint: "restore the previous number, run `up`, then change it",
+      }),
       ...problemIf(part, {
         path: `addons.${name}.delivery`,
         value: delivery,

@@ -1,4 +1,5 @@
 /** Removes from a state what a recovery has seen to be gone. The cluster's secrets and the keys of its downstream clusters stay. */
+import type { RecordOutputs } from "../../model/addon-records.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf, fullTypeOf, nameOf, providerReference } from "../../model/urn.ts";
 import { dated } from "../recovery-file/versions.ts";
@@ -27,6 +28,9 @@ const vmTypes: readonly string[] = [types.vm, types.firewallRules, types.firewal
 /** Outputs about the versions and the address of a running cluster. The others tell which data it had. */
 const runningOutputs = ["release", "endpoint", "kubeconfig", "canaries", "releasePaused", "chartChanges"];
 
+/** Records of what the lost etcd had. Those of encryption keys stay, because restored data needs the same keys. */
+const installedOutputs: (keyof RecordOutputs)[] = ["addonRecords", "addonValues", "downstreamRecords"];
+
 /** The steps for data stay, because they notice a new etcd, and know what the old one had. */
 export function withoutLost(state: ExportedState, { vms, nodes, isEmpty }: Loss): ExportedState {
   const own = childrenOf(state, types.talosCluster);
@@ -44,8 +48,10 @@ export function withoutLost(state: ExportedState, { vms, nodes, isEmpty }: Loss)
     ...omit(outputs, isNew ? runningOutputs : []),
     ...(Array.isArray(outputs.nodes) && { nodes: outputs.nodes.filter(({ name }) => !nodes.includes(name)) }),
   }));
-  if (!isNew) return listed;
-  return changed(listed, componentOf(state, types.talosCluster), (outputs) => omit(outputs, ["canaries"]));
+  const platform = isEmpty ? componentOf(state, types.platformAddons) : undefined;
+  const emptied = changed(listed, platform, (outputs) => omit(outputs, installedOutputs));
+  if (!isNew) return emptied;
+  return changed(emptied, componentOf(state, types.talosCluster), (outputs) => omit(outputs, ["canaries"]));
 }
 
 /** Removes the steps for restores, so that the next `up` looks for lost data although etcd is not new. */

@@ -1,4 +1,5 @@
 import { exampleKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { fixedSettingProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { uncheckedDeletionProblems } from "../../components/downstream-clusters/rollout-strategy.ts";
@@ -9,10 +10,12 @@ import { clusterKey, locate, type Problem, problemIf, stackFileName } from "../.
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { Effect } from "../../model/effects.ts";
 import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
+import { chartIn } from "../../stacks/charts/delivered-addons.ts";
 import { imageStepProblems } from "../../stacks/charts/image-steps.ts";
 import type { PlannedChart } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
+import { renderedDataProblems } from "../../stacks/checks/downstream/fixed-settings.ts";
 import { exampleKeyProblems } from "../../stacks/checks/hazards.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network/cni-change.ts";
 import { announcedSteps } from "../../stacks/checks/upgrades/upgrade-notes.ts";
@@ -41,10 +44,13 @@ export function harmfulCommitProblems(
   // The list is empty on the first render, although the clusters may already run. All their control planes would look
   // new, so the check of their names is skipped in that case.
   const clusters = downstream?.delivery === "git" ? objects(true) : [];
+  const own = objects(false);
   const problems = [
-    ...(hasOtherCni(config) && !config.allowNetworkPluginChange
-      ? uninstalledChartProblems(objects(false), addons)
-      : []),
+    ...(hasOtherCni(config) && !config.allowNetworkPluginChange ? uninstalledChartProblems(own, addons) : []),
+    ...addons.flatMap((addon) =>
+      addon.delivery === "direct" ? [] : fixedSettingProblems(addon, { chart: chartIn(own, { addon: addon.name }) }),
+    ),
+    ...(downstream ? renderedDataProblems(clusters, config, downstream) : []),
     ...(downstream && clusters.length > 0 ? misnamedProblems(clusters, downstream) : []),
     ...(downstream ? uncheckedDeletionProblems(clusters, downstream) : []),
     ...problemIf(config.rollout.canaries?.length && bringsRelease(facts, before, after), {
@@ -65,7 +71,7 @@ export function harmfulCommitProblems(
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];
   };
   const steps = chartStepProblems(stack, plan, runningOf, () => allFiles);
-  const images = imageStepProblems(plan, [...objects(false), ...objects(true)]);
+  const images = imageStepProblems(plan, [...own, ...objects(true)]);
   return [...locate(problems, stackFileName(stack), clusterKey), ...steps, ...images];
 }
 

@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../catalogue/addon.ts";
 import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.ts";
 import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts";
+import type { RecordOutputs } from "../../model/addon-records.ts";
 import type { ClusterRelease } from "../../model/facts.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import type { SecretKeys } from "../secrets/secret-references.ts";
@@ -39,6 +40,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   storedInputs?: ReadonlyMap<string, Record<string, unknown>>;
   /** Outputs from which the next run reads which charts have changed. @default none */
   chartRecords?: object;
+  /** Outputs that record what the run deploys. @default none */
+  records?: RecordOutputs<pulumi.Output<string>>;
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }

@@ -154,6 +154,19 @@ export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords
   };
 }
 
+/** Returns by `keyOf` whether a release from Git has the values of the last `up`; undefined if that had no such release. */
+export function gitChartStates(
+  plan: ChartsPlan,
+  deployed: Deployed,
+): (key: string) => "unchanged" | "changed" | undefined {
+  const { gitCharts = {} } = storedRecords(deployed);
+  return (key) => {
+    if (gitCharts[key] === undefined) return undefined;
+    const release = plannedReleases(plan).find((each) => keyOf(each) === key);
+    return release && digestOf(release) === gitCharts[key] ? "unchanged" : "changed";
+  };
+}
+
 export function secretPaths({ values }: PlannedRelease): string[] {
   return [...flat(values)].flatMap(([path, leaf]) => (keysIn(String(leaf)).length > 0 ? path : []));
 }

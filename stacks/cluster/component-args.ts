@@ -37,6 +37,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 import { controlPlaneRound } from "./control-plane-round.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
 import { plannedSystems } from "./planned-systems.ts";
+import { recordOutputs } from "./record-outputs.ts";
 
 export interface Components {
   image: TalosImage;
@@ -133,6 +134,8 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlannedAdd
     stored: storedObjects(plan.deployed, types.platformAddons, types.downstreamClusters),
     namespaceOf: plan.deployed.namespaceOf,
     chartRecords: chartRecords(plan, plan.deployed),
+    records: recordOutputs(plan),
+    deployedKeys: plan.deployed.records?.().keys,
     startedCharts: startedCharts(plan, plan.deployed),
     startedDefaults: startedDefaults(plan.facts.release, plan.deployed),
     finishedCharts: finishedCharts(plan.deployed),

@@ -1,4 +1,5 @@
 import { catalogue } from "../../catalogue/addons/index.ts";
+import { deployedAddon, unprovenSettingWarnings } from "../../catalogue/plan/fixed-settings.ts";
 import { ineffectiveLabels } from "../../catalogue/plan/label-typos.ts";
 import { describe } from "../../config/problems.ts";
 import { downstreamTimeoutWarnings } from "../../machines/config/boot-timeout.ts";
@@ -17,7 +18,7 @@ import { partialLabelWarnings } from "../checks/addons/partial-labels.ts";
 import { fitWarnings } from "../checks/addons/resource-requests.ts";
 import { bucketRegionWarnings } from "../checks/backups/bucket-region.ts";
 import { disabledAddonWarnings } from "../checks/downstream/disabled-addons.ts";
-import { downstreamDatapathWarnings } from "../checks/downstream/fixed-settings.ts";
+import { downstreamDatapathWarnings, downstreamDataWarnings } from "../checks/downstream/fixed-settings.ts";
 import { addressChangeWarnings } from "../checks/network/address-changes.ts";
 import { datapathWarnings } from "../checks/network/cilium-datapath.ts";
 import { networkPluginWarnings } from "../checks/network/cni-change.ts";
@@ -66,6 +67,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...partialLabelWarnings(config),
     ...receiverWarnings(addons, config.provided),
     ...fitWarnings(addons, facts),
+    ...addons.flatMap((addon) => unprovenSettingWarnings(addon, deployedAddon(deployed, addon.name))),
     ...leavingPolicyWarnings(addons, deployed),
     ...openbaoSetUpWarnings(addons, deployed),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
@@ -84,6 +86,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(downstream ? unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)) : []),
     ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
     ...(downstream ? downstreamDatapathWarnings(deployed, config, downstream) : []),
+    ...(downstream ? downstreamDataWarnings(deployed, downstream) : []),
     ...downstreamTimeoutWarnings(config),
     ...(downstream?.warnings ?? []),
   ];

@@ -1,15 +1,11 @@
 /** Reads from the state of a stack what is deployed. Pure functions. */
 
-import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
-import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
-import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import {
   isOfCluster,
   nodesIn,
   resourcesIn,
   type StoredResource,
 } from "../../components/talos-cluster/deployed-cluster.ts";
-import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { settingsIn } from "../../model/api-settings.ts";
 import { deployedCanaries } from "../../model/canaries.ts";
 import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
@@ -23,6 +19,7 @@ import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 import { validCredentials } from "../../operations/rotation/valid-credentials.ts";
 import { clusterOutputsIn } from "./cluster-outputs.ts";
+import { deployedAddons } from "./deployed-addons.ts";
 
 export type { State };
 
@@ -62,9 +59,8 @@ export function deployedIn(state: State): Deployed {
     ...bootstrap,
     ...recordedRelease(records, hasRelease),
     ...recordedAccess(records),
-    ...recordedAddons(records),
-    ...recordedDownstream(records),
     vmRecords: recordedVms(records),
+    ...deployedAddons(all, records.stack),
     ciliumObjects: ciliumObjectsIn(state),
     resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in records.stack ? () => records.stack : undefined,
@@ -164,35 +160,12 @@ function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deploye
   };
 }
 
-function recordedAddons({ all, stack }: Records): Partial<Deployed> {
-  const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
-  const charts = platform.map(releaseIn);
-  return {
-    hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
-    cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
-    chartOf: charts.length > 0 ? (addon) => chartIn(charts, addon) : undefined,
-    namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
-  };
-}
-
-function recordedDownstream({ all }: Records): Partial<Deployed> {
-  const objects = all.map(({ outputs }) => outputs);
-  const downstream = deployedDownstream(objects);
-  return { downstream: downstream.size > 0 ? downstream : undefined, downstreamAccess: deployedAccess(objects) };
-}
-
 function ofType(resources: StoredResource[], wanted: string): StoredResource[] {
   return resources.filter(({ type }) => type === wanted);
 }
 
 function lastOutputs(resources: StoredResource[], type: string): Record<string, unknown> | undefined {
   return ofType(resources, type).at(-1)?.outputs;
-}
-
-/** An import that could not read a release has stored it with empty values. They are unknown, and not absent. */
-function chartIn(charts: ReturnType<typeof releaseIn>[], addon: string): ReturnType<typeof releaseIn> | undefined {
-  const chart = charts.find((each) => each.name === addon && each.values);
-  return chart && Object.keys(chart.values ?? {}).length === 0 ? { ...chart, values: undefined } : chart;
 }
 
 function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {

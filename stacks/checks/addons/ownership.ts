@@ -84,8 +84,9 @@ function newClusters({ downstream }: ClusterPlan, stored: readonly Partial<Kuber
 }
 
 function uninstalledEngines({ config }: ClusterPlan, { chartOf }: Deployed): Problem[] {
+  const isStored = (engine: string): boolean => chartOf?.(engine) !== undefined && !chartOf(engine)?.isDropped;
   return ["argocd", "flux"].flatMap((engine) =>
-    problemIf(config.provided.includes(`delivery:${engine}`) && chartOf?.(engine), {
+    problemIf(config.provided.includes(`delivery:${engine}`) && isStored(engine), {
       path: "provided",
       value: `delivery:${engine}`,
       message: "names a tool that this stack has installed, and that `up` would uninstall",

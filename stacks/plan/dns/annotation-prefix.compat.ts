@@ -21,10 +21,14 @@ const newPrefix = "external-dns.kubernetes.io/";
 export type Delivered = () => readonly Partial<KubernetesObject>[];
 
 export function deliveredIn(deployed: Deployed | undefined): Delivered {
-  return () =>
-    (deployed?.resources?.() ?? []).flatMap(({ urn, outputs }) =>
+  return () => [
+    ...(deployed?.resources?.() ?? []).flatMap(({ urn, outputs }) =>
       isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters) ? [outputs] : [],
-    );
+    ),
+    ...Object.entries(deployed?.records?.().values ?? {}).flatMap(([name, values]) =>
+      deployed?.chartOf?.(name)?.isDropped ? { name, values } : [],
+    ),
+  ];
 }
 
 /**

@@ -22,7 +22,7 @@ for (const name of nodes) add(types.vm, name, cluster, { outputs: { vmId: 1 } })
 for (const name of nodes) add(types.configurationApply, name, cluster, { outputs: { node: "::1" } });
 add(types.localCommand, "x-bootstrap", cluster);
 const kubeconfig = add(types.kubeconfig, "x-kubeconfig", cluster);
-const platform = add(types.platformAddons, "x");
+const platform = add(types.platformAddons, "x", undefined, { outputs: { addonRecords: {}, keyRecords: "{}" } });
 const providers = {
   chart: add(types.kubernetesProvider, "x-kubernetes", platform),
   own: add(types.kubernetesProvider, "apps", undefined, { propertyDependencies: { kubeconfig: [kubeconfig.urn] } }),
@@ -54,6 +54,13 @@ describe("the state of a lost cluster", () => {
     const after = withoutLost(state, { vms: ["cp"], nodes: [], isEmpty: true });
     assert.equal(removedIn(after), "cp x-kubernetes apps chart own");
     assert.deepEqual([deployedOf(after).isRebuilt, deployedOf(after).release], [undefined, outputs.release]);
+  });
+
+  it("forgets its add-ons with an empty etcd, but not their encryption keys", () => {
+    const recordsAfter = (loss: Loss) =>
+      resourcesOf(withoutLost(state, loss)).find(({ urn }) => urn === platform.urn)?.outputs;
+    assert.deepEqual(recordsAfter(total), { keyRecords: "{}" });
+    assert.deepEqual(recordsAfter({ ...total, isEmpty: false }), platform.outputs);
   });
 
   it("keeps its objects for a snapshot, and looks for lost data again", () => {

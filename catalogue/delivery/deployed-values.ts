@@ -1,0 +1,38 @@
+/** Finds the chart value that Orrery has deployed, as opposed to one that a refresh has found. Pure functions. */
+import { valueAt } from "../../config/schema-tree.ts";
+import type { AddonRecord } from "../../model/addon-records.ts";
+import type { DeployedChart, KubernetesObject } from "../../model/facts.ts";
+import { isSetByOtherTool } from "../../model/field-managers.ts";
+import { inputsField } from "./stored-inputs.ts";
+
+export interface DeployedValue {
+  value: unknown;
+  /** Object in which another tool has set the value, so that it proves nothing. @default Orrery has deployed it */
+  editedIn?: string;
+}
+
+/** Fields with the chart values. In those with text, a single value has no manager of its own. */
+const valueFields = new Map<string, readonly string[]>([
+  ["Application", ["spec", "source", "helm", "valuesObject"]],
+  ["ApplicationSet", ["spec", "template", "spec", "source", "helm", "values"]],
+  ["ConfigMap", ["data", "values.yaml"]],
+  ["HelmRelease", ["spec", "values"]],
+]);
+
+/** Returns undefined if the value is unknown or not set. Only a chart without a record needs its resource. */
+export function deployedValue(
+  path: readonly string[],
+  record: AddonRecord | undefined,
+  { values, resource = {} }: Pick<DeployedChart, "values" | "resource"> = {},
+): DeployedValue | undefined {
+  const recorded = record?.fixed?.[path.join(".")];
+  if (recorded !== undefined) return { value: recorded };
+  const { kind, metadata } = resource as Partial<KubernetesObject>;
+  // A refresh keeps the inputs of a Helm release, but not those of other resources. An import can lack them.
+  const inputs = kind === undefined ? (valueAt(resource, [inputsField, "values"]) ?? {}) : {};
+  const value = valueAt(Object.keys(inputs).length > 0 ? inputs : values, path);
+  if (value === undefined) return undefined;
+  const field = valueFields.get(kind ?? "");
+  const isEdited = field && isSetByOtherTool(resource, [...field, ...path]);
+  return { value, ...(isEdited && { editedIn: `the ${kind} ${metadata?.namespace}/${metadata?.name}` }) };
+}

@@ -1,0 +1,49 @@
+/**
+ * Reads the records of add-ons from a state. A run writes them before it changes anything, so that they survive its
+ * failure. A record therefore only counts once its subject is in the state, or an `up` has finished with it.
+ */
+import type { AddonRecords, RecordOutputs } from "../../model/addon-records.ts";
+import { types } from "../../model/resource-types.ts";
+
+interface Resource {
+  type: string;
+  outputs: Record<string, unknown>;
+}
+
+/** What the resources of a state show. */
+export interface Subjects {
+  hasAddon(name: string): boolean;
+  hasSecret(place: string): boolean;
+  hasCluster(name: string): boolean;
+  hasDownstreamAddon(cluster: string, name: string): boolean;
+}
+
+export function recordOutputsIn(resources: readonly Resource[]): RecordOutputs {
+  return resources.findLast(({ type }) => type === types.platformAddons)?.outputs ?? {};
+}
+
+/** @param finished outputs of the last successful `up` */
+export function recordsIn(outputs: RecordOutputs, finished: Record<string, unknown>, state: Subjects): AddonRecords {
+  const { addons = [], downstream } = finished as { addons?: { name: string }[]; downstream?: { clusters?: string[] } };
+  const hadAddon = (addon: string): boolean => addons.some(({ name }) => name === addon);
+  const isInstalled = (key: string): boolean => {
+    const [first = "", addon] = key.split("/");
+    if (addon === undefined) return hadAddon(first) || state.hasAddon(first);
+    return downstream?.clusters?.includes(first) || state.hasDownstreamAddon(first, addon);
+  };
+  return {
+    addons: only(outputs.addonRecords, isInstalled),
+    values: only(parsed(outputs.addonValues), isInstalled),
+    keys: only(parsed(outputs.keyRecords), (place, { addon }) => hadAddon(addon) || state.hasSecret(place)),
+    downstream: only(outputs.downstreamRecords, state.hasCluster),
+  };
+}
+
+/** A command that has not decrypted the state gets no text. */
+function parsed<T>(text: unknown): Record<string, T> {
+  return typeof text === "string" ? JSON.parse(text) : {};
+}
+
+function only<T>(all: Record<string, T> = {}, counts: (key: string, value: T) => boolean): Record<string, T> {
+  return Object.fromEntries(Object.entries(all).filter(([key, value]) => counts(key, value)));
+}
