@@ -10,6 +10,7 @@ import type { Deployed } from "../../model/facts.ts";
 import { enforceGuard } from "../../model/guards.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
+import { fullTypeOf } from "../../model/urn.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { observeOwnership } from "../../operations/observed/owned-vms.ts";
 import { type StackClaim, stackClaims, wantedVms } from "../../operations/observed/vm-claims.ts";
@@ -100,12 +101,12 @@ function corrected(state: ExportedState, decisions: readonly Decided[]): Exporte
   }, state);
 }
 
-/** A backup contains the VM's firewall, but not its HA resource, which `up` creates again. */
+/** A backup contains the VM's firewall, but not its HA resource. `up` creates that again, and the step for its rules. */
 function withNewId(state: ExportedState, urns: readonly string[], { vmId, host }: ConfiguredGuest): ExportedState {
-  const ofHa = resourcesOf(state).flatMap(({ urn, type }) =>
-    type === types.haResource && urns.includes(urn) ? urn : [],
+  const recreated = urns.filter((urn) =>
+    [types.haResource, types.localCommand].some((type) => fullTypeOf(urn) === type),
   );
-  const resources = resourcesOf(without(state, ofHa)).map((each) => {
+  const resources = resourcesOf(without(state, recreated)).map((each) => {
     if (!urns.includes(each.urn)) return each;
     const moved = withValues(each, { vmId, nodeName: host });
     if (each.type !== types.vm) return moved;

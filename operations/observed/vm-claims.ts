@@ -5,6 +5,7 @@ import { planMembers } from "../../machines/nodes/node-members.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
 import type { VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { macAddress } from "../../model/addressing.ts";
+import { settingsIn } from "../../model/api-settings.ts";
 import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf } from "../../model/urn.ts";
@@ -31,6 +32,8 @@ export interface StackClaim extends VmClaim {
   /** @default it is a template, or its node has left the stack file */
   wanted?: WantedVm;
 }
+
+type RuleSettings = { list?: string; vmId?: number };
 
 /** A resource in the state, or in a step of the engine. */
 interface Resource {
@@ -113,8 +116,10 @@ export function nodeClaims(deployed: Deployed, planned: readonly PlannedNode[]):
 /** Returns a claim for each ID that resources in the state act on, and for each one that a new VM would get. */
 export function stackClaims(deployed: Deployed, wanted: readonly WantedVm[]): StackClaim[] {
   const hanging = (deployed.resources?.() ?? []).flatMap((each) => {
-    const vmId = vmIdIn(each);
-    return vmId === undefined ? [] : { ...each, vmId };
+    // A command resource changes the rules of a VM that also has an administrator's.
+    const rules = chainOf(each.urn).includes(types.talosCluster) ? settingsIn<RuleSettings>(each.outputs) : undefined;
+    const vmId = rules?.vmId ?? vmIdIn(each);
+    return vmId === undefined ? [] : { ...each, name: rules?.list ?? each.name, vmId };
   });
   const claim = (name: string, vmId: number, resources: typeof hanging): StackClaim => {
     const own = wanted.find((each) => each.name === name);

@@ -1,17 +1,21 @@
 /** Adds what Proxmox VE reports now to what the state says about the VMs of a cluster. */
 
+import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import {
   gapIn,
   type Inventory,
   isHostOffline,
   isSameVm,
+  type ListedGuest,
   type ListedHost,
   unavailableHosts,
 } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { marksIn } from "../../machines/proxmox/vms/vm-marks.ts";
+import { foreignGuestIn, ownershipOf } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { MaybeObserved, Observed, ObservedNode } from "../../model/observed.ts";
+import { nodeClaims } from "../../operations/observed/vm-claims.ts";
 import { type Guest, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
 
 /**
@@ -33,14 +37,15 @@ export function withLiveVms(
 }
 
 /** Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old. */
-export async function withCurrentMarks(
-  deployed: Deployed,
-  vms: VmControl,
-  inventory: Inventory,
-): Promise<MaybeObserved> {
-  const known = vmsOf(deployed);
-  const own = inventory.guests.filter((guest) => known.some((vm) => isSameVm(guest, vm)));
-  if (!own.some(({ maintainedHost, isShutDown }) => maintainedHost || isShutDown)) return deployed;
+export async function withCurrentMarks(deployed: Deployed, vms: VmControl, listed: Inventory): Promise<MaybeObserved> {
+  const claims = nodeClaims(deployed, []);
+  const isClaimed = (guest: ListedGuest): boolean => claims.some((claim) => isSameVm(guest, claim));
+  if (!listed.guests.some((guest) => isClaimed(guest) && (guest.maintainedHost || guest.isShutDown))) return deployed;
+  // A clone that has taken the ID of a lost VM has its marks too.
+  const seen = await identifyVms(vms.api, claims, listed);
+  const foreign = claims.map((claim) => foreignGuestIn(ownershipOf(claim, seen)));
+  const inventory = { ...seen, guests: seen.guests.filter((guest) => !foreign.includes(guest)) };
+  const own = inventory.guests.filter(isClaimed);
   const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
   const running = await Promise.all(
     own.map(async (vm) => isOnline(vm.host) && (await vms.isRunning(vm).catch(() => vm.status === "running"))),

@@ -61,6 +61,18 @@ describe("a node's VM", () => {
     await assertAdopted(777);
   });
 
+  it("that was restored with a firewall rule of an administrator keeps that rule", async () => {
+    await asAdministrator(site, ({ state }) =>
+      state.firewall[`vm/${worker}`].rules.unshift({ type: "in", action: "ACCEPT", proto: "tcp", dport: "30080" }),
+    );
+    await site.succeed("up luna --only --refresh");
+    const { rules } = site.world().parts.proxmox.firewall[`vm/${worker}`];
+    await asAdministrator(site, (admin) => admin.restore(worker, 777));
+    setId(777);
+    await assertAdopted(777);
+    assert.deepEqual(site.world().parts.proxmox.firewall["vm/777"].rules, rules);
+  });
+
   it("that was restored stays if its node is removed", async () => {
     await asAdministrator(site, (admin) => admin.restore(worker, 777));
     const { luna } = await site.succeed("destroy luna --yes");
