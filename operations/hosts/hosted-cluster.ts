@@ -3,9 +3,9 @@
 import type { Rollout } from "../../config/rollout.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
 import { expectedVm, identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
-import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import type { VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { gapIn, type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
-import { copiesOf, type IdentifiedVms, ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
+import { type IdentifiedVms, isCopy, ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { describeUnmet, requireWithin } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { type AnyNode, Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -68,11 +68,9 @@ export function vmOfNode(inventory: IdentifiedVms, node: HostedNode): Configured
   return expectedVm(inventory, claimIn(node));
 }
 
-/** Returns whether a VM is a clone or a restored backup of a node's VM that still exists. */
-export function isCopyOfNode(hosted: HostedCluster, inventory: IdentifiedVms, vm: ConfiguredGuest): boolean {
-  return placedNodes(hosted, inventory).some(
-    ({ node: { claim }, vm: own }) => claim && copiesOf(claim, own, { ...inventory, guests: [vm] }).length > 0,
-  );
+/** Returns whether a VM is a clone or a restored backup of a node's VM. */
+export function isCopyOfNode(hosted: HostedCluster, config: VmConfig): boolean {
+  return nodesOf(hosted).some(({ claim }) => claim && isCopy(claim, config));
 }
 
 function claimIn({ claim, name, vmId, host }: HostedNode): VmClaim | undefined {
@@ -106,8 +104,10 @@ export class HostOperation extends Operation<HostedCluster> {
     const claim = claimIn(node);
     const inventory = await identifyVms(vms.api, claim ? [claim] : [], await vms.inventory());
     const found = claim && ownershipOf(claim, inventory);
-    if (found?.kind === "own") return found.guest;
     const subject = `VM ${node.vmId} of ${node.name}`;
+    if (found?.kind === "own" && found.rival)
+      throw new Error(`${subject} must stay off while its copy runs; stop VM ${found.rival.vmId} first`);
+    if (found?.kind === "own") return found.guest;
     if (found?.kind !== "unknown" && found?.kind !== "unproven") throw new Error(`${subject} no longer exists`);
     // Its marks can be read, and no request reaches it.
     if (found.guest && isHostOffline(inventory, found.guest.host)) return found.guest;

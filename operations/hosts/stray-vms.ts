@@ -1,7 +1,7 @@
 /** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
 
 import { hasPlannedIdentity } from "../../machines/proxmox/vms/planned-identity.ts";
-import { isNodeDescription } from "../../machines/proxmox/vms/vm-arguments.ts";
+import { clusterInDescription } from "../../machines/proxmox/vms/vm-arguments.ts";
 import type { VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
@@ -48,10 +48,9 @@ export async function findStrayVms(
     if (!vm.tags.includes("talos") || !roleOf(vm)) return [];
     const config = await vms.config(vm).catch(() => undefined);
     if (!config) return [{ vm }];
-    const description = String(config.description ?? "");
-    if (!isNodeDescription(description)) return [];
-    if (clusters.some((each) => isCopyOfNode(each, inventory, { ...vm, config }))) return [];
-    const [, cluster] = / of cluster ([\w-]+)/.exec(description) ?? [];
+    const cluster = clusterInDescription(String(config.description));
+    if (cluster === undefined) return [];
+    if (clusters.some((each) => isCopyOfNode(each, config))) return [];
     const [, address] = /\bip6?=([\da-f.:]+)\//.exec(String(config.ipconfig0)) ?? [];
     return [{ vm, cluster, address, config }];
   });

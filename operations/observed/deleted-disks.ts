@@ -4,7 +4,12 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
  */
 import { unusedVolumes } from "../../machines/proxmox/vms/disk-ownership.ts";
+import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
+import { optionsIn } from "../../machines/proxmox/vms/manual-settings.ts";
+import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
 import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
+import { isSameVm } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { describeGuest, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { foreignDisks } from "./vm-devices.ts";
 import { ownDisksOf } from "./vm-records.ts";
@@ -25,8 +30,7 @@ export function disksDeletedWith(
 ): DeletedDisk[] {
   const record = deployed.vmRecords?.vms[name];
   const own = ownDisksOf(deployed, name);
-  const isDeleted = ({ volume }: { volume: string }): boolean =>
-    new RegExp(`[:/](vm|base)-${vmId}-[^/]*$`).test(volume);
+  const isDeleted = ({ volume }: { volume: string }): boolean => belongsTo(vmId, volume);
   const subject = `the ${cause} of ${name}`;
   const attached = foreignDisks(config, own)
     .filter(isDeleted)
@@ -51,4 +55,22 @@ export function disksDeletedWith(
       return { message, isRefused: true };
     });
   return [...attached.map((message) => ({ message, isRefused: true })), ...unused];
+}
+
+/** Returns a problem for each volume with a VM's ID that another guest has in its configuration. */
+export function lentVolumeProblems(vm: VmClaim, guests: readonly ConfiguredGuest[]): string[] {
+  const neighbors = guests.filter((guest) => guest.vmId !== vm.vmId && isSameVm(guest, { ...vm, vmId: guest.vmId }));
+  return neighbors.flatMap((guest) =>
+    Object.entries(guest.config ?? {}).flatMap(([key, setting]) => {
+      const { file: volume = "" } = optionsIn(String(setting), "file");
+      if (!/^(ide|sata|scsi|virtio|unused|mp)\d+$/.test(key) || !belongsTo(vm.vmId, volume) || isPodVolume(volume))
+        return [];
+      return `the deletion of ${vm.name} would delete ${volume}, which ${describeGuest(guest)} has as ${key}; in Proxmox VE, move that disk to another storage, which gives it the ID ${guest.vmId}`;
+    }),
+  );
+}
+
+/** The volume of a linked clone names its base first. */
+function belongsTo(vmId: number, volume: string): boolean {
+  return new RegExp(`[:/](vm|base)-${vmId}-[^/]*$`).test(volume);
 }

@@ -62,10 +62,10 @@ export async function observeOwnership<Claim extends VmClaim>(
 /** Returns why a VM that only resembles ours cannot be changed or deleted; undefined for any other verdict. */
 export function unprovenProblem({ claim, ownership }: OwnedVm, verb: "changed" | "deleted"): string | undefined {
   if (ownership.kind !== "unproven") return undefined;
-  const { name, vmId, template, macAddresses: [macAddress] = [] } = claim;
+  const { name, vmId, template } = claim;
   const proof = template
     ? "delete it in Proxmox VE"
-    : `start it so that the node can identify it, or give net0 the MAC address ${macAddress}`;
+    : `start it so that the node can identify it, or run \`up\` once while the stack file has the node with its \`macAddress\``;
   const other = template ? "rename it and remove its tags" : "rename it";
   return `VM ${vmId} cannot be ${verb} as that of ${name}, because ${ownership.reason}; if it belongs to this cluster, ${proof}; otherwise, ${other}`;
 }

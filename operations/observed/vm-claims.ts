@@ -9,6 +9,7 @@ import { settingsIn } from "../../model/api-settings.ts";
 import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf } from "../../model/urn.ts";
+import { storedCluster } from "./stored-state.ts";
 
 /** The VM that the stack file gives a node. */
 export interface WantedVm {
@@ -82,7 +83,7 @@ export function claimOf(
   const node = deployed?.nodes.get(name);
   const record = deployed?.vmRecords?.vms[name];
   const [, template] = node || plannedMac ? [] : (/.-template-(v\d.*)/.exec(name) ?? []);
-  if (template) return { name, vmId, host, record, template };
+  if (template) return { name, vmId, host, record, template, ownerTags: ownerTagsOf(deployed) };
   // Before suffixes were recorded, all VM IDs were derived from them.
   const { clusterId, suffix } = node?.number ?? { clusterId: Math.floor(vmId / 1000), suffix: vmId % 1000 };
   const macAddresses = [plannedMac?.toLowerCase(), record?.macAddress, macAddress(clusterId, suffix)];
@@ -92,8 +93,16 @@ export function claimOf(
     host,
     record,
     address: node?.address,
+    clusterNames: deployed?.clusterNames.length ? deployed.clusterNames : undefined,
     macAddresses: macAddresses.filter((each) => each !== undefined),
   };
+}
+
+/** The machines have the tag, unless Git manages them. A cluster has its ID in it if an older one has templates too. */
+function ownerTagsOf(deployed: Deployed | undefined): string[] {
+  const used = [...(deployed?.downstream?.values() ?? [])].flatMap(({ templateTag }) => templateTag ?? []);
+  const id = deployed && storedCluster(deployed)?.id;
+  return used.length > 0 ? used : ["orrery-template", `orrery-template-${id}`];
 }
 
 /** Returns the claim of a planned node; undefined for bare metal. */
@@ -121,11 +130,13 @@ export function stackClaims(deployed: Deployed, wanted: readonly WantedVm[]): St
     const vmId = rules?.vmId ?? vmIdIn(each);
     return vmId === undefined ? [] : { ...each, name: rules?.list ?? each.name, vmId };
   });
+  // A refresh that runs the program removes all resources of a lost node.
+  const listed = (deployed.outputs?.().nodes ?? []) as { name: string }[];
   const claim = (name: string, vmId: number, resources: typeof hanging): StackClaim => {
     const own = wanted.find((each) => each.name === name);
     const vm = resources.find(({ type }) => type === types.vm);
     const places = [vm, ...resources].map((each) => each?.outputs.nodeName as string | undefined);
-    const isNew = resources.length === 0 && !deployed.nodes.has(name);
+    const isNew = resources.length === 0 && !deployed.nodes.has(name) && !listed.some((each) => each.name === name);
     const former = deployed.nodes.get(name)?.formerVm?.host ?? deployed.vmRecords?.vms[name]?.host;
     return {
       ...claimOf(deployed, { name, vmId, host: places.find(Boolean) ?? (isNew ? undefined : former) }, own?.macAddress),

@@ -18,8 +18,8 @@ export interface PlannedVm {
   fixedHost?: string;
 }
 
-export function recordOf({ vmId, host }: VmAddress, config: VmConfig, evidence: Omit<DiskEvidence, "host">): VmRecord {
-  return asStored({ vmId, host, ...identityIn(config), ...provenDisks(config, { ...evidence, host }) });
+export function recordOf({ vmId, host }: VmAddress, config: VmConfig, evidence: DiskEvidence): VmRecord {
+  return asStored({ vmId, host, ...identityIn(config), ...provenDisks(config, evidence) });
 }
 
 /**
@@ -45,6 +45,15 @@ export function recordsAtStart(
     if (record) vms[name] = mayBeCreated ? { ...record, mayBeReplaced: true } : record;
   }
   return isDeepStrictEqual(vms, stored.vms) ? stored : { revision: stored.revision + 1, vms };
+}
+
+/** Removes the marks that a run has set at its start. It has recorded each VM that it did create. */
+export function recordsAfterSuccess({ revision, vms }: VmRecords, stored: VmRecords | undefined): VmRecords {
+  const unmarked = Object.entries(vms).map(([name, record]): [string, VmRecord] => [
+    name,
+    stored?.vms[name]?.mayBeReplaced ? record : asStored({ ...record, mayBeReplaced: undefined }),
+  ]);
+  return { revision, vms: Object.fromEntries(unmarked) };
 }
 
 /** Returns the disks that count as ours. Until they are recorded, these are the ones in the state. */

@@ -198,8 +198,10 @@ async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext
 
 async function diskProblem({ run, plan, deployed, owned, warn }: CheckContext): Promise<string> {
   const { api } = run.apiContext;
+  const removed = removedVms(owned, plan);
   const disks = [
-    ...deletedDisks(removedVms(owned, plan), deployed),
+    ...deletedDisks(removed, deployed),
+    ...(await run.ownVms.lentVolumeProblems(removed)).map((message) => ({ message, isRefused: true })),
     ...(await observeRemovedDisks(api, plan, deployed)),
   ];
   for (const warning of await leftDiskWarnings(api, plan, deployed)) warn(warning);

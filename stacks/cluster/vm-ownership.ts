@@ -5,7 +5,7 @@ import type { Deployed } from "../../model/facts.ts";
 import { enforceGuard } from "../../model/guards.ts";
 import { refusedIf } from "../../model/verdict.ts";
 import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
-import { hookLog, sendReport } from "../../operations/hooks/hooks.ts";
+import { sendReport } from "../../operations/hooks/hooks.ts";
 import type { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
 import type { StackClaim } from "../../operations/observed/vm-claims.ts";
@@ -20,7 +20,6 @@ export async function guardLostVms(stack: string, owned: Owned, isDestroy: boole
   const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
   enforceGuard("reused-vms", reusedIdProblem(decisions, stack), RunError);
   await enforceOnPlan(stack, "lost-vms", refusedIf(twinProblem(decisions)));
-  for (const each of decisions) if (each.action === "keep" && each.warning) hookLog("warn")(each.warning);
 }
 
 /** Returns the cluster with the records that this run stores first, and that its guards use. */

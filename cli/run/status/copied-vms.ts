@@ -1,4 +1,5 @@
 /** Warns about VMs that are not where the state has them, and about running copies of nodes. */
+import { correctionHint } from "../../../config/command-name.ts";
 import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
 import { identifyWith } from "../../../machines/proxmox/vms/identify-vms.ts";
 import { type ListedGuest, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
@@ -6,7 +7,7 @@ import { ownershipOf } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
-import { copyWarnings, decideVm, reusedIdProblem, twinProblem } from "../../../stacks/checks/proxmox/reused-vms.ts";
+import { copyWarnings, decideVm } from "../../../stacks/checks/proxmox/reused-vms.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
 import type { StackRun } from "../stack-run.ts";
 
@@ -28,9 +29,10 @@ export async function reportCopiedVms({ stack, fleet, outcome }: StackRun, deplo
   });
   if (!seen.isKnown) return;
   const owned = claims.map((claim) => ({ claim, ownership: ownershipOf(claim, seen.value) }));
-  const decisions = owned.map((vm) => decideVm(vm, stack, false));
-  const problems = [reusedIdProblem(decisions, stack), twinProblem(decisions)].flatMap(
-    (each) => each?.split("\n") ?? [],
-  );
+  const problems = owned.flatMap((vm) => {
+    const decision = decideVm(vm, stack, false);
+    if (decision.action === "keep") return [];
+    return decision.action === "refuse" ? decision.problem : `${decision.finding}; ${correctionHint(stack)}`;
+  });
   outcome.warnings.push(...new Set(problems), ...owned.flatMap((vm) => copyWarnings(vm, seen.value)));
 }

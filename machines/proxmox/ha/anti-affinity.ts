@@ -23,6 +23,11 @@ export function idOf({ vm }: NodePlan): string {
   return `vm:${vm?.vmId}`;
 }
 
+/** Returns the comment of a cluster's HA resources and rules. */
+export function haComment(cluster: string): string {
+  return `cluster ${cluster}, managed by Orrery`;
+}
+
 export function apartRuleName(cluster: string): string {
   return `orrery-${cluster}_apart`;
 }

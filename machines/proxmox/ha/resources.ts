@@ -15,7 +15,7 @@ import { waitUntil } from "../../wait.ts";
 import { ProxmoxApi } from "../api.ts";
 import { providerOn } from "../group-providers.ts";
 import { isHeld } from "../vms/vm-holds.ts";
-import { ApartRule, apartRuleName, haHost, idOf, isManaged, keptApart } from "./anti-affinity.ts";
+import { ApartRule, apartRuleName, haComment, haHost, idOf, isManaged, keptApart } from "./anti-affinity.ts";
 import { currentState, haSettings, requireState } from "./state.ts";
 
 export interface HaRule {
@@ -50,7 +50,7 @@ export function createHighAvailability(
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
   const { facts, shared, deployed } = context;
-  const comment = `cluster ${facts.name}, managed by Orrery`;
+  const comment = haComment(facts.name);
   const api = new ProxmoxApi(shared.proxmox).of(haHost(facts.nodes));
   const adopt = new pulumi.ResourceHook(`${facts.name}-ha-leftover`, ({ newInputs = {} }) =>
     deleteLeftover(api, newInputs),

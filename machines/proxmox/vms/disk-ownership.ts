@@ -48,12 +48,13 @@ export function describedDisks(vm: VmValues | undefined): RecordedDisk[] {
 
 /** @param own as in the VM's record. An entry without a volume matches by its interface, storage and size */
 export function isOwnDisk(disk: AttachedDisk, own: readonly RecordedDisk[]): boolean {
-  return own.some((each) =>
-    each.volume === undefined
-      ? describes(each, disk)
-      : // Users enlarge the system disk by hand, but do not exchange it.
-        each.volume === disk.volume && (each.sizeGiB === disk.sizeGiB || each.interface === systemDisk),
-  );
+  return own.some((each) => {
+    // Users enlarge the system disk by hand, but do not exchange it.
+    const sizeGiB = each.interface === systemDisk ? Math.max(each.sizeGiB, disk.sizeGiB) : each.sizeGiB;
+    return each.volume
+      ? each.volume === disk.volume && sizeGiB === disk.sizeGiB
+      : describes({ ...each, sizeGiB }, disk);
+  });
 }
 
 /** Returns our disks that someone has detached, or has attached to another interface. They still hold the node's data. */
@@ -69,8 +70,6 @@ export function misplacedDisks(config: VmConfig, own: readonly RecordedDisk[]): 
 export interface DiskEvidence {
   /** The VM's record before this run. */
   before?: VmRecord;
-  /** Its current host. */
-  host: string;
   /** As the stack file or the program wants them. */
   wanted: readonly RecordedDisk[];
   /** As in the state. */
@@ -81,20 +80,21 @@ export interface DiskEvidence {
 
 /** Returns the disks for the next record of a VM: the recorded ones, and those that the stack file describes. */
 export function provenDisks(config: VmConfig, evidence: DiskEvidence): Pick<VmRecord, "disks" | "spareVolumes"> {
-  const { before, host, wanted, stored, isImported } = evidence;
+  const { before, wanted, stored, isImported } = evidence;
   const attached = attachedDisks(config);
   const unused = unusedVolumes(config).map(({ volume }) => volume);
   const recorded = before?.disks ?? [];
   const misplaced = misplacedDisks(config, recorded);
-  // A migration and a restore can number the volumes differently.
-  const isRenamed = before !== undefined && (before.host !== host || !hasVolumesOf(before, attached));
   const isProven = (disk: AttachedDisk): boolean => {
-    if (isOwnDisk(disk, recorded) || (isRenamed && recorded.some((each) => describes(each, disk)))) return true;
+    if (isOwnDisk(disk, recorded)) return true;
     // A new disk with the size and the storage of a detached one only takes its place once that one is removed.
     if (disk.interface !== systemDisk && misplaced.some((each) => describes(each, disk))) return false;
-    return isImported
-      ? (before?.disks ?? stored).some((each) => isSameImported(each, disk))
-      : wanted.some((each) => describes(each, disk));
+    if (isImported || disk.interface === systemDisk) {
+      const known = before?.disks ?? (isImported ? stored : []);
+      if (known.some((each) => isEnlargedOrMoved(each, disk))) return true;
+    }
+    // A migration and a restore number the volumes again.
+    return [...recorded, ...(isImported ? [] : wanted)].some((each) => describes(each, disk));
   };
   const own = attached.flatMap(({ storage, ...disk }) =>
     storage && isProven({ ...disk, storage }) ? { ...disk, storage } : [],
@@ -121,14 +121,9 @@ function describes(one: Omit<AttachedDisk, "volume">, other: Omit<AttachedDisk, 
   return one.interface === other.interface && one.storage === other.storage && one.sizeGiB === other.sizeGiB;
 }
 
-/** The user enlarges such a disk, or moves it to another storage, without a change in the stack file. */
-function isSameImported(known: RecordedDisk, disk: AttachedDisk): boolean {
+/** Users do both with the system disk and with the disks of an imported VM, without a change in the stack file. */
+function isEnlargedOrMoved(known: RecordedDisk, disk: AttachedDisk): boolean {
   return known.interface === disk.interface && (known.volume === disk.volume || known.sizeGiB === disk.sizeGiB);
-}
-
-/** Returns false if the volumes are named after another ID than the recorded one. */
-function hasVolumesOf({ vmId }: VmRecord, attached: readonly AttachedDisk[]): boolean {
-  return attached.some(({ volume }) => volume.includes(`-${vmId}-disk-`));
 }
 
 function withoutKey({ key: _, ...disk }: MisplacedDisk): RecordedDisk {

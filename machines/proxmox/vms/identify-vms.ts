@@ -30,7 +30,10 @@ export async function identifyWith(
     const byGuest = new Map<ListedGuest, ConfiguredGuest | undefined>(wanted.map((each, at) => [each, found[at]]));
     return { ...inventory, hiddenIds, guests: inventory.guests.map((guest) => byGuest.get(guest) ?? guest) };
   };
-  const first = await read(vms.filter((vm) => also(vm) || claims.some((claim) => isSameVm(vm, claim))));
+  // A backup has the name of its VM, and the default name of a clone ends with it.
+  const concerns = (vm: ListedGuest, claim: VmClaim): boolean =>
+    isSameVm(vm, claim) || (!claim.isNew && (vm.vmId === claim.plannedId || vm.name?.endsWith(claim.name) === true));
+  const first = await read(vms.filter((vm) => also(vm) || claims.some((claim) => concerns(vm, claim))));
   const isSettled = (claim: VmClaim): boolean => {
     const found = ownershipOf(claim, first);
     if (found.kind !== "own" || claim.reportedUuid === undefined) return ["own", "unknown"].includes(found.kind);

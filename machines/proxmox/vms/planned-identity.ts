@@ -1,5 +1,6 @@
 /** Recognizes a VM by what the stack file gives it. This is the proof for a VM whose UUID is not recorded. Pure functions. */
 import { tagPrefixes } from "../../../model/machine-groups.ts";
+import { clusterInDescription } from "./vm-arguments.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { tagsIn } from "./vm-marks.ts";
 
@@ -7,13 +8,28 @@ import { tagsIn } from "./vm-marks.ts";
 export interface PlannedIdentity {
   /** Of a node, in lower case: the one in the stack file, and the one that its deployed suffix implies. @default none */
   macAddresses?: readonly string[];
+  /** Names of the stack's clusters. A cluster of another site with the same ID has the same MAC addresses. @default any */
+  clusterNames?: readonly string[];
   /** Name of a VM template, from which its tags follow: `v1.11.5-a1b2c3d4e5f6`. @default it is a node */
   template?: string;
+  /** Its first tag, which tells it from the template of another management cluster. @default none fits */
+  ownerTags?: readonly string[];
 }
 
-export function hasPlannedIdentity({ macAddresses = [], template }: PlannedIdentity, config: VmConfig): boolean {
-  if (template !== undefined) return isTemplate(config) && hasTemplateTags(template, tagsIn(config.tags));
-  return !isTemplate(config) && macAddresses.includes(macAddressIn(config) ?? "");
+const ownerTag = /^orrery-template(-\d+)?$/;
+
+export function hasPlannedIdentity(planned: PlannedIdentity, config: VmConfig): boolean {
+  const { macAddresses = [], template } = planned;
+  if (template !== undefined)
+    return isTemplate(config) && !hasOtherOwner(planned, config) && hasTemplateTags(template, tagsIn(config.tags));
+  return !isTemplate(config) && !hasOtherOwner(planned, config) && macAddresses.includes(macAddressIn(config) ?? "");
+}
+
+/** Returns whether another cluster of Orrery has marked a VM as its node or its template. */
+export function hasOtherOwner({ template, ownerTags = [], clusterNames }: PlannedIdentity, config: VmConfig): boolean {
+  const cluster = clusterInDescription(String(config.description));
+  if (template === undefined) return cluster !== undefined && clusterNames?.includes(cluster) === false;
+  return tagsIn(config.tags).some((tag) => ownerTag.test(tag) && !ownerTags.includes(tag));
 }
 
 /** Returns the MAC address of the first NIC, in lower case. */
@@ -30,7 +46,7 @@ function isTemplate({ template }: VmConfig): boolean {
  * firewall and the host if it has them.
  */
 function hasTemplateTags(name: string, tags: readonly string[]): boolean {
-  const others = tags.filter((tag) => !/^orrery-template(-\d+)?$/.test(tag));
+  const others = tags.filter((tag) => !ownerTag.test(tag));
   const rank = (tag: string): number =>
     ["firewall-", tagPrefixes.templateHost].findIndex((each) => tag.startsWith(each));
   const parts = others.sort((a, b) => rank(a) - rank(b)).map((tag) => tag.replace(tagPrefixes.templateHost, ""));

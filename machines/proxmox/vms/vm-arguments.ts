@@ -160,7 +160,12 @@ function descriptionOf({ name, purpose, owner, contacts }: ClusterFacts, node: N
 
 /** Returns whether the description of a VM is that of a node. Users can have added their own notes. */
 export function isNodeDescription(description: string): boolean {
-  return /^(control plane|worker of pool \S+) of cluster \S/m.test(description);
+  return clusterInDescription(description) !== undefined;
+}
+
+/** Returns the cluster that the description of a node's VM names; undefined for other VMs. */
+export function clusterInDescription(description: string): string | undefined {
+  return /^(?:control plane|worker of pool \S+) of cluster ([\w-]+)/m.exec(description)?.[1];
 }
 
 /** Proxmox sorts tags, and allows lower-case letters, digits and some other characters. */

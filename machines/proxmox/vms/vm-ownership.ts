@@ -7,7 +7,7 @@
 import type { VmRecord } from "../../../model/vm-record.ts";
 import type { ConfiguredGuest } from "./guest-configs.ts";
 import { optionsIn } from "./manual-settings.ts";
-import { hasPlannedIdentity, macAddressIn, type PlannedIdentity } from "./planned-identity.ts";
+import { hasOtherOwner, hasPlannedIdentity, macAddressIn, type PlannedIdentity } from "./planned-identity.ts";
 import { isNodeDescription } from "./vm-arguments.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { gapIn, type Inventory, isSameVm } from "./vm-inventory.ts";
@@ -41,7 +41,8 @@ type ReadGuest = ConfiguredGuest & { config: VmConfig };
 
 /** `other` is the guest that has the claimed ID instead. Nothing that hangs on this ID must be touched then. */
 export type VmOwnership =
-  | { kind: "own"; guest: ReadGuest }
+  /** `rival` is a copy that runs while ours is off, or a backup of ours that the stack file names. */
+  | { kind: "own"; guest: ReadGuest; rival?: ConfiguredGuest }
   /** Proxmox VE has not answered. */
   | { kind: "unknown"; reason: string; guest?: ConfiguredGuest }
   /** The guest at the ID resembles ours, but nothing proves it. */
@@ -87,10 +88,17 @@ export function ownershipOf(claim: VmClaim, seen: IdentifiedVms): VmOwnership {
 /** Returns undefined if the VM at the claimed ID is not ours. */
 function verdictOnHolder(claim: VmClaim, guest: ReadGuest, seen: IdentifiedVms): VmOwnership | undefined {
   const { config } = guest;
-  const own: VmOwnership = { kind: "own", guest };
+  const isRival = ({ vmId, status }: ConfiguredGuest): boolean =>
+    vmId === claim.plannedId || (status === "running" && guest.status === "stopped");
+  const own: VmOwnership = { kind: "own", guest, rival: copiesOf(claim, guest, seen).find(isRival) };
   const unproven = (reason: string): VmOwnership => ({ kind: "unproven", reason, guest });
   if (isPlaceholder(claim, config) || hasUuid(config, claim.record?.uuid)) return own;
-  const isPlanned = hasPlannedIdentity(claim, config);
+  // A restore only writes the configuration at its end.
+  if (config.lock === "create" && config.net0 === undefined)
+    return { kind: "unknown", reason: "it is being created or restored", guest };
+  // A user can give a node the ID and the MAC address of another VM, for example to keep a DHCP reservation.
+  const isOtherId = claim.isNew || (claim.record?.vmId ?? claim.vmId) !== claim.vmId;
+  const isPlanned = hasPlannedIdentity(claim, config) && (!isOtherId || resembles(claim, config));
   const isReported = hasUuid(config, claim.reportedUuid);
   if (isRecorded(claim)) {
     // A state from a backup does not know that the node's VM was created again since.
@@ -136,12 +144,15 @@ function isRestored(claim: VmClaim, config: VmConfig): boolean {
   return hasPlannedIdentity(claim, config) && resembles(claim, config);
 }
 
-/** Anyone can set these values, so they only ever cause a refusal or a warning. */
-function isCopy({ name, record, address, template, macAddresses = [] }: VmClaim, config: VmConfig): boolean {
+/** Returns whether a VM descends from a node's. Anyone can set these values, so they never permit a change. */
+export function isCopy(claim: VmClaim, config: VmConfig): boolean {
+  const { name, record, address, template, macAddresses = [] } = claim;
   if (template || Number(config.template) === 1) return false;
   const { ctime, ipConfig = "", macAddress = "" } = identityIn(config);
   const hasAddress = record?.ipConfig ? ipConfig === record.ipConfig : ipConfig.includes(`=${address}/`);
-  if (hasUuid(config, record?.uuid) || (hasAddress && macAddresses.includes(macAddress))) return true;
+  if (hasUuid(config, record?.uuid)) return true;
+  if (hasOtherOwner(claim, config) && record?.ctime === undefined) return false;
+  if (hasAddress && macAddresses.includes(macAddress) && !hasOtherOwner(claim, config)) return true;
   if (record?.ctime === undefined) return hasAddress && isNodeDescription(String(config.description));
   // The nodes of a cluster are often created in the same second. An imported VM can lack a cloud-init drive.
   return ctime === record.ctime && (record.ipConfig ? hasAddress : String(config.name).endsWith(name));
@@ -149,7 +160,7 @@ function isCopy({ name, record, address, template, macAddresses = [] }: VmClaim,
 
 function resembles(claim: VmClaim, config: VmConfig): boolean {
   const name = claim.template ? `talos-${claim.template.replaceAll(".", "-")}` : claim.name;
-  return config.name === name || isCopy(claim, config);
+  return (config.name === name && !hasOtherOwner(claim, config)) || isCopy(claim, config);
 }
 
 function isPlaceholder({ name }: VmClaim, config: VmConfig): boolean {

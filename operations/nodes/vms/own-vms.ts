@@ -3,32 +3,31 @@
  * plan has checked them too, but an update can take hours.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { correctionHint } from "../../../config/command-name.ts";
-import { hintedStack } from "../../../config/hint-context.ts";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
+import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
+import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
 import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
-import { describeGuest, foreignGuestIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { decided } from "../../../model/guards.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
-import { allowed, enforce, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
+import { enforce } from "../../../model/verdict.ts";
 import type { VmRecords } from "../../../model/vm-record.ts";
 import { afterUp } from "../../hooks/after-up.ts";
 import { refusalHook } from "../../hooks/guard-hooks.ts";
 import { resourceHook, whenRegistered } from "../../hooks/hooks.ts";
-import { disksDeletedWith } from "../../observed/deleted-disks.ts";
+import { lentVolumeProblems } from "../../observed/deleted-disks.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
-import { type ObservedVms, type OwnedVm, observeOwnership, unprovenProblem } from "../../observed/owned-vms.ts";
+import { type ObservedVms, type OwnedVm, observeOwnership } from "../../observed/owned-vms.ts";
 import { claimOf, type StackClaim, stackClaims, vmIdIn, type WantedVm } from "../../observed/vm-claims.ts";
 import { observeConfig } from "../../observed/vm-devices.ts";
-import { type PlannedVm, recordOf } from "../../observed/vm-records.ts";
+import { type PlannedVm, recordOf, recordsAfterSuccess } from "../../observed/vm-records.ts";
+import { stepVerdict, type Verb } from "./ownership-verdict.ts";
 
 type Step = pulumi.ResourceHookArgs;
-type Verb = "created" | "changed" | "deleted";
 
 /** Resources that the provider finds by a VM ID. */
 const guardedTypes: readonly string[] = [types.vm, types.firewallRules, types.firewallOptions, types.haResource];
@@ -38,6 +37,7 @@ export class OwnVms {
   private readonly api: Client;
   /** With the records as they are now. */
   private deployed: Deployed;
+  private readonly stored?: VmRecords;
   /** @default the run has no plan yet */
   private planned?: ReadonlyMap<string, PlannedVm>;
   private readonly vms: pulumi.Resource[] = [];
@@ -47,6 +47,7 @@ export class OwnVms {
   constructor(api: Client, deployed: Deployed, wanted: readonly WantedVm[]) {
     this.api = api;
     this.deployed = deployed;
+    this.stored = deployed.vmRecords;
     this.claims = stackClaims(deployed, wanted);
     this.macAddresses = new Map(wanted.map(({ name, macAddress }) => [name, macAddress]));
   }
@@ -68,7 +69,7 @@ export class OwnVms {
     if (this.vms.length === 0 && !this.deployed.vmRecords?.revision) return undefined;
     // The deletion guard stores nothing after a failure.
     await whenRegistered(this.vms).catch(() => {});
-    return afterUp(this.deployed.vmRecords);
+    return afterUp(this.deployed.vmRecords && recordsAfterSuccess(this.deployed.vmRecords, this.stored));
   }
 
   registerHooks(): void {
@@ -108,12 +109,19 @@ export class OwnVms {
   async destroyProblem(): Promise<string | undefined> {
     if (!this.planned) return undefined;
     const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
-    const verdicts = owned.map((vm) => this.verdictOn(vm, types.vm, "deleted"));
+    const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted", this.deployed));
     const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
     // The hook of a rule that cannot be read refuses its deletion.
     const ofRules = await Promise.all(rules.map((each) => this.ruleProblem(each).catch(() => undefined)));
     const ofVms = verdicts.map((each) => (each.kind === "refused" ? each.text : undefined));
-    return [...ofVms, ...ofRules].filter(Boolean).join("\n") || undefined;
+    return [...ofVms, ...(await this.lentVolumeProblems(owned)), ...ofRules].filter(Boolean).join("\n") || undefined;
+  }
+
+  /** Returns why VMs cannot be deleted while other guests use volumes with their IDs. Skips guests that cannot be read. */
+  async lentVolumeProblems(deleted: readonly OwnedVm[]): Promise<string[]> {
+    if (deleted.length === 0) return [];
+    const guests = await observe(async () => new GuestConfigs(this.api, await readInventory(this.api)).read());
+    return guests.isKnown ? deleted.flatMap(({ claim }) => lentVolumeProblems(claim, guests.value)) : [];
   }
 
   private async ruleProblem({ urn, name }: Pick<Step, "urn" | "name">): Promise<string | undefined> {
@@ -127,9 +135,18 @@ export class OwnVms {
     const vmId = vmIdIn({ urn, type, outputs: values });
     if (vmId === undefined) return;
     const host = values.nodeName ?? this.deployed.vmRecords?.vms[name]?.host;
-    const isNew = verb === "created" && type === types.vm && !this.deployed.nodes.has(name);
+    const isNew =
+      verb === "created" && type === types.vm && this.claims.every((each) => each.name !== name || each.isNew);
     const [vm] = await this.judge([{ name, vmId, host, ...(isNew && { isNew }) }]);
-    if (vm) enforce(decided("vm-ownership", this.verdictOn(vm, type, verb)));
+    if (type === types.haResource && vm?.ownership.kind === "unknown" && (await this.hasOwnComment(vmId, host))) return;
+    if (vm) enforce(decided("vm-ownership", stepVerdict(vm, type, verb, this.deployed)));
+  }
+
+  /** Any host can read an HA resource, and Proxmox VE deletes it with its VM. So it is ours if it has our comment. */
+  private async hasOwnComment(vmId: number, host: string | undefined): Promise<boolean> {
+    const path = `/cluster/ha/resources/vm:${vmId}`;
+    const found = await observe(() => clientOf(this.api, host).call<{ comment?: string }>("GET", path));
+    return found.isKnown && this.deployed.clusterNames.some((name) => found.value.comment === haComment(name));
   }
 
   private async judge(vms: readonly Pick<StackClaim, "name" | "vmId" | "host" | "isNew">[]): Promise<OwnedVm[]> {
@@ -139,34 +156,6 @@ export class OwnVms {
     const inventory = await observe(() => readInventory(api));
     return (await observeOwnership(claims, { api, inventory, cluster: async () => deployed, writesRecords: false }))
       .owned;
-  }
-
-  private verdictOn(vm: OwnedVm, type: string, verb: Verb): Verdict {
-    const { claim, ownership } = vm;
-    const { name, vmId } = claim;
-    const isVm = type === types.vm;
-    const refusal = `the ${isVm ? "VM" : type === types.haResource ? "HA resource" : "firewall"} of ${name} was not ${verb}`;
-    if (ownership.kind === "own") {
-      const { config } = ownership.guest;
-      const disks =
-        isVm && verb === "deleted" ? disksDeletedWith({ name, vmId, config }, this.deployed, "deletion") : [];
-      return refusedIf(disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n"));
-    }
-    if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
-    if (ownership.kind === "unknown") {
-      // The plan has found the ID free in the provider's own list of guests.
-      if (isVm && verb === "created" && !ownership.guest) return allowed;
-      return unknown(`${refusal}, because VM ${vmId} cannot be identified: ${ownership.reason}`);
-    }
-    const other = foreignGuestIn(ownership);
-    if (other)
-      return refused(
-        `${refusal}, because its ID ${vmId} is used by ${describeGuest(other)}; ${correctionHint(hintedStack())}`,
-      );
-    if (!isVm || verb !== "created" || ownership.kind === "lost") return allowed;
-    return refused(
-      `${refusal}, because it would be a twin of VM ${ownership.guest.vmId}; ${correctionHint(hintedStack())}`,
-    );
   }
 
   /** A VM that cannot be read gets its record in the next run. */

@@ -16,7 +16,7 @@ import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
 import type { StackClaim, WantedVm } from "../../../operations/observed/vm-claims.ts";
 
 export type VmDecision =
-  | { action: "keep"; warning?: string }
+  | { action: "keep" }
   /** The stack file must change first. `isTaken`: another guest has an ID that the state acts on. */
   | { action: "refuse"; problem: string; isTaken: boolean }
   /** The resources must leave the state, without a request to Proxmox VE. */
@@ -26,7 +26,14 @@ export type VmDecision =
 
 /** @param isDestroy whether no VM is created, so that the stack file does not matter */
 export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: string, isDestroy: boolean): VmDecision {
-  if (claim.isNew || ownership.kind === "own") return { action: "keep" };
+  if (claim.isNew) return { action: "keep" };
+  if (ownership.kind === "own") {
+    const { guest, rival } = ownership;
+    if (!rival || isDestroy || !claim.wanted) return { action: "keep" };
+    const adoption = `delete VM ${guest.vmId} and set ${overridesFor(claim, claim.wanted, rival)}`;
+    const problem = `VM ${rival.vmId} on ${rival.host} is a copy of ${claim.name}, whose VM ${guest.vmId} still exists, and only one of them can run; to adopt the copy, ${adoption}; otherwise, stop the copy`;
+    return { action: "refuse", problem, isTaken: false };
+  }
   if (ownership.kind === "unknown" || ownership.kind === "unproven") return { action: "keep" };
   const { name, vmId, urns } = claim;
   const wanted = isDestroy ? undefined : claim.wanted;
@@ -34,10 +41,9 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   const taken = other && `the VM ID of ${name} is now used by ${describeGuest(other)}`;
   const isTaken = other !== undefined && urns.length > 0;
   const refuse = (problem: string): VmDecision => ({ action: "refuse", problem, isTaken });
+  // The deletion of a missing VM deletes all volumes with its ID, which a VM that was renumbered by hand still has.
   const leave = (finding: string | undefined): VmDecision =>
-    isTaken
-      ? { action: "drop", finding: finding ?? "" }
-      : { action: "keep", warning: urns.length > 0 ? finding : undefined };
+    finding !== undefined && urns.length > 0 ? { action: "drop", finding } : { action: "keep" };
 
   if (ownership.kind === "lost") {
     if (!other || wanted?.vmId !== vmId) return leave(taken);
@@ -59,7 +65,9 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   const isAdopted = wanted ? wanted.vmId === guest.vmId : claim.template !== undefined;
   if (wanted && !isAdopted) {
     const adoption = `${poolStep(wanted, guest)}set ${overridesFor(claim, wanted, guest)} and run ${stackFileCommand(`up ${stack}`, stack)}`;
-    return refuse(`${finding}, and a new one would have the same addresses; to adopt it, ${adoption}`);
+    return refuse(
+      `${finding}, and a new one would have the same addresses; to adopt it, ${adoption}; otherwise, ${removalWay(wanted)}`,
+    );
   }
   if (!isAdopted) return leave(`${finding}, which stays; delete it yourself, or it can join the cluster again`);
   if (urns.length === 0) return { action: "keep" };
@@ -70,11 +78,11 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
 
 /** Returns why neither `up` nor a destroy can use a state; undefined if they can. */
 export function reusedIdProblem(decisions: readonly VmDecision[], stack: string): string | undefined {
-  const destroy = `or \`${orrery(`destroy ${stack}`)}\` to delete the cluster`;
+  const destroy = `to delete the cluster, run \`${orrery(`destroy ${stack}`)}\``;
   const problems = decisions.flatMap((decision) => {
-    if (decision.action === "refuse") return decision.isTaken ? decision.problem : [];
+    if (decision.action === "refuse") return decision.isTaken ? `${decision.problem}; ${destroy}` : [];
     if (decision.action === "keep") return [];
-    return `${decision.finding}; ${correctionHint(stack)} and leaves other guests alone, ${destroy}`;
+    return `${decision.finding}; ${correctionHint(stack)}; ${destroy}`;
   });
   return problems.length > 0 ? problems.join("\n") : undefined;
 }

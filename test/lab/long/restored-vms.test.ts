@@ -62,6 +62,10 @@ describe("a node's VM", () => {
   });
 
   it("that was restored with a firewall rule of an administrator keeps that rule", async () => {
+    site.edit("shared", (config) =>
+      Object.assign(config, { firewall: { enabled: true, managementRanges: ["10.0.0.0/24"] } }),
+    );
+    await site.succeed("up luna");
     await asAdministrator(site, ({ state }) =>
       state.firewall[`vm/${worker}`].rules.unshift({ type: "in", action: "ACCEPT", proto: "tcp", dport: "30080" }),
     );
@@ -71,6 +75,21 @@ describe("a node's VM", () => {
     setId(777);
     await assertAdopted(777);
     assert.deepEqual(site.world().parts.proxmox.firewall["vm/777"].rules, rules);
+  });
+
+  it("is not started beside its restored backup, which is adopted once the original is deleted", async () => {
+    await asAdministrator(site, (admin) => {
+      const original = structuredClone(admin.vm(worker));
+      admin.restore(worker, 777);
+      admin.state.vms[worker] = { ...original, status: "stopped" };
+    });
+    const refusal = /VM 777 on \w+ is a copy of lunawk01, .* delete VM 102021 and set `overrides.lunawk01.vmId: 777`/;
+    assert.match(await failureOf("up luna --only --refresh"), refusal);
+    assert.match((await runPulumi(site.folder, "luna", "up")).failure, refusal);
+    assert.equal(site.world().parts.proxmox.vms[worker].status, "stopped");
+    await asAdministrator(site, (admin) => admin.delete(worker));
+    setId(777);
+    await assertAdopted(777);
   });
 
   it("that was restored stays if its node is removed", async () => {

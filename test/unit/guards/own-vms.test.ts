@@ -4,7 +4,7 @@ import { deployedOf } from "../../../cli/state/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
-import { recordsAtStart } from "../../../operations/observed/vm-records.ts";
+import { recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
 import { apiWith, testGuard, withHooks } from "../../support/guards.ts";
 
 const uuid = "7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
@@ -64,6 +64,18 @@ describe("the guards of each step on a VM ID", () => {
     run(types.vm, "beforeDelete", { 100: { ...ours, ...(isHarmful && { scsi1: "lvm:vm-100-disk-1,size=1G" }) } }),
   );
 
+  it("deletes the HA resource of a VM that cannot be read only if it has the cluster's comment", async () => {
+    const remove = (comment: string) =>
+      run(types.haResource, "beforeDelete", { 100: new Error("no route") }, { "vm:100": { comment } });
+    await remove("cluster x, managed by Orrery");
+    await assert.rejects(remove("mine"), /cannot be identified: no route/);
+  });
+
+  it("creates no VM while one with the node's name, which can be its backup, cannot be read", async () => {
+    const resources = [{ type: "qemu", vmid: 777, node: "pve", name: "xwk01" }];
+    await assert.rejects(run(types.vm, "beforeCreate", { 777: new Error("busy") }, { resources }), /can be its backup/);
+  });
+
   for (const event of ["beforeUpdate", "beforeDelete"]) {
     it(`allows no ${event} of a VM that cannot be read`, async () => {
       await assert.rejects(
@@ -89,6 +101,11 @@ describe("the records of a stack's VMs", () => {
 
   const own = { kind: "own", guest: { vmId: 100, host: "pve", config: ours } };
   const replaced = { ...record, mayBeReplaced: true };
+  it("only stay marked after a successful run if a failed one had marked them", () => {
+    const after = (stored: object) => recordsAfterSuccess(records(2, replaced).vmRecords, records(1, stored).vmRecords);
+    assert.deepEqual([after(record).vms.xwk01, after(replaced).vms.xwk01], [record, replaced]);
+  });
+
   for (const [situation, before, ownership, isStored, plan, expected] of [
     ["its VM is unchanged", record, own, true, {}, record],
     ["its VM is proven for the first time", undefined, own, true, {}, record],

@@ -10,6 +10,7 @@ import { urnOf } from "../../../model/urn.ts";
 import { refused } from "../../../model/verdict.ts";
 import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
 import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
+import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
 import { checkRetiredKeys } from "../../../stacks/checks/backups/retired-keys.ts";
 import { keepEarlierKeys } from "../../../stacks/cluster/earlier-keys.ts";
 import { checkPlan } from "../../../stacks/cluster/plan-checks.ts";
@@ -63,6 +64,7 @@ describe("the guards of a cluster's plan", () => {
     const run = {
       folder,
       leftovers,
+      ownVms: new OwnVms(apiWith(api), deployed, []),
       groups: [],
       apiContext: { api: apiWith(api), state: {} },
       conditions: new ConditionGuard("x", {}, {}),
@@ -244,6 +246,24 @@ describe("the guards of a cluster's plan", () => {
         guest: { config: { [isHarmful ? "scsi5" : "unused0"]: "lvm:vm-50021-disk-5,size=10G" } },
       },
     }),
+  );
+
+  testGuard(
+    "disks",
+    /would delete lvm:vm-50021-disk-1, which the VM .?"rescue.?" on host pve has as scsi1/,
+    (isHarmful) =>
+      up({
+        before: worker,
+        next: {},
+        removedVm: { kind: "lost" },
+        api: {
+          resources: [{ type: "qemu", vmid: 200, node: "pve" }],
+          config: {
+            name: "rescue",
+            scsi1: `lvm:${isHarmful ? "vm-50021-disk-1" : "base-50021-disk-0/vm-200-disk-0"},size=8G`,
+          },
+        },
+      }),
   );
 
   testGuard("removed-vms", /VM 50021 cannot be deleted as that of xwk01/, (isHarmful) =>

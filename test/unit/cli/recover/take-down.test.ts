@@ -56,7 +56,11 @@ describe("the deletion of a cluster for new keys", () => {
       { name: "box" },
     ];
     const found = {
-      clusterState: { stack, stored: { nodes }, deployed: { nodes: new Map(nodes.map((node) => [node.name, node])) } },
+      clusterState: {
+        stack,
+        stored: { nodes },
+        deployed: { clusterNames: ["x"], nodes: new Map(nodes.map((node) => [node.name, node])) },
+      },
       cluster: { name: "x", nodes },
       log() {},
     };

@@ -61,8 +61,7 @@ describe("the data disk in a VM's next record", () => {
       { wanted: [system, { ...data, storage: "tank" }] },
       "scsi1 tank:vm-100-disk-0 100, spare lvm:vm-100-disk-1",
     ],
-    ["a migration has renamed it", { scsi1: disk(2, 100) }, { host: "b", wanted: [] }, "scsi1 lvm:vm-100-disk-2 100"],
-    ["it has another name without a migration", { scsi1: disk(2, 100) }, { wanted: [] }, ""],
+    ["a migration has renamed it", { scsi1: disk(2, 100) }, { wanted: [] }, "scsi1 lvm:vm-100-disk-2 100"],
     [
       "a restore has renamed it",
       { scsi0: disk(0, 40, "lvm", 777), scsi1: disk(1, 100, "lvm", 777) },
@@ -86,7 +85,7 @@ describe("the data disk in a VM's next record", () => {
   ];
   for (const [situation, config, evidence, expected] of rows) {
     it(`is "${expected}" if ${situation}`, () => {
-      const usual = { before: record, host: "a", wanted: [system, data], stored: [system, data], isImported: false };
+      const usual = { before: record, wanted: [system, data], stored: [system, data], isImported: false };
       const { disks, spareVolumes = [] } = provenDisks({ scsi0, ...config }, { ...usual, ...evidence });
       const entries = disks?.filter((each) => each.interface !== "scsi0");
       const texts = entries?.map((each) => `${each.interface} ${each.volume ?? "planned"} ${each.sizeGiB}`) ?? ["none"];
@@ -95,10 +94,19 @@ describe("the data disk in a VM's next record", () => {
   }
 });
 
+it("the system disk of a removed node is still ours after a move to another storage", () => {
+  const { disks } = provenDisks(
+    { scsi0: disk(0, 40, "tank") },
+    { before: record, wanted: [], stored: [], isImported: false },
+  );
+  assert.deepEqual(disks, [{ ...system, storage: "tank", volume: volume(0, "tank") }]);
+});
+
 describe("a disk that would be deleted with its VM", () => {
   const rows: [situation: string, config: object, onRemoval: string, onDestroy: string, vm?: object][] = [
     ["it is ours", { scsi1: disk(1, 100) }, "", ""],
     ["it is the system disk, enlarged by hand", { scsi0: disk(0, 60) }, "", ""],
+    ["it is that disk, and the disks have no record", { scsi0: disk(0, 60) }, "", "", { vmId: 100 }],
     ["it is ours, on another interface", { scsi4: disk(1, 100) }, "", ""],
     ["it has the interface of ours", { scsi1: disk(4, 100) }, "refused", "refused"],
     ["it has the interface and the name of ours", { scsi1: disk(1, 500) }, "refused", "refused"],

@@ -35,10 +35,14 @@ describe("a VM without a recorded UUID", () => {
     ["has another tag too", image, { template: 1, tags: `mine;orrery-template;${image}` }, false],
     ["only has the tag of the image", image, { template: 1, tags: image }, false],
     ["has another image", image, { template: 1, tags: "orrery-template;v1.14.2-ce4c980550dd" }, false],
+    ["has the tag of another cluster", image, { template: 1, tags: `orrery-template-102;${image}` }, false],
     ["has no tags", image, { template: 1 }, false],
   ] as const) {
     it(`is ${isOurs ? "" : "not "}our template if it ${situation}`, () => {
-      assert.equal(hasPlannedIdentity({ template }, config), isOurs);
+      assert.equal(
+        hasPlannedIdentity({ template, ownerTags: ["orrery-template", "orrery-template-101"] }, config),
+        isOurs,
+      );
     });
   }
 });

@@ -89,6 +89,7 @@ describe("the verdict on a node's VM with a record", () => {
       { 100: { description: placeholderDescription("xwk02") } },
       "lost not 100",
     ],
+    ["it is being restored in place", recorded, { 100: { lock: "create" } }, "unknown 100"],
     ["its host does not answer", recorded, { 100: "unreadable", 777: ours }, "unknown 100"],
     ["a VM with its name cannot be read", recorded, { 777: "unreadable" }, "unknown"],
   ]);
@@ -113,6 +114,13 @@ describe("the verdict on a node's VM without a record", () => {
   table([
     ["it has the planned MAC address", unrecorded, { 100: { ...ours, name: "other" } }, "own 100"],
     ["another VM has its ID and the cluster's tags", unrecorded, { 100: { ...nas, tags: ours.tags } }, "lost not 100"],
+    [
+      "another site's cluster with the same ID has created a VM there",
+      { ...unrecorded, clusterNames: ["x"] },
+      { 100: { ...recreated, name: "marswk01", description: "worker of pool wk of cluster mars" } },
+      "lost not 100",
+    ],
+    ["its description names this cluster", { ...unrecorded, clusterNames: ["x"] }, { 100: ours }, "own 100"],
     ["the VM at its ID only has its name", unrecorded, { 100: { ...nas, name: "xwk01" } }, "unproven 100"],
     ["the VM at its ID only has its description and address", unrecorded, { 100: clone }, "unproven 100"],
     ["the node reports that VM's UUID", { ...unrecorded, reportedUuid: otherUuid }, { 100: nas }, "own 100"],
@@ -127,6 +135,12 @@ describe("the verdict on a node's VM without a record", () => {
     ["an unrelated VM elsewhere has its MAC address", unrecorded, { 777: { ...nas, net0: ours.net0 } }, "lost"],
     ['it was restored with "unique"', unrecorded, { 776: sibling, 777: unique }, "copied 777"],
     ["an interrupted `up` has left it", { ...unrecorded, isNew: true }, { 100: ours }, "own 100"],
+    [
+      "a new node gets the ID and the MAC address of another VM",
+      { ...unrecorded, isNew: true },
+      { 100: { ...nas, net0: ours.net0 } },
+      "lost not 100",
+    ],
     ["a namesake has a new node's ID", { ...unrecorded, isNew: true }, { 100: unique, 777: ours }, "lost not 100"],
   ]);
 });
@@ -139,7 +153,13 @@ describe("the verdict on a template", () => {
     smbios1: ours.smbios1,
   };
   const twin = { ...template, smbios1: newIdentity.smbios1 };
-  const planned = { name: "x-template-v1.14.1-abc", vmId: 100, host: "a", template: "v1.14.1-abc" };
+  const planned = {
+    name: "x-template-v1.14.1-abc",
+    vmId: 100,
+    host: "a",
+    template: "v1.14.1-abc",
+    ownerTags: ["orrery-template"],
+  };
   const known = { ...planned, record: { vmId: 100, host: "a", uuid } };
   table([
     ["it has the planned tags, and no record", planned, { 100: template }, "own 100"],
@@ -155,6 +175,12 @@ describe("the verdict on a template", () => {
       "a machine that was cloned from it has its ID",
       known,
       { 100: { ...twin, template: 0, name: "demo" } },
+      "lost not 100",
+    ],
+    [
+      "another cluster's template has its ID",
+      planned,
+      { 100: { ...twin, tags: "orrery-template-7;v1.14.1-abc" } },
       "lost not 100",
     ],
     ["another template with its tags has its ID", known, { 100: twin }, "unproven 100"],
