@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StackFiles } from "../../config/load.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
+import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { readInventory } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { enforceGuard } from "../../model/guards.ts";
@@ -39,6 +40,7 @@ export async function correctLostVms(
   const exported = await stack.state.read();
   const decisions = await decideAll(engine, name, exported, files, verb);
   enforceGuard("lost-vms", twinProblem(decisions));
+  await requireUsable(stack, files, decisions);
   const state = corrected(exported, decisions);
   if (isDeepStrictEqual(state, exported)) return [];
   const adopted = decisions.flatMap(({ action, urns }) => (action === "adopt" ? urns : []));
@@ -66,6 +68,17 @@ export async function withEditedVmIds(
   const claims = claimsIn(deployed, stack, files);
   if (claims.every(({ vmId, wanted }) => vmId === (wanted?.vmId ?? vmId))) return state;
   return corrected(state, await decideAll(engine, stack, state, files, "up"));
+}
+
+/** @throws Error if the token has no privileges on a restored VM, which is in no pool */
+async function requireUsable({ engine, name }: EngineStack, files: StackFiles, decisions: Decided[]): Promise<void> {
+  const { proxmox } = files.shared;
+  const vms = new VmControl(await proxmoxOf(engine, name, proxmox));
+  for (const each of decisions) {
+    if (each.action !== "adopt" || (await vms.mayStart(each.guest))) continue;
+    const command = `pveum pool modify ${proxmox.pool ?? "<pool>"} --vms ${each.guest.vmId}`;
+    enforceGuard("lost-vms", `${each.finding}, which the token cannot change; add it to its pool (\`${command}\`)`);
+  }
 }
 
 function claimsIn(deployed: Deployed, stack: string, { clusters, shared }: StackFiles): StackClaim[] {

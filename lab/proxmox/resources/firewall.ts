@@ -102,6 +102,8 @@ function options(
         // Proxmox VE returns no options for a deleted VM, and the provider keeps those in the state.
         const current = { ...withoutNotes(inputs), ...dataCenter.state.firewall[scope]?.options };
         if (Object.keys(current).length === 0) return undefined;
+        // The options of a restored VM were stored under its former ID.
+        if (target.vmId !== undefined) current.vmId = target.vmId;
         return { id: idOf(scope), inputs: { ...inputs, ...current }, outputs: current };
       });
     },

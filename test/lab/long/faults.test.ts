@@ -96,10 +96,11 @@ describe("faults during the first up and during destroy in the lab", () => {
     };
     const outputs = (type: string) => state.checkpoint.latest.resources.find((one) => one.type === type)?.outputs ?? {};
     assert.deepEqual(Object.keys(outputs("pulumi:pulumi:Stack")), []);
-    const { talosconfig, release, nodes, checkout, ...others } = outputs("orrery:index:TalosCluster");
+    const { talosconfig, release, nodes, checkout, vmRecords, ...others } = outputs("orrery:index:TalosCluster");
     assert.ok(talosconfig?.ciphertext);
     assert.deepEqual(Object.keys(nodes ?? {}), ["lunacp01", "lunacp02", "lunacp03", "lunawk01"]);
     assert.deepEqual([Object.keys(talosconfig).length, others], [2, {}]);
+    assert.deepEqual(Object.keys(vmRecords.vms).sort(), Object.keys(nodes));
     assert.deepEqual(Object.keys(checkout), ["version"]);
     const { schematic, ...versions } = release as Record<string, string>;
     assert.match(schematic ?? "", /^[0-9a-f]{64}$/);

@@ -45,6 +45,10 @@ describe("a node's VM", () => {
       assert.match((await runPulumi(site.folder, "luna", "up")).failure, refusal);
       assert.deepEqual(ids(), [777, 102_011]);
       setId(777);
+      if (!isRefreshed) {
+        await asAdministrator(site, ({ state }) => Object.assign(state, { tokenPool: "orrery" }));
+        assert.match(await failureOf("up luna --only"), /which the token cannot change; add it to its pool/);
+      }
       await assertAdopted(777);
       await site.succeed("destroy luna --yes");
       assert.deepEqual(ids(), []);

@@ -102,8 +102,9 @@ describe("the records of a stack's VMs", () => {
   const own = { kind: "own", guest: { vmId: 100, host: "pve", config: ours } };
   const replaced = { ...record, mayBeReplaced: true };
   it("only stay marked after a successful run if a failed one had marked them", () => {
-    const after = (stored: object) => recordsAfterSuccess(records(2, replaced).vmRecords, records(1, stored).vmRecords);
-    assert.deepEqual([after(record).vms.xwk01, after(replaced).vms.xwk01], [record, replaced]);
+    const recordAfter = (stored: object) =>
+      recordsAfterSuccess(records(2, replaced).vmRecords, records(1, stored).vmRecords);
+    assert.deepEqual([recordAfter(record).vms.xwk01, recordAfter(replaced).vms.xwk01], [record, replaced]);
   });
 
   for (const [situation, before, ownership, isStored, plan, expected] of [
