@@ -108,7 +108,8 @@ function verdictOnHolder(claim: VmClaim, guest: ReadGuest, seen: IdentifiedVms):
   if (isReported) return own;
   const answering = seen.guests.find((each) => each.config && hasUuid(each.config, claim.reportedUuid));
   if (isPlanned) return answering ? unproven(`the node runs in VM ${answering.vmId}`) : own;
-  if (answering || claim.isNew || !resembles(claim, config)) return undefined;
+  // A VM that Orrery has created in the place of the recorded one would have the planned identity.
+  if (answering || claim.isNew || claim.record?.uuid || !resembles(claim, config)) return undefined;
   return unproven(
     claim.template ? "it does not have exactly the template's tags" : "it does not have the node's MAC address",
   );

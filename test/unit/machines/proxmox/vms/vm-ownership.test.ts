@@ -89,6 +89,12 @@ describe("the verdict on a node's VM with a record", () => {
       { 100: { description: placeholderDescription("xwk02") } },
       "lost not 100",
     ],
+    [
+      "a failed `up` can have created it again, but the VM only has its name",
+      { ...recorded, record: { ...record, mayBeReplaced: true } },
+      { 100: { ...nas, name: "xwk01" } },
+      "lost not 100",
+    ],
     ["it is being restored in place", recorded, { 100: { lock: "create" } }, "unknown 100"],
     ["its host does not answer", recorded, { 100: "unreadable", 777: ours }, "unknown 100"],
     ["a VM with its name cannot be read", recorded, { 777: "unreadable" }, "unknown"],
