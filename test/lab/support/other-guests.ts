@@ -68,6 +68,8 @@ export class Administrator {
     const restored = { ...(unique ? withNewIdentity(original) : original), vmId: newId };
     vms[newId] = restored;
     if (newId !== vmId) delete restored.config.poolId;
+    // The lab stores options with their VM ID, which the real file does not contain.
+    if (rules?.options) rules.options.vmId = newId;
     if (rules) firewall[`vm/${newId}`] = rules;
     if (machine) {
       machines[`vm/${newId}`] = machine;
