@@ -1,5 +1,6 @@
 /** The commands that enter and end conditions in random days, and the advice of their refusals. */
 import { findDrift } from "../../cli/drift/find-drift.ts";
+import { abandonMaintenance } from "../../cli/hosts/abandon-maintenance.ts";
 import { maintainHost, resumeHost } from "../../cli/hosts/maintenance.ts";
 import { powerOn, shutDown } from "../../cli/hosts/power.ts";
 import { updateHosts } from "../../cli/hosts/update-hosts.ts";
@@ -7,14 +8,17 @@ import { type Mishaps, neverStopped, silent, type TestSite } from "../lab/suppor
 import type { Command } from "./steps.ts";
 
 /** Runs a command for hosts. @throws Error if it fails */
-export async function runOnHosts(site: TestSite, { run, host = "", migrates }: Command, mishaps: Mishaps) {
+export async function runOnHosts(site: TestSite, { run, host = "", migrates, abandon }: Command, mishaps: Mishaps) {
   const terminal = { options: { display: () => silent, stop: neverStopped, ...mishaps }, log() {} };
   const place = { lab: true, folder: site.folder };
   const commands: Record<string, () => Promise<{ error?: string }>> = {
     "fleet maintain": () => maintainHost({ ...place, host, noMigration: !migrates }, terminal),
     "fleet update-hosts": () =>
       updateHosts({ ...place, hosts: [host], startOver: true, optionalReboot: true, command: async () => 0 }, terminal),
-    "fleet resume": () => resumeHost({ ...place, host }, terminal),
+    "fleet resume": () =>
+      abandon
+        ? abandonMaintenance({ ...place, host }, terminal).then(() => ({}))
+        : resumeHost({ ...place, host }, terminal),
     "fleet shutdown": () => shutDown(place, terminal),
     "fleet power-on": () => powerOn(place, terminal),
   };

@@ -59,6 +59,8 @@ export interface Command {
   host?: string;
   /** Whether `fleet maintain` migrates VMs. @default false */
   migrates?: boolean;
+  /** Option of `fleet resume`. @default false */
+  abandon?: boolean;
   /** Option of `fleet up`, `pulumi up` and `pulumi destroy`. @default false */
   refresh?: boolean;
   /** Node that `fleet replace` creates again, or that `fleet reboot` reboots. */
@@ -379,5 +381,5 @@ export function textOf(step: Step): string {
   const event = step.meanwhile ? ` while ${textOfEvent(step.meanwhile)}` : "";
   const place = step.node ?? step.host;
   const killed = step.killedAfter === undefined ? "" : `, killed after ${step.killedAfter} changes`;
-  return `${step.run}${step.refresh ? " --refresh" : ""}${place ? ` ${place}` : ""}${step.migrates ? " with migration" : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}${event}`;
+  return `${step.run}${step.refresh ? " --refresh" : ""}${step.abandon ? " --abandon" : ""}${place ? ` ${place}` : ""}${step.migrates ? " with migration" : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}${event}`;
 }

@@ -133,7 +133,10 @@ class Player {
     const suffixes = others.map(({ suffix }) => suffix);
     const isWorker = pool.endsWith("wk");
     const path = isWorker ? "workers.wk" : "controlPlanes";
-    const wanted = isWorker ? suffixes : [11, 13, 14];
+    // The new control plane node gets the host of lunacp02.
+    const wanted = isWorker ? suffixes : [11, 13, 15];
+    const allowDataLoss = this.cluster.plan().allowDataLoss.filter((disk) => !disk.startsWith(node));
+    this.cluster.edit({ set: "allowDataLoss", to: allowDataLoss });
     this.cluster.edit({ set: `overrides.${node}`, to: null });
     this.cluster.edit({ set: `${path}.count`, to: wanted.length > 0 ? null : 0 });
     this.cluster.edit({ set: `${path}.suffixes`, to: wanted.length > 0 ? wanted : null });
@@ -156,10 +159,8 @@ class Player {
       taken.add(way.text);
       this.log.push(`way out: ${way.text}`);
       if (way.act) await this.byHand(way.act);
-      if (way.edit) this.cluster.edit(way.edit);
-      const others = (way.commands ?? []).filter(
-        ({ run, refresh }) => run !== command.run || (refresh && !command.refresh),
-      );
+      for (const edit of way.edits ?? []) await this.play(edit);
+      const others = (way.commands ?? []).filter((other) => textOf(other) !== textOf(command));
       for (const other of others) await this.insist(other, taken);
     }
   }
@@ -171,11 +172,14 @@ class Player {
     const after = this.cluster.world;
     const { failure, changes } = result;
     this.log.push(`${textOf(command)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
-    const givenUp = allowDataLoss.flatMap((node) => vmOf(before, this.property, node)?.vmId ?? []);
+    const isDestroy = command.run.includes("destroy");
+    const idOf = (disk: string) => vmOf(before, this.property, disk.replace("/scsi1", ""))?.vmId ?? [];
+    const givenUp = isDestroy ? vmsIn(before).map(({ vmId }) => vmId) : allowDataLoss.flatMap(idOf);
     this.broken.push(...harmToBystanders({ ...this.property, givenUp }, before, after));
-    this.isDestroyed = command.run.includes("destroy") && failure === undefined;
+    this.isDestroyed = isDestroy && failure === undefined;
     if (this.isDestroyed) {
-      const left = vmsIn(after).filter((vm) => !isForeign(this.property, vm));
+      // A VM that was restored with another ID stays, unless the stack file names it.
+      const left = vmsIn(after).filter((vm) => !isForeign(this.property, vm) && vm.vmId in planned);
       this.broken.push(...left.map(({ vmId, config }) => `destroy succeeds, but leaves a VM: ${vmId} ${config.name}`));
     } else if (!this.hasTemplate) {
       // The general invariants are about one cluster.

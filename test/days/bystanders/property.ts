@@ -16,7 +16,7 @@ export interface Property {
   unconfirmed: string[];
   /** Lines on the router, without `set` and quotes. */
   lines: string[];
-  /** VMs whose detached data disk the stack file gives up. @default none */
+  /** VMs whose detached data disk the user gives up, with `allowDataLoss` or a destroy. @default none */
   givenUp?: number[];
 }
 

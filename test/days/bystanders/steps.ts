@@ -79,7 +79,7 @@ function episode(node: keyof typeof hosts, network: Steps): Steps {
   );
   const diskEdit = fc.oneof(
     one({ set: dataDisks, to: [20] }, { set: dataDisks, to: [10, 10] }, { set: "nodes.diskGiB", to: 64 }),
-    all(one({ set: `overrides.${node}.dataDisksGiB`, to: [] }), one({ set: "allowDataLoss", to: [node] })),
+    all(one({ set: `overrides.${node}.dataDisksGiB`, to: [] }), one({ set: "allowDataLoss", to: [`${node}/scsi1`] })),
   );
   const ofDisks = weighted([3, all(diskEdit, up)], [1, removal], [1, replacement], [1, destroy]);
   const newRange = all(

@@ -7,6 +7,7 @@ import { adviceIn } from "../conditions.ts";
 import type { Command, Edit } from "../steps.ts";
 import { createGuest, groupOf, type Scene, unusedId, vmOf, vnet } from "./acts.ts";
 import { foreignComment, handledDisks, isForeign, isForeignSize, type Property, uuidOf, vmsIn } from "./property.ts";
+import type { Removal } from "./steps.ts";
 
 export interface Refusal {
   command: Command;
@@ -22,19 +23,37 @@ export interface WayOut {
   /** Work in Proxmox VE. @default none */
   act?: (scene: Scene) => unknown;
   /** @default none */
-  edit?: Edit;
+  edits?: (Edit | Removal)[];
   /** Commands that come before the refused one is repeated. @default none */
   commands?: Command[];
 }
 
 /** Returns the ways out that a refusal offers, the most specific first. */
 export function waysOut(refusal: Refusal): WayOut[] {
-  return [confirmation, otherId, disks, vnetGuests, groupRules, conditions, upCommand, lostVm].flatMap((find) =>
-    find(refusal),
-  );
+  const ofObjects = [
+    poolMembership,
+    confirmation,
+    deletion,
+    otherId,
+    otherSuffix,
+    removal,
+    disks,
+    vnetGuests,
+    groupRules,
+  ];
+  return [...ofObjects, conditions, upCommand, lostVm, movedVm, abandonment].flatMap((find) => find(refusal));
 }
 
 const names = (message: string, word: string | number) => new RegExp(`\\b${word}\\b`).test(message);
+
+/** A VM that is restored with another ID is in no pool. */
+function poolMembership({ message, world, property }: Refusal): WayOut[] {
+  return [...message.matchAll(/pveum pool modify (\S+) --vms (\d+)/g)].flatMap(([line, poolId, id = ""]) => {
+    const vm = world.parts.proxmox?.vms[id];
+    if (!vm || property.guests.includes(uuidOf(vm))) return [];
+    return { text: line, act: ({ admin }) => Object.assign(admin.vm(vm.vmId).config, { poolId }) };
+  });
+}
 
 /** Only a VM that really is the node gets its identity. */
 function confirmation({ message, world, property }: Refusal): WayOut[] {
@@ -47,15 +66,40 @@ function confirmation({ message, world, property }: Refusal): WayOut[] {
   });
 }
 
+/** A copy that the user has not confirmed can also be deleted by hand. */
+function deletion({ message, world, property }: Refusal): WayOut[] {
+  return vmsIn(world)
+    .filter((vm) => property.unconfirmed.includes(uuidOf(vm)) && names(message, `VM ${vm.vmId} .*delete it`))
+    .map(({ vmId }) => ({ text: `delete VM ${vmId}`, act: ({ admin }) => admin.delete(vmId) }));
+}
+
 function otherId({ message, world, property, planned }: Refusal): WayOut[] {
   return Object.entries(planned).flatMap(([id, node]) => {
     const set = `overrides.${node}.vmId`;
     const own = vmOf(world, property, node);
-    // The refusal must name the restored VM, or the ID that another guest has.
-    if (!message.includes(set) || own?.vmId === Number(id) || !names(message, own?.vmId ?? id)) return [];
+    // The refusal must name a restored VM, and ask for an unused ID if there is none.
+    const isOffered = own ? own.vmId !== Number(id) && names(message, own.vmId) : message.includes("unused ID");
+    if (!message.includes(set) || !isOffered) return [];
     const to = own?.vmId ?? Math.max(800, ...Object.keys(planned).map((each) => (Number(each) % 1000) + 1));
-    return { text: `set ${set} to ${to}`, edit: { set, to }, commands: [{ run: "fleet up" }] };
+    const host = `overrides.${node}.host`;
+    const edits = [{ set, to }, ...(message.includes(host) ? [{ set: host, to: own?.host }] : [])];
+    return { text: `give ${node} the ID ${to}`, edits, commands: [{ run: "fleet up" }] };
   });
+}
+
+/** Only the pool `db` gets new nodes whose IDs a bystander can take. */
+function otherSuffix({ message }: Refusal): WayOut[] {
+  const [, taken] = /choose suffixes without (4\d)/.exec(message) ?? [];
+  const edits = [{ set: "workers.db.firstSuffix", to: Number(taken) + 1 }];
+  return taken ? [{ text: `avoid the suffix ${taken}`, edits }] : [];
+}
+
+/** A node is only given up if its VM is lost. */
+function removal({ message, world, property, planned }: Refusal): WayOut[] {
+  const offers = message.split("\n").filter((line) => /(remove|exchange) the node|suffixes without/.test(line));
+  return Object.values(planned)
+    .filter((node) => !vmOf(world, property, node) && offers.some((line) => names(line, node)))
+    .map((remove) => ({ text: `give up ${remove}`, edits: [{ remove }], commands: [{ run: "fleet up" }] }));
 }
 
 /** The foreign disks go first, because one can have the interface of the detached one. */
@@ -118,4 +162,16 @@ function lostVm({ world, property, planned }: Refusal): WayOut[] {
   const lost = Object.values(planned).filter((node) => !vmOf(world, property, node));
   const commands: Command[] = [{ run: "fleet up", refresh: true }];
   return lost.length > 0 ? [{ text: `follow docs/lost-nodes.md for ${lost.join(", ")}`, commands }] : [];
+}
+
+/** A refresh during a maintenance stores the hosts to which VMs were migrated. */
+function movedVm({ message, world }: Refusal): WayOut[] {
+  const isMoved = world.records.some(({ kind }) => kind === "vm.migrate") && message.includes(".conf' does not exist");
+  return isMoved ? [{ text: "follow docs/hosts.md", commands: [{ run: "fleet up", refresh: true }] }] : [];
+}
+
+/** A node that is lost on a host in maintenance cannot return. */
+function abandonment({ command, message }: Refusal): WayOut[] {
+  const isOffered = command.run === "fleet resume" && message.includes("--abandon");
+  return isOffered ? [{ text: "abandon the maintenance", commands: [{ ...command, abandon: true }] }] : [];
 }
