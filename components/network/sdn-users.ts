@@ -37,7 +37,8 @@ export async function usedVnetsProblem(
 ): Promise<string | undefined> {
   const subject = (ids: string[]) => `cannot delete the VNet ${ids.join(", ")}`;
   try {
-    const ids = (await existingObjects(api, vnets)).map(({ id }) => id);
+    const existing = await existingObjects(api, vnets);
+    const ids = existing.map(({ id }) => id);
     if (ids.length === 0) return undefined;
     const references = await readReferences(api, bridgesIn, (guest) => !isDeleted(guest));
     const problems: string[] = [];
@@ -55,12 +56,22 @@ export async function usedVnetsProblem(
           `${subject([id])}, because it has subnets that Orrery did not create (${others.join(", ")}); move them to another VNet first`,
         );
     }
-    const unknown = blindSpot(references);
-    if (unknown) problems.push(`${subject(ids)}, because its guests are unknown: ${unknown}`);
+    const unread = await inZonesOf(api, existing, references.unread);
+    const unknown = blindSpot({ ...references, unread });
+    const lost = references.gaps.length > 0 ? "" : ", or remove a lost host from `proxmox.hosts` and deploy `shared`";
+    if (unknown) problems.push(`${subject(ids)}, because its guests are unknown: ${unknown}${lost}`);
     return problems.join("\n") || undefined;
   } catch (error) {
     return `${subject(vnets.map(({ id }) => id))}, because its guests are unknown: ${messageOf(error)}`;
   }
+}
+
+/** Returns the guests whose hosts have the VNets. A zone without a list of hosts is on all of them. */
+async function inZonesOf<G extends ListedGuest>(api: Client, vnets: readonly SdnObject[], guests: G[]): Promise<G[]> {
+  if (guests.length === 0) return [];
+  const zones = await api.call<{ zone: string; nodes?: string }[]>("GET", "/cluster/sdn/zones");
+  const lists = vnets.map(({ values }) => zones.find(({ zone }) => zone === values.zone)?.nodes);
+  return guests.filter(({ host }) => lists.some((hosts) => !hosts || hosts.split(",").includes(host)));
 }
 
 /** Returns why the zone and its controller must not be deleted; undefined if they can. */

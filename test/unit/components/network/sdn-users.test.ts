@@ -40,6 +40,10 @@ function apiWith(changes: Record<string, unknown>) {
 describe("the deletion of a VNet", () => {
   const used = (guest: string) => `it is used by ${guest}; connect them to another network first`;
   const unknown = (reason: string) => `its guests are unknown: ${reason}`;
+  const unread = unknown(
+    'VM 200 "nas" cannot be read (its host pve01 is offline); try again when all hosts answer, or remove a lost host from `proxmox.hosts` and deploy `shared`',
+  );
+  const zoneOn = (nodes: string) => ({ "/cluster/sdn/zones": [{ zone: "evpn", nodes }] });
   const cases: Record<string, [Record<string, unknown>, string?]> = {
     "guests on other bridges": [{}],
     "a VM": [{ [config]: connected }, used('VM 200 "nas"')],
@@ -62,9 +66,11 @@ describe("the deletion of a VNet", () => {
       { "/cluster/sdn/vnets/office/subnets": [{ cidr: "a" }, { cidr: "b" }] },
       "it has subnets that Orrery did not create (b); move them to another VNet first",
     ],
-    "an offline host with a guest": [
-      offline,
-      unknown('VM 200 "nas" cannot be read (its host pve01 is offline); try again when all hosts answer'),
+    "an offline host with a guest": [offline, unread],
+    "a guest on an offline host of the zone": [{ ...offline, ...zoneOn("pve02,pve01") }, unread],
+    "a guest on an offline host outside the zone": [{ ...offline, ...zoneOn("pve02,pve010") }],
+    "a guest of a host that has left Proxmox VE and the zone": [
+      { [hosts]: [], [config]: new Error("hostname lookup 'pve01' failed"), ...zoneOn("pve02") },
     ],
     "an offline host without guests": [{ ...offline, [guests]: [] }],
     "a failed list": [{ [guests]: new Error("timeout") }, unknown("timeout")],
