@@ -322,7 +322,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     }),
     namespaces: {
       beforeCreate: [whole, live.namespace],
-      beforeUpdate: [recreatedNamespaceHook(`${name}-recreated-namespace`, kubeconfig)],
+      beforeUpdate: [recreatedNamespaceHook(name, kubeconfig)],
       beforeDelete: [keep, git.remove],
     },
     keptNamespaces: { beforeCreate: [live.inside] },

@@ -241,7 +241,20 @@ describe("the guards of single steps", () => {
       const metadata = { name: "minio", managedFields: managers.map((manager) => ({ manager })) };
       replies.set(/get namespaces/, { kind: "List", items: [{ ...namespace.oldInputs, metadata }] });
       replies.set(/api-resources/, "secrets");
-      return callHook(() => recreatedNamespaceHook("recreated", kubeconfig), { newInputs: namespace.oldInputs });
+      return callHook(() => recreatedNamespaceHook("x", kubeconfig), { ...namespace, newInputs: namespace.oldInputs });
+    });
+
+    // Harmless: the first label for a namespace in `manifests`, which Flux applies too.
+    testGuard("recreated-namespace", /namespace shop: .*; remove it from its add-on, .* state delete/, (isHarmful) => {
+      const shop = (metadata: object) => ({ ...namespace.oldInputs, metadata: { name: "shop", ...metadata } });
+      const live = shop({ managedFields: [{ manager: "kustomize-controller" }] });
+      replies.set(/get namespaces/, { kind: "List", items: [live] });
+      replies.set(/api-resources/, "secrets");
+      return callHook(() => recreatedNamespaceHook("x", kubeconfig), {
+        name: "x-apps-namespace-shop",
+        oldInputs: shop(isHarmful ? { labels: { team: "a" } } : {}),
+        newInputs: shop({ labels: { team: "b" } }),
+      });
     });
 
     it("delete no namespace whose volumes are unknown, even with allowDataLoss", async () => {
