@@ -228,7 +228,8 @@ describe("helm.sh/v3:Release of the lab", () => {
   it("has a change if a refresh has found another version or value, but not for an added value", () => {
     const inputs = { name: "a", namespace: "b", version: "1.0.0", values: { x: 1 } };
     const changed = (found: object) =>
-      rig.type(releaseToken).diff("b/a", inputs, { ...inputs, ...found, __inputs: inputs }, inputs, rig.context).changed;
+      rig.type(releaseToken).diff("b/a", inputs, { ...inputs, ...found, __inputs: inputs }, inputs, rig.context)
+        .changed;
     assert.deepEqual(changed({ version: "2.0.0", values: { x: 2 } }), ["version", "values"]);
     assert.deepEqual(changed({ values: { x: 1, y: 2 } }), []);
   });
