@@ -106,13 +106,18 @@ export function foreignGroupText(name: string, comment: string, isStored: boolea
  * have stored an administrator's copy of a rule too, but then the planned original is next to it.
  */
 export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {
-  const kindOf = (each: Rule): Rule => ({ ...each, source: "", dest: "" });
   const isIpv6 = ({ source = "", dest = "" }: Rule) => `${source}${dest}`.includes(":");
   const isOriginal = (each: Rule) => isSameRule(kindOf(each), kindOf(rule)) && isIpv6(each) === isIpv6(rule);
-  return (
-    hasRule(Object.values(kinds).map(accept), kindOf(rule)) &&
-    !planned.some((each) => isOriginal(each) && hasRule(stored, each))
-  );
+  return hasOwnKind(rule) && !planned.some((each) => isOriginal(each) && hasRule(stored, each));
+}
+
+/** Returns whether Orrery writes such a rule for some addresses. */
+export function hasOwnKind(rule: Rule): boolean {
+  return hasRule(Object.values(kinds).map(accept), kindOf(rule));
+}
+
+function kindOf(rule: Rule): Rule {
+  return { ...rule, source: "", dest: "" };
 }
 
 function managementRules(managementRanges: string[]): FirewallRule[] {

@@ -6,7 +6,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { CreateList, RuleKeeper } from "../../machines/proxmox/firewall/rule-keeper.ts";
-import { hasRule, providerRules } from "../../machines/proxmox/firewall/rules.ts";
+import { describeRule, hasRule, providerRules } from "../../machines/proxmox/firewall/rules.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
@@ -33,7 +33,14 @@ import {
   type PlannedList,
   settingsResourceName,
 } from "./rule-lists/known-lists.ts";
-import { type FoundList, type ListRecord, ownRules, recordOf, writerOf } from "./rule-lists/ownership.ts";
+import {
+  doubtfulRules,
+  type FoundList,
+  type ListRecord,
+  ownRules,
+  recordOf,
+  writerOf,
+} from "./rule-lists/ownership.ts";
 
 type Options = pulumi.CustomResourceOptions;
 
@@ -84,6 +91,7 @@ export class RuleLists implements RuleKeeper {
     const found = observed?.isKnown ? observed.value : undefined;
     const isEnabling = this.isEnabling();
     const writer = writerOf(list, found, { isEnabling, hasTransforms: hasEngineTransforms() });
+    if (found && writer !== "provider") warnAboutDoubtfulRules(list, found);
     const kind = kindOf(list);
     const own = { ...this.common, ignoreChanges: writer === "provider" ? [] : frozen[kind] };
     // The provider adopts a security group, but refuses a VM that has rules.
@@ -159,6 +167,14 @@ export class RuleLists implements RuleKeeper {
       const isDeleted = (list.stored ?? list.handedOver) && !stays;
       return isDeleted && "vmId" in list.owner && list.owner.vmId === vmId && hasRule(ownRules(list), rule);
     });
+}
+
+function warnAboutDoubtfulRules(list: RuleList, found: FoundList): void {
+  const rules = doubtfulRules(list, found).map(describeRule);
+  if (rules.length === 0) return;
+  void pulumi.log.warn(
+    `${describeList(list)} keeps rules that the stack file does not ask for, because Orrery cannot tell whether it added them: ${rules.join(", ")}; unless you added them yourself, delete them in Datacenter > Firewall > Security Group`,
+  );
 }
 
 function kindOf({ owner }: RuleList): "group" | "vm" {

@@ -1,6 +1,6 @@
 /** Decides which rules of a list are Orrery's, and who can change them without touching the others. Pure functions. */
 import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
-import { isFormerRule } from "../firewall.ts";
+import { hasOwnKind, isFormerRule } from "../firewall.ts";
 
 /** What the last run has written into a list. A component's outputs have it, which a refresh does not change. */
 export interface ListRecord {
@@ -35,6 +35,12 @@ export function ownRules({ planned, stored = [], record, handedOver = [] }: Know
 
 export function foreignRules(list: KnownList, found: FoundList): FoundRule[] {
   return without(found.rules, ownRules(list));
+}
+
+/** Returns the other rules that can also be those of an earlier release, for a range that has left the stack file. */
+export function doubtfulRules(list: KnownList, found: FoundList): FoundRule[] {
+  const { record, stored = [] } = list;
+  return record ? [] : foreignRules(list, found).filter((rule) => hasOwnKind(rule) && hasRule(stored, rule));
 }
 
 /** Returns whether an administrator's security group has the name of Orrery's. */

@@ -147,6 +147,18 @@ describe("such rules in lists that an earlier release has stored", () => {
     );
   });
 
+  it("are reported until the first up if Orrery could have written them", async () => {
+    lab.site.changeWorld(({ parts }) => {
+      const rules = parts.proxmox?.securityGroups[group]?.rules ?? assert.fail();
+      rules.push({ ...rules.find(({ dport }) => dport === "50000,6443"), source: "10.0.30.0/24" });
+    });
+    await withPulumi(lab.site, "luna", (stack, options) => stack.refresh(options));
+    const warnings = async (command: string) => (await lab.site.succeed(command)).luna?.warnings.join() ?? "";
+    assert.match(await warnings("up luna --only"), /cannot tell whether it added them: [^;]*source 10\.0\.30\.0\/24/);
+    assert.doesNotMatch(await warnings("preview luna --only"), /cannot tell/);
+    assert.deepEqual(lab.ranges(), ["10.0.10.0/24", "10.0.30.0/24"]);
+  });
+
   it("survive if the first up disables the firewall", async () => {
     lab.set({ enabled: false });
     for (const _ of ["retains", "deletes"]) await lab.site.succeed("up luna");

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import {
   type Circumstances,
+  doubtfulRules,
   type KnownList,
   ownRules,
   recordOf,
@@ -34,6 +35,19 @@ describe("the rules that Orrery owns in a list", () => {
   };
   for (const [what, [known, further]] of Object.entries(cases)) {
     it(what, () => assert.deepEqual(ownRules({ planned: [office, ping], ...known }), [office, ping, ...further]));
+  }
+});
+
+describe("the rules that can be an earlier release's or an administrator's", () => {
+  const found = { rules: on(office, vpn, byHand) };
+  const cases: Record<string, [Partial<KnownList>, FoundRule[]]> = {
+    "are stored ones of Orrery's kinds next to a planned one": [{ stored: found.rules }, on(vpn)],
+    "exclude one that only Proxmox VE has": [{ stored: on(office) }, []],
+    "exclude one that is known to be Orrery's": [{ stored: on(vpn) }, []],
+    "do not exist once there is a record": [{ stored: found.rules, record: { rules: [office] } }, []],
+  };
+  for (const [what, [known, doubtful]] of Object.entries(cases)) {
+    it(what, () => assert.deepEqual(doubtfulRules({ planned: [office], ...known }, found), doubtful));
   }
 });
 
