@@ -55,7 +55,8 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   if (ownership.kind === "copied") {
     const copy = `${place} is a clone or a backup of ${name} with a new identity`;
     if (!wanted) return leave(`${copy}, so it stays`);
-    const confirm = [`run \`${identityCommand(claim, wanted, guest)}\` on ${guest.host}, then stop and start it`];
+    // On a running VM, a new MAC address unplugs the NIC, which fails without the guest's help.
+    const confirm = [`stop it, run \`${identityCommand(claim, wanted, guest)}\` on ${guest.host}, start it`];
     if (guest.vmId !== wanted.vmId) confirm.push(`set ${overridesFor(claim, wanted, guest)}`);
     return refuse(
       `the VM of ${name} no longer exists, but ${copy}; if it is the node, ${poolStep(wanted, guest)}${confirm.join(", and ")}; otherwise, ${removalWay(wanted)}`,

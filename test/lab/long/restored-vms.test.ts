@@ -59,7 +59,7 @@ describe("a node's VM", () => {
     const { identity, config } = site.world().parts.proxmox.vms[worker];
     await asAdministrator(site, (admin) => admin.restore(worker, 777, { unique: true }));
     setId(777);
-    const command = `qm set 777 --smbios1 uuid=${identity.uuid} --net0 virtio=${config.networkDevices[0].macAddress},`;
+    const command = `stop it, run \`qm set 777 --smbios1 uuid=${identity.uuid} --net0 virtio=${config.networkDevices[0].macAddress},`;
     assert.ok((await failureOf("up luna --only --refresh")).includes(command));
     await asAdministrator(site, (admin) => Object.assign(admin.vm(777), { identity, config }));
     await assertAdopted(777);
