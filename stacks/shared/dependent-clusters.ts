@@ -136,7 +136,8 @@ export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Prom
   if (users.length === 0) return undefined;
   const files =
     unknownVms.length > 0 ? "restore the missing stack files unless a program defines their clusters, then " : "";
-  return `stack "${sharedStack}" is used by ${users.join(", ")}; ${files}destroy these clusters first`;
+  const leftover = unknownVms.length > 0 ? "; to keep a VM whose cluster is gone, remove its tag `talos`" : "";
+  return `stack "${sharedStack}" is used by ${users.join(", ")}; ${files}destroy these clusters first${leftover}`;
 }
 
 /** Keeps the boot images of former releases if VMs without a stack file can have them in their drives. */

@@ -195,7 +195,7 @@ describe("examples/frr, deployed by commits", function () {
       stacks.map(({ failure }) => [failure?.causes[0]?.message, failure?.state]),
       [
         [
-          'stack "shared" is used by luna, sol, terra, clusters without a stack file (VMs marscp01, marswk01, marswk02); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
+          'stack "shared" is used by luna, sol, terra, clusters without a stack file (VMs marscp01, marswk01, marswk02); restore the missing stack files unless a program defines their clusters, then destroy these clusters first; to keep a VM whose cluster is gone, remove its tag `talos`',
           "nothing was changed",
         ],
       ],

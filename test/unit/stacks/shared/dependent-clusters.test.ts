@@ -95,8 +95,12 @@ describe("clusters that use the stack shared", () => {
   it("are found by their VMs if their stack files are missing", async () => {
     assert.equal(
       await problem([lunacp01, terracp01, vm(100, "web")], ["luna"]),
-      'stack "shared" is used by luna, clusters without a stack file (VMs terracp01); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
+      'stack "shared" is used by luna, clusters without a stack file (VMs terracp01); restore the missing stack files unless a program defines their clusters, then destroy these clusters first; to keep a VM whose cluster is gone, remove its tag `talos`',
     );
+  });
+
+  it("exclude a VM that has lost its tag", async () => {
+    assert.equal(await problem([{ ...terracp01, tags: ["controlplane", "terra"] }]), undefined);
   });
 
   it("keep the images of former releases if their stack files are missing", async () => {
