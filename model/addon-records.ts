@@ -1,5 +1,5 @@
 /**
- * What Orrery has deployed into Kubernetes. These are outputs of `PlatformAddons`, because a refresh overwrites the inputs
+ * Records of the deployed add-ons. These are outputs of `PlatformAddons`, because a refresh overwrites the inputs
  * and outputs of Kubernetes resources with what it finds, and drops a Helm release whose records are gone.
  */
 import { createHmac } from "node:crypto";

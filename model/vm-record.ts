@@ -1,5 +1,5 @@
 /**
- * What Orrery has proven about the VMs of a stack. The records are outputs of components, because a refresh overwrites
+ * Proven identities of the VMs of a stack. The records are outputs of components, because a refresh overwrites
  * the inputs and outputs of a VM with those of whichever guest has its ID.
  */
 

@@ -40,7 +40,7 @@ function sharedNamespaces({ urns }: Deployed, addons: readonly AddonPlan[]): Pro
   );
 }
 
-/** What is known of a deployed add-on. */
+/** The known values of a deployed add-on. */
 export interface DeployedAddon {
   record?: AddonRecord;
   chart?: Pick<DeployedChart, "values" | "resource">;

@@ -49,7 +49,7 @@ export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, na
 export class ApiResources<T> {
   private readonly context: ApiContext;
   private readonly plan: Planner<T>;
-  /** Makes the changes of a resource, or describes them in a preview. */
+  /** Applies the changes of a resource, or describes them in a preview. */
   private readonly run: (step: pulumi.ResourceHookArgs, plan: () => Promise<ChangePlan>) => Promise<void>;
   private readonly hooks: pulumi.ResourceHookBinding;
   private readonly resources = new Map<string, { resource: pulumi.Resource; repairs: Promise<string> }>();

@@ -31,9 +31,9 @@ export interface ObservedVms<Claim extends VmClaim> {
 export interface OwnershipSources {
   api: Client;
   inventory: Observation<Inventory>;
-  /** Returns the cluster with its credentials. It is only called if a node must be asked. */
+  /** Returns the cluster with its credentials. It is only called if a node must be queried. */
   cluster: () => Promise<Deployed>;
-  /** Whether a node without a record is asked even if its VM has the planned MAC address, as a first record requires. */
+  /** Whether a node without a record is queried even if its VM has the planned MAC address, as a first record requires. */
   writesRecords: boolean;
 }
 

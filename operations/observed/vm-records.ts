@@ -9,7 +9,7 @@ import { noVmRecords, type RecordedDisk, type VmRecord, type VmRecords } from ".
 import type { OwnedVm } from "./owned-vms.ts";
 import type { StackClaim } from "./vm-claims.ts";
 
-/** What the plan says about a node's VM or a template. */
+/** A node's VM or a template according to the plan. */
 export interface PlannedVm {
   disks: readonly RecordedDisk[];
   /** @default false */

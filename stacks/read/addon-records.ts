@@ -10,7 +10,7 @@ interface Resource {
   outputs: Record<string, unknown>;
 }
 
-/** What the resources of a state show. */
+/** The values that the resources of a state show. */
 export interface Subjects {
   hasAddon(name: string): boolean;
   hasSecret(place: string): boolean;

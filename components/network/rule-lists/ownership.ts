@@ -2,14 +2,14 @@
 import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
 import { hasOwnKind, isFormerRule } from "../firewall.ts";
 
-/** What the last run has written into a list. A component's outputs have it, which a refresh does not change. */
+/** The rules that the last run has written into a list. They are outputs of a component, which a refresh does not change. */
 export interface ListRecord {
   rules: Rule[];
   /** Whether a transform has added or changed rules. @default false */
   isTransformed?: true;
 }
 
-/** What the stack file and the state say about a list. */
+/** A list according to the stack file and the state. */
 export interface KnownList {
   planned: Rule[];
   /** Comment of a security group. @default the list belongs to a VM */

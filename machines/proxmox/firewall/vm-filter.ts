@@ -1,4 +1,4 @@
-/** What Orrery writes into the firewall of a node's VM. */
+/** The settings that Orrery writes into the firewall of a node's VM. */
 import type { ProxmoxApi } from "../api.ts";
 import type { Rule } from "./rules.ts";
 

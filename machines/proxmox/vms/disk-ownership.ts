@@ -70,7 +70,7 @@ export function misplacedDisks(config: VmConfig, own: readonly RecordedDisk[]): 
 export interface DiskEvidence {
   /** The VM's record before this run. */
   before?: VmRecord;
-  /** As the stack file or the program wants them. */
+  /** As planned by the stack file or the program. */
   wanted: readonly RecordedDisk[];
   /** As in the state. */
   stored: readonly RecordedDisk[];

@@ -4,7 +4,7 @@ import { clusterInDescription } from "./vm-arguments.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { tagsIn } from "./vm-marks.ts";
 
-/** What the stack file gives a VM. A refresh cannot change it. */
+/** The identity that the stack file gives a VM. A refresh cannot change it. */
 export interface PlannedIdentity {
   /** Of a node, in lower case: the one in the stack file, and the one that its deployed suffix implies. @default none */
   macAddresses?: readonly string[];

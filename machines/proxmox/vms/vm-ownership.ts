@@ -137,7 +137,7 @@ export function identityIn(config: VmConfig): Pick<VmRecord, "uuid" | "macAddres
   };
 }
 
-/** A template without its tags is no twin, because Cluster API does not find it. */
+/** A template without its tags is not a twin, because Cluster API does not find it. */
 function isRestored(claim: VmClaim, config: VmConfig): boolean {
   const isSame = hasUuid(config, claim.record?.uuid);
   if (claim.template) return isSame && hasPlannedIdentity(claim, config);

@@ -1,4 +1,4 @@
-/** What an administrator does in Proxmox VE and on the router between two commands. */
+/** Actions of an administrator in Proxmox VE and on the router between two commands. */
 import type { VmState } from "../../../lab/proxmox/state.ts";
 import type { WorldState } from "../../../lab/world/state.ts";
 import type { Administrator } from "../../lab/support/other-guests.ts";
@@ -13,7 +13,7 @@ export interface Occupant {
   tags?: string[];
 }
 
-/** What an act works with. */
+/** The context of an act. */
 export interface Scene {
   admin: Administrator;
   property: Property;

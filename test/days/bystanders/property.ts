@@ -8,7 +8,7 @@ import { volumeIdOf } from "../../../lab/proxmox/volumes.ts";
 import { showCommands } from "../../../lab/vyos/router.ts";
 import type { WorldState } from "../../../lab/world/state.ts";
 
-/** What the bystanders own, other than the disks and rules that their size or comment marks. */
+/** The objects of the bystanders, other than the disks and rules that their size or comment marks. */
 export interface Property {
   /** UUIDs of their VMs, including clones. */
   guests: string[];

@@ -78,7 +78,7 @@ export class Administrator {
     return restored;
   }
 
-  /** Makes a full clone. Its guest is not simulated. */
+  /** Creates a full clone. Its guest is not simulated. */
   clone(vmId: number, newId: number, status: VmState["status"]): VmState {
     const copy = withNewIdentity(this.vm(vmId));
     const config = { ...copy.config, name: `Copy-of-VM-${copy.config.name}` };

@@ -32,7 +32,7 @@ describe("a change of an encryption key", () => {
     ["the cluster does not answer", { planned: "new", live: undefined }, copy],
     ["a refresh has read another key", { stored: "bad", live: "bad", isEdited: true }, edited],
     ["the Secret has another key, without a refresh", { live: "bad" }, edited],
-    ["the Secret has a text that is no key", { stored: "garbage", live: "garbage", isEdited: true }, undefined],
+    ["the Secret has a text that is not a key", { stored: "garbage", live: "garbage", isEdited: true }, undefined],
     ["the Secret was deleted", { stored: undefined, live: null }, undefined],
     ["it was deleted, and the stack file has another key", { planned: "new", stored: undefined, live: null }, newKey],
     ["both have the same other key", { planned: "new", stored: "new", live: "new", isEdited: true }, newKey],
