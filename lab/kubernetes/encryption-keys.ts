@@ -19,10 +19,10 @@ export function keepKeys(state: ClusterState, stored: KubernetesObject, data: Re
 }
 
 /** Returns an object with the kept values instead of their digests. */
-export function withKeys({ encryptionKeys = {} }: ClusterState, object: KubernetesObject): KubernetesObject {
+export function withKeys(state: ClusterState, object: KubernetesObject): KubernetesObject {
   if (object.kind !== "Secret" || !names.includes(object.metadata.name)) return object;
   const entries = Object.entries(dataOf(object)).map(([key, digest]) => {
-    const masked = encryptionKeys[digest];
+    const masked = state.encryptionKeys?.[digest];
     return [key, masked === undefined ? digest : Buffer.from(masked, "hex").reverse().toString("base64")];
   });
   return { ...object, data: Object.fromEntries(entries) };
