@@ -85,6 +85,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   "external-dns-pihole": [{ ...records, policy: "sync", url: "https://pihole.example.net", insecure: true }],
   "external-dns-powerdns": [
     { ...records, policy: "upsert-only", url: "https://dns.example.net", serverId: "a", insecure: true },
+    { ...records, url: "https://dns.example.net", ownerId: "home.luna" },
   ],
   "external-secrets": [
     { ...one, vault, infisical: { clientId: "a", project: "platform", environment: "prod", path: "/sub" } },

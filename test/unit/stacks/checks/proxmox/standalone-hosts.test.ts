@@ -32,7 +32,8 @@ describe("a plan for hosts with different endpoints", () => {
     it("judges the guest in the planned group, whatever their order is", () => {
       const deployed = { ...deployedIn({}), hasSecrets: true };
       for (const order of ["slice", "toReversed"]) {
-        assert.equal(check({ deployed, guests: [guest("xwk01", "pve1"), guest("db", "pve2")][order]() }), "");
+        const own = { ...guest("xwk01", "pve1"), node: "xwk01" };
+        assert.equal(check({ deployed, guests: [own, guest("db", "pve2")][order]() }), "");
         const guests = [guest("db", "pve1"), guest("xwk01", "pve2")][order]();
         assert.match(check({ deployed, guests }), /is used by the VM "db" on host pve1/);
       }
