@@ -64,6 +64,11 @@ export function correctionHint(stack: string): string {
   return `run ${stackFileCommand(`up ${stack}`, stack)}, which corrects the state`;
 }
 
+/** Returns the command in backticks that deploys what a refresh finds, for the stack that hints are about. */
+export function upWithRefresh(options: HintOptions = {}): string {
+  return `\`${orrery(`up ${hintedStack()} --refresh`, options)}\``;
+}
+
 /** Returns the command that deploys another stack, for users who may only use Pulumi. */
 export function deployCommand(stack: string): string {
   return invocation()?.lab ? orrery(`up ${stack}`) : `${cliWithoutStack("pulumi")} up -s ${stack}`;

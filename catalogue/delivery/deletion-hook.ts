@@ -8,6 +8,7 @@ import { isOfFamily, types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import { releaseContaining } from "../../operations/addons/adopted-objects.ts";
+import { readHistory, replacedReleaseProblem } from "../../operations/addons/replaced-release.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
@@ -18,7 +19,6 @@ import { withOwnerReleases } from "../../operations/observed/storage/claim-relea
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import type { StoredObjects } from "../ownership/footprints.ts";
-import { readHistory, replacedReleaseProblem } from "../ownership/replaced-release.ts";
 import { namespaceDeletionProblem } from "../ownership/user-objects.ts";
 import { withDeployedNamespaces } from "../plan/addon-namespaces.ts";
 import {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { upWithRefresh } from "../../config/command-name.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { AddonRecord } from "../../model/addon-records.ts";
@@ -53,7 +54,7 @@ export function fixedSettingProblems(addon: AddonPlan, deployed: DeployedAddon):
       path,
       message: `cannot change, because ${reason}`,
       hint: editedIn
-        ? `another tool has set the value in ${editedIn}; put the value that the existing data needs there and into the stack file, then run \`up --refresh\``
+        ? `another tool has set the value in ${editedIn}; put the value that the existing data needs there and into the stack file, then run ${upWithRefresh({ isRunning: true })}`
         : "restore the previous value; to use another one, copy the data, remove the add-on, then add it again",
     }),
   );

@@ -1,5 +1,6 @@
 /** Firewall rules for the nodes of a cluster, as one Proxmox security group per cluster. */
 
+import { upWithRefresh } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasRule, isSameRule, type Rule } from "../../machines/proxmox/firewall/rules.ts";
 import { nodeRanges } from "../../model/addressing.ts";
@@ -97,7 +98,7 @@ export async function foreignGroup(
 
 /** @param isStored whether the state has Orrery's own group, whose name the other one has taken */
 export function foreignGroupText(name: string, comment: string, isStored: boolean): string {
-  const hint = isStored ? ", then run `up --refresh`" : ", or use another cluster ID";
+  const hint = isStored ? `, then run ${upWithRefresh()}` : ", or use another cluster ID";
   return `the security group ${name} already exists, and does not have the comment "${comment}"; rename it in Proxmox VE${hint}`;
 }
 

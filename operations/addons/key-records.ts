@@ -1,5 +1,5 @@
 /** Decides which encryption keys a run records, and whether it can write a key into its Secret. Pure functions. */
-import { cli } from "../../config/command-name.ts";
+import { cli, upWithRefresh } from "../../config/command-name.ts";
 import { isRecordedKey, type KeyRecord, keyRecordOf } from "../../model/addon-records.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../model/facts.ts";
 import { isSetByOtherTool } from "../../model/field-managers.ts";
@@ -102,15 +102,16 @@ export function keyProblem(change: KeyChange): string | undefined {
   const copy = `\`${cli("kubectl")} get ${target} --output jsonpath={.data.${fieldOf(secret)}} | base64 --decode | ${cli("pulumi")} config set --secret ${setting}\``;
   if (isDeployed(found)) return `${refusal}; to restore the old value, run ${copy}`;
 
-  const reset = `save a copy of the Secret, run \`${cli("kubectl")} delete ${target}\`, then run \`up --refresh\``;
+  const up = upWithRefresh({ isRunning: true });
+  const reset = `save a copy of the Secret, run \`${cli("kubectl")} delete ${target}\`, then run ${up}`;
   const accept = consent ? ` with \`allowDataLoss: [${consent}]\`` : "";
-  const adopt = `set ${setting} to the Secret's key, and run \`up --refresh\`${accept}`;
+  const adopt = `set ${setting} to the Secret's key, and run ${up}${accept}`;
   if (isDeployed(planned))
     return `${subject} was changed outside of Orrery, and ${setting} still has the deployed key; to restore it, ${reset}; only if you have encrypted ${encrypts?.data} again with the other key, ${adopt}`;
   if (!record && isEdited)
     return `${subject} was changed outside of Orrery, and differs from ${setting}; if the stack file has the key that encrypts ${encrypts?.data}, ${reset}; otherwise, ${adopt}`;
   const other = hasOtherKey
     ? `if the data needs the Secret's key, ${adopt}`
-    : `if the data needs the new key or is gone, run \`up --refresh\`${accept}`;
+    : `if the data needs the new key or is gone, run ${up}${accept}`;
   return `${refusal}, and ${subject} no longer has the deployed key; restore the old value from the history of the stack file; ${other}`;
 }

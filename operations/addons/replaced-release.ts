@@ -2,11 +2,11 @@
  * Recognizes a Helm release that another tool has installed in the place of an add-on's. The provider finds a release by
  * its name alone, and uninstalls whatever has it.
  */
-import { cli } from "../../config/command-name.ts";
+import { cli, upWithRefresh } from "../../config/command-name.ts";
 import { isProvider } from "../../model/field-managers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { type HelmRecord, readRecords } from "../../operations/clients/helm-storage.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
+import { type HelmRecord, readRecords } from "../clients/helm-storage.ts";
+import { withKubectl } from "../clients/kubectl.ts";
 
 interface Place {
   name: string;
@@ -29,5 +29,5 @@ export function replacedReleaseProblem(
   const managers = history.flatMap(({ metadata }) => metadata.managedFields ?? []).map(({ manager }) => manager);
   if (managers.length === 0 || managers.some(isProvider)) return undefined;
   const tools = [...new Set(managers)].join(" and ");
-  return `cannot uninstall the Helm release ${namespace}/${name}: all its revisions are from ${tools}, and none from Orrery; to keep it, run \`${cli("pulumi")} state delete '${urn}' --target-dependents\`; otherwise, uninstall it yourself, then run \`up --refresh\``;
+  return `cannot uninstall the Helm release ${namespace}/${name}: all its revisions are from ${tools}, and none from Orrery; to keep it, run \`${cli("pulumi")} state delete '${urn}' --target-dependents\`; otherwise, uninstall it yourself, then run ${upWithRefresh({ isRunning: true })}`;
 }

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type ApiContext, outputsOf } from "../../components/network/api-resources.ts";
 import { existingObjects } from "../../components/network/sdn-objects.ts";
 import { storedSdn } from "../../components/network/stored-sdn.ts";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { types } from "../../model/resource-types.ts";
 import { allowed, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
@@ -78,7 +78,7 @@ export async function foreignControllerProblem(
     const zones = await api.call<{ controller?: string; state?: string }[]>("GET", "/cluster/sdn/zones?pending=1");
     if (zones.some((each) => each.controller === controller.id && each.state === "deleted")) return undefined;
   }
-  const forget = `${cli("pulumi", sharedStack)} state delete '${controller.urn}' --target-dependents -s ${sharedStack}`;
+  const forget = `${cliWithoutStack("pulumi")} state delete '${controller.urn}' --target-dependents -s ${sharedStack}`;
   return `the SDN controller ${controller.id} is no longer Orrery's: Orrery's zone is gone, and it has ASN ${asn} and the peers ${peers.join(", ")}; to leave it alone, run \`${forget}\`, and remove \`sdn\``;
 }
 

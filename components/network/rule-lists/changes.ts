@@ -2,6 +2,7 @@
  * Plans changes of the rules of a security group or a VM through the REST API. Only Orrery's own rules change.
  * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Groups.pm and Rules.pm.
  */
+import { upWithRefresh } from "../../../config/command-name.ts";
 import { findGroupUsers } from "../../../machines/proxmox/firewall/group-users.ts";
 import { groupsPath, guestRulesPath, RuleRequests } from "../../../machines/proxmox/firewall/rule-requests.ts";
 import { describeRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
@@ -43,7 +44,7 @@ export async function readList(list: RuleList): Promise<FoundList | undefined> {
 export async function planRules(list: RuleList): Promise<ChangePlan> {
   const { api, owner, comment = "" } = list;
   const found = await readList(list);
-  if (!found) throw new Error(`${describeList(list)} does not exist; run \`up --refresh\` to create it again`);
+  if (!found) throw new Error(`${describeList(list)} does not exist; run ${upWithRefresh()} to create it again`);
   if ("group" in owner && isForeignGroup(list, found))
     return { changes: [], refusal: foreignGroupText(owner.group, comment, list.stored !== undefined) };
   const { added, removed } = ruleChanges(list, found.rules);

@@ -1,5 +1,5 @@
 /** The next step for a reason. The patterns match the words of Kubernetes, registries and Git, and of no single add-on. */
-import { cli, orrery, stackFileCommand } from "../../../config/command-name.ts";
+import { cli, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
 import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import { typeOf } from "./lists.ts";
 import { isOfEngine } from "./members.ts";
@@ -69,13 +69,13 @@ export function inspectionHint(reason: string, object: ObjectName, { pod, claim 
 export function deployAgain({ fromGit }: ExpectedAddon): string {
   if (fromGit)
     return `wait for the next sync; if Git lacks its files, run ${stackFileCommand(`up ${hintedStack()} --push`)}`;
-  return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
+  return `run ${upWithRefresh({ isRunning: true })}`;
 }
 
 /** Returns the step for a chart whose objects or values differ from the stack file. */
 export function applyChartAgain({ name, delivery }: Pick<ExpectedAddon, "name" | "delivery">): string {
   if (delivery === "argocd") return "check that argocd runs, and that the add-on's Application is not paused";
-  if (!hasArguments()) return `run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
+  if (!hasArguments()) return `run ${upWithRefresh({ isRunning: true })}`;
   // A cluster that a user's program defines with arguments is only deployed by plain Pulumi, which does not tell the
   // program about `--refresh`. So a changed setting must force the upgrade.
   return `to apply the chart again, set \`addons.${name}.timeoutSeconds\` to a new value, such as 601, and run \`${orrery(`up ${hintedStack()}`)}\``;

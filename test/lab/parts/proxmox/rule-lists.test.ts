@@ -84,7 +84,7 @@ describe("Orrery's rules among those of an administrator", () => {
   it("are neither written into nor deleted with a group that has taken the name", async () => {
     const { list, state, comments } = await groupWith([]);
     state.securityGroups["cluster-50"] = { comment: "web", rules: [] };
-    const refusal = `the security group cluster-50 already exists, and does not have the comment "${comment}"; rename it in Proxmox VE, then run \`up --refresh\``;
+    const refusal = `the security group cluster-50 already exists, and does not have the comment "${comment}"; rename it in Proxmox VE, then run \`npx orrery up <stack> --refresh\``;
     assert.deepEqual([(await planRules(list)).refusal, await updateProblem(list, [])], [refusal, refusal]);
     await carryOut(planRemoval(list, () => false));
     assert.deepEqual(comments(), []);

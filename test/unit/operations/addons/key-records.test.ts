@@ -17,13 +17,13 @@ describe("a change of an encryption key", () => {
   const copy =
     "cannot change orrery:key, because it encrypts users; to restore the old value, run `kubectl get secret unseal --namespace bao --output jsonpath={.data.key} | base64 --decode | pulumi config set --secret orrery:key`";
   const reset =
-    "save a copy of the Secret, run `kubectl delete secret unseal --namespace bao`, then run `up --refresh`";
-  const adopt = "set orrery:key to the Secret's key, and run `up --refresh`";
+    "save a copy of the Secret, run `kubectl delete secret unseal --namespace bao`, then run `npx orrery up <stack> --refresh`";
+  const adopt = "set orrery:key to the Secret's key, and run `npx orrery up <stack> --refresh`";
   const consent = " with `allowDataLoss: [openbao/secret/unseal]`";
   const edited = `the Secret bao/unseal was changed outside of Orrery, and orrery:key still has the deployed key; to restore it, ${reset}; only if you have encrypted users again with the other key, ${adopt}${consent}`;
   const lost =
     "cannot change orrery:key, because it encrypts users, and the Secret bao/unseal no longer has the deployed key; restore the old value from the history of the stack file; if the data needs";
-  const newKey = `${lost} the new key or is gone, run \`up --refresh\`${consent}`;
+  const newKey = `${lost} the new key or is gone, run \`npx orrery up <stack> --refresh\`${consent}`;
   const unproven = `the Secret bao/unseal was changed outside of Orrery, and differs from orrery:key; if the stack file has the key that encrypts users, ${reset}; otherwise, ${adopt}`;
 
   const rows: [string, Partial<KeyChange>, string | undefined][] = [
