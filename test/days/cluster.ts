@@ -40,6 +40,8 @@ const changing = [
 export interface Result {
   /** Reasons for the failure; absent after a success. */
   failure?: string;
+  /** The phase in which a command of the fleet program has failed. */
+  during?: string;
   /** Names of the resources that changed. */
   changes: string[];
 }
@@ -291,7 +293,7 @@ export class DaysCluster {
       changes: stacks.flatMap(({ changes }) =>
         changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`),
       ),
-      ...(failures.length > 0 ? { failure: failures.join("\n") } : {}),
+      ...(failures.length > 0 ? { failure: failures.join("\n"), during: stacks.at(-1)?.failure?.during } : {}),
     };
   }
 

@@ -46,8 +46,12 @@ class Player {
   /** Snapshots that the commands have written. */
   private readonly snapshots: Snapshot[] = [];
   private destroyed = false;
+  /** True after a step that can have left a node unreachable for a while. */
+  private hasOutage = false;
   /** True after a rotation has failed. */
   private isRotating = false;
+  /** The node whose `replace` has failed before its system disk was empty. Only the same command continues then. */
+  private halfReplaced?: string;
   /** True after a restore has stopped halfway. */
   private isRestoring = false;
   /** Result of the last step if it was an `up` that failed without faults. */
@@ -65,6 +69,7 @@ class Player {
 
   async play(step: Step): Promise<void> {
     if ("run" in step) {
+      this.hasOutage ||= step.meanwhile !== undefined;
       const { failure } = await this.command(step);
       await this.followAdvice(step, failure);
       // Later in a day, the stack file can differ from the cluster, which an import refuses.
@@ -91,6 +96,7 @@ class Player {
   private async followAdvice(step: Command, refusal?: string): Promise<void> {
     const advice = adviceIn(refusal);
     if (advice.length === 0 || this.isOver) return;
+    if (this.hasOutage) await this.cluster.wait(recoverySeconds);
     await this.leave(advice);
     if (this.isOver) return;
     const { failure } = await this.command(step);
@@ -102,12 +108,16 @@ class Player {
     for (const command of commands) {
       let { failure } = this.isOver ? { failure: undefined } : await this.command(command);
       if (failure !== undefined && command.run === "fleet up" && adviceIn(failure).length === 0) {
-        this.cluster.files = this.accepted;
-        this.log.push("take back what was refused");
+        this.takeBack();
         ({ failure } = await this.command(command));
       }
       if (failure !== undefined) this.broken.push(`${command.run} does not end its condition: ${failure}`);
     }
+  }
+
+  private takeBack(): void {
+    this.cluster.files = this.accepted;
+    this.log.push("take back what was refused");
   }
 
   /** After a day, an `up` must succeed, if necessary without rejected edits, and a second one must change nothing. */
@@ -120,6 +130,8 @@ class Player {
     );
     if (steps.some((step) => "run" in step && step.meanwhile)) await this.cluster.wait(recoverySeconds);
     if (steps.some((step) => "run" in step && /maintain|update-hosts|shutdown|import/.test(step.run))) {
+      // `status` needs valid stack files.
+      if (this.cluster.plan().problems !== undefined) this.takeBack();
       // The steps below end the other conditions.
       const held = (await this.cluster.conditions()).filter(({ kind }) => /maintenance|shutdown|import/.test(kind));
       await this.leave(held.flatMap(({ next }) => commandOf(next) ?? []));
@@ -128,6 +140,7 @@ class Player {
       const { failure } = await this.command({ run: "fleet rotate" });
       if (failure !== undefined) this.broken.push(`the rotation cannot be finished: ${failure}`);
     }
+    if (this.halfReplaced && !this.isOver) await this.command({ run: "fleet replace", node: this.halfReplaced });
     const shared = steps.some(
       (step) => ("set" in step && step.file === "shared") || ("lose" in step && step.lose === pulumiState),
     );
@@ -140,9 +153,8 @@ class Player {
     const up: Command = { run: mishaps || shared ? "fleet up" : "pulumi up" };
     let result = this.refusal ?? (await this.command(up, !shared));
     if (result.failure !== undefined && !this.isOver) {
-      this.cluster.files = this.accepted;
+      this.takeBack();
       this.cluster.findState();
-      this.log.push("take back what was refused");
       result = await this.command(up, !shared);
       if (result.failure !== undefined) this.broken.push(`taking an edit back does not help: ${result.failure}`);
     }
@@ -183,8 +195,7 @@ class Player {
     if (!this.isRestoring) await this.command(up, only);
     let { failure } = await this.command(restore);
     if (failure !== undefined && !this.isOver) {
-      this.cluster.files = this.accepted;
-      this.log.push("take back what was refused");
+      this.takeBack();
       await this.command(up, only);
       ({ failure } = await this.command(restore));
     }
@@ -219,6 +230,8 @@ class Player {
     const isStopped = !isDisturbed && !preview?.failure && preview?.verdicts?.some(stopsRun) === true;
     const isRefused = adviceIn(failure).length > 0;
     if (step.run === "fleet rotate" && !isRefused) this.isRotating = failure !== undefined;
+    if (step.run === "fleet replace" && !isRefused)
+      this.halfReplaced = step.fault && result.during?.startsWith("removing") ? step.node : undefined;
     const written = this.cluster.newSnapshots.filter((file) => !this.snapshots.some((each) => each.file === file));
     this.snapshots.push(...written.map((file) => ({ file, claims: boundClaims(before) })));
     this.refusal = isUp && !isDisturbed && !isRefused && failure !== undefined ? result : undefined;

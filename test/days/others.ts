@@ -37,7 +37,9 @@ function install(api: ClusterApi, name: string, namespace?: string): void {
   const source = chartSources().find(({ chart }) => chart?.name === name);
   // Longhorn blocks no drain, so only Orrery's guards protect its last replicas.
   const values = { persistence: { defaultClass: false }, defaultSettings: { nodeDrainPolicy: "always-allow" } };
-  const addon = { ...source, values } as unknown as AddonPlan;
+  // For a chart whose version depends on the release, the lab accepts any version.
+  const version = typeof source?.chart?.version === "string" ? source.chart.version : foreign.version;
+  const addon = { ...source, chart: { ...source?.chart, version }, values } as unknown as AddonPlan;
   installByHand(api, addon, { release: name, namespace, version: foreign.version });
 }
 
