@@ -91,22 +91,24 @@ describe("verdicts of guards in the lab", () => {
     }
   });
 
-  it("show a refusal of the plan beside one of a step, and do not stop a destroy", async () => {
+  it("show a refusal of the plan beside one of a step, and only stop a destroy for a disk of the user", async () => {
     edit({ workers: { wk: { suffixes: [23] } } });
     const mark = site.mark();
     const [up] = (await site.run("up x --only")).stacks;
     assert.deepEqual(up.verdicts.map(({ guard }) => guard).sort(), ["disks", "node-removal"]);
     assert.match((await runPulumi(site.folder, "x", "up")).failure, /which was attached by hand/);
-    const { code, output } = await pulumiCli(site, ["destroy", "--stack", "x", "--run-program", "--preview-only"]);
+    const destroy = () => pulumiCli(site, ["destroy", "--stack", "x", "--run-program", "--preview-only"]);
+    assert.match((await destroy()).diagnostics, /the deletion of xwk01 would delete scsi1 .*attached by hand/);
+    site.changeWorld(({ parts }) => {
+      parts.proxmox.vms[50021].config.disks.pop();
+      delete parts.proxmox.vms[50021].volumes.scsi1;
+    });
+    const { code, output } = await destroy();
     assert.equal(code, 0, output);
     assert.deepEqual(changesSince(mark), []);
   });
 
   it("stop it for the only copy of a volume, and do not record that an upgrade has begun", async () => {
-    site.changeWorld(({ parts }) => {
-      parts.proxmox.vms[50021].config.disks.pop();
-      delete parts.proxmox.vms[50021].volumes.scsi1;
-    });
     site.edit("shared", ({ releases }) => {
       releases.next = { ...releases.stable, kubernetes: "1.35.13" };
     });
