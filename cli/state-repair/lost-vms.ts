@@ -15,6 +15,7 @@ import { fullTypeOf } from "../../model/urn.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { observeOwnership } from "../../operations/observed/owned-vms.ts";
 import { type StackClaim, stackClaims, wantedVms } from "../../operations/observed/vm-claims.ts";
+import { earlierClusterProblem } from "../../stacks/checks/outdated-state.ts";
 import { decideVm, twinProblem, type VmDecision } from "../../stacks/checks/proxmox/reused-vms.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
@@ -39,6 +40,7 @@ export async function correctLostVms(
   // The repair of an interrupted run can have changed the state since it was opened.
   const exported = await stack.state.read();
   const decisions = await decideAll(engine, name, exported, files, verb);
+  enforceGuard("state", await earlierClusterProblem(await withCredentials(engine, name), name));
   enforceGuard("lost-vms", twinProblem(decisions));
   await requireUsable(stack, files, decisions);
   const state = corrected(exported, decisions);
@@ -100,11 +102,14 @@ async function decideAll(
   const claims = claimsIn(deployed, stack, files).filter(({ isNew }) => !isNew);
   if (claims.length === 0) return [];
   const api = await proxmoxOf(engine, stack, files.shared.proxmox);
-  const cluster = async () =>
-    deployedOf(revealed((await (await engine.open(stack))?.state.read({ showSecrets: true })) ?? {}));
+  const cluster = () => withCredentials(engine, stack);
   const inventory = await observe(() => readInventory(api));
   const { owned } = await observeOwnership(claims, { api, inventory, cluster, writesRecords: false });
   return owned.map((vm) => ({ ...decideVm(vm, stack, verb === "destroy"), urns: vm.claim.urns }));
+}
+
+async function withCredentials(engine: Engine, stack: string): Promise<Deployed> {
+  return deployedOf(revealed((await (await engine.open(stack))?.state.read({ showSecrets: true })) ?? {}));
 }
 
 function corrected(state: ExportedState, decisions: readonly Decided[]): ExportedState {

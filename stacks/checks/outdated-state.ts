@@ -6,7 +6,7 @@ import type { Deployed } from "../../model/facts.ts";
 import { shortName } from "../../model/node-names.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
-import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
+import { membersAt, type Ownership, ownershipOf } from "../../operations/guards/state-owner.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
@@ -22,12 +22,8 @@ export async function stateVerdict({ facts }: ClusterPlan, deployed: Deployed, g
   const answers = await ownershipOf(cluster, controlPlanesOf(cluster.nodes));
   const namesOf = (wanted: string) => [...answers].flatMap(([name, ownership]) => (ownership === wanted ? name : []));
   if (namesOf("own").length > 0) return allowed;
-  if (namesOf("foreign").length > 0) {
-    return refused(
-      `the state of this stack belongs to another cluster than the one that runs, probably an earlier ${facts.name}: ` +
-        `its credentials are not accepted by ${namesOf("foreign").join(", ")}; nothing was changed; ${hint()}`,
-    );
-  }
+  const rejection = rejectionIn(answers, facts.name);
+  if (rejection) return refused(rejection);
 
   const isLost = facts.nodes.some(
     ({ name, role, vm }) =>
@@ -43,6 +39,22 @@ export async function stateVerdict({ facts }: ClusterPlan, deployed: Deployed, g
   return refused(
     `the state of this stack is older than cluster ${facts.name}, which runs on control plane nodes that neither the state nor ${settingsPlace()} has ` +
       `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${hint()}, and use the current stack file`,
+  );
+}
+
+/** Returns why a state is that of an earlier cluster, whose VMs all look lost or copied; undefined if nothing shows it. */
+export async function earlierClusterProblem(deployed: Deployed, name: string): Promise<string | undefined> {
+  if (!deployed.talosconfig || !deployed.isBootstrapped) return undefined;
+  const cluster = clusterInState(deployed, name);
+  return rejectionIn(await ownershipOf(cluster, controlPlanesOf(cluster.nodes)), name);
+}
+
+function rejectionIn(answers: ReadonlyMap<string, Ownership>, cluster: string): string | undefined {
+  const foreign = [...answers].flatMap(([name, ownership]) => (ownership === "foreign" ? name : []));
+  if (foreign.length === 0 || [...answers.values()].includes("own")) return undefined;
+  return (
+    `the state of this stack belongs to another cluster than the one that runs, probably an earlier ${cluster}: ` +
+    `its credentials are not accepted by ${foreign.join(", ")}; nothing was changed; ${hint()}`
   );
 }
 

@@ -76,7 +76,7 @@ export async function checkedPlan(
   const guests = args.importing ? [] : listed;
   const deployed = await withLocatedMachines(observed, stack, files);
   args.leftovers.nodes = deployed.nodes;
-  if (!args.importing) await guardLostVms(stack, owned, args.destroying);
+  if (!args.importing) await guardLostVms(stack, deployed, owned, args.destroying);
 
   if (!args.correctsState) watchRefusals();
   const isPreview = pulumi.runtime.isDryRun();

@@ -10,14 +10,17 @@ import type { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
 import type { StackClaim } from "../../operations/observed/vm-claims.ts";
 import { type PlannedVm, recordsAtStart } from "../../operations/observed/vm-records.ts";
+import { earlierClusterProblem } from "../checks/outdated-state.ts";
 import { decideVm, reusedIdProblem, twinProblem } from "../checks/proxmox/reused-vms.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 type Owned = readonly OwnedVm<StackClaim>[];
 
 /** @throws RunError if the state acts on another guest's ID, or if `up` would create a twin */
-export async function guardLostVms(stack: string, owned: Owned, isDestroy: boolean): Promise<void> {
+export async function guardLostVms(stack: string, deployed: Deployed, owned: Owned, isDestroy: boolean): Promise<void> {
   const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
+  if (decisions.some(({ action }) => action !== "keep"))
+    enforceGuard("state", await earlierClusterProblem(deployed, stack), RunError);
   enforceGuard("reused-vms", reusedIdProblem(decisions, stack), RunError);
   await enforceOnPlan(stack, "lost-vms", refusedIf(twinProblem(decisions)));
 }

@@ -7,6 +7,7 @@ import { ownershipOf } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
+import { earlierClusterProblem } from "../../../stacks/checks/outdated-state.ts";
 import { copyWarnings, decideVm } from "../../../stacks/checks/proxmox/reused-vms.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
 import type { StackRun } from "../stack-run.ts";
@@ -34,5 +35,9 @@ export async function reportCopiedVms({ stack, fleet, outcome }: StackRun, deplo
     if (decision.action === "keep") return [];
     return decision.action === "refuse" ? decision.problem : `${decision.finding}; ${correctionHint(stack)}`;
   });
-  outcome.warnings.push(...new Set(problems), ...owned.flatMap((vm) => copyWarnings(vm, seen.value)));
+  const earlier = problems.length > 0 ? await earlierClusterProblem(deployed, stack) : undefined;
+  outcome.warnings.push(
+    ...new Set(earlier ? [earlier] : problems),
+    ...owned.flatMap((vm) => copyWarnings(vm, seen.value)),
+  );
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ExportedState } from "../../../cli/state/format.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
+import { runPulumi } from "../support/plain-pulumi.ts";
 
 describe("a state that does not describe the running cluster in the lab", () => {
   const site = oneNodeSite();
@@ -48,6 +49,8 @@ describe("a state that does not describe the running cluster in the lab", () => 
         /^the state of this stack belongs to another cluster .* not accepted by lunacp01/,
       );
     }
+    assert.match((await runPulumi(site.folder, "luna", "up")).failure, /belongs to another cluster/);
+    assert.doesNotMatch(JSON.stringify(await site.run("status luna")), /qm set/);
     assert.equal(Object.keys(site.world().parts.proxmox?.vms ?? {}).length, 1);
   });
 
