@@ -169,8 +169,8 @@ describe("VMs on a stock host", () => {
       Object.assign(volumes, { unused0: volumes.sata0 });
       delete volumes.sata0;
     });
-    const { warnings } = await run("preview");
-    assert.match(warnings.join(), /also deletes the detached disk unused0 /);
+    assert.match(await failure(), /would delete the detached disk unused0 .* added by hand; remove it/);
+    byHand(({ volumes }) => delete volumes.unused0);
     assert.match(await failure(), /^lunawk01 was not removed, because its VM is locked \(snapshot\)/);
     assert.deepEqual(
       actions().filter((kind) => kind === "node.delete"),
