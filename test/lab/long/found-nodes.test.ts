@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
@@ -37,6 +38,14 @@ describe("the nodes that the commands for hosts find in the lab", function () {
       const own = { ...model.config, initialization: undefined, networkDevices: [], ...config };
       Object.assign(proxmox?.vms ?? {}, { [vmId]: { ...model, vmId, host: "pve3", status, config: own } });
     });
+  }
+  /** Adds a VM with its own identity, and the MAC address that Orrery gives its ID. */
+  function addNodeVm(vmId: number, config: object): void {
+    const macAddress = `BC:24:11${String(vmId).padStart(6, "0").replace(/../g, ":$&")}`;
+    const [device] = site.world().parts.proxmox.vms[50_021].config.networkDevices;
+    addVm(vmId, { ...config, networkDevices: [{ ...device, macAddress }] });
+    const identity = { uuid: randomUUID(), ctime: vmId };
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox.vms[vmId], { identity }));
   }
 
   it("include those of a first `up` that has failed", async () => {
@@ -103,7 +112,7 @@ describe("the nodes that the commands for hosts find in the lab", function () {
     addVm(50_900, { name: "Copy-of-VM-xwk01" }, "stopped");
     addVm(50_901, { tags: ["orrery-shutdown", "talos", "worker", "x"] }, "stopped");
     await cycle(all, ["x"]);
-    addVm(50_901, { name: "xwk09" });
+    addNodeVm(50_901, { name: "xwk09" });
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.vms[50_901] ?? {}, { isHung: true }));
     const { ok, lostPower } = await shutDown({ ...place, timeoutSeconds: 5 }, terminal);
     assert.deepEqual([ok, lostPower], [true, ["xwk09"]]);
@@ -112,8 +121,8 @@ describe("the nodes that the commands for hosts find in the lab", function () {
   });
 
   it("include a VM that the state lacks, and other VMs of Orrery prevent a success", async () => {
-    addVm(50_023, { name: "xwk03" });
-    addVm(60_021, { name: "ywk01", description: "worker of pool wk of cluster y" });
+    addNodeVm(50_023, { name: "xwk03" });
+    addNodeVm(60_021, { name: "ywk01", description: "worker of pool wk of cluster y" });
     addVm(100, { name: "own", description: "my Talos" });
     addVm(50_600, { name: "capi", description: "", tags: ["talos", "workers"] });
     const { done, failed } = await shutDown(place, terminal);
