@@ -233,7 +233,7 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   reclaimPolicies?: (values: Values) => Record<string, unknown>;
   /** For a storage with copies on nodes: what these values ask of the nodes. @default it has none */
   layout?: (values: Values) => StorageLayout;
-  /** True if each storage class has its own pool, which is deleted with the class. @default false */
+  /** True if the values list Ceph pools like Rook's cluster chart. Those with volumes cannot be removed. @default false */
   poolPerClass?: true;
   /**
    * Paths of chart values that configure the volume claims of StatefulSets and therefore cannot change:

@@ -1,6 +1,7 @@
 /** Storage classes in chart values. Pure functions, which plans use before the Pulumi SDK is loaded. */
 import { isDeepStrictEqual } from "node:util";
 import type { Values } from "../addon.ts";
+import { cephPoolKeys, cephPoolsIn } from "./ceph-pool-values.ts";
 
 /** Returns the names of removed storage classes, and of those that Kubernetes would have to change. */
 export function classChanges(before: unknown, after: unknown): Record<"removed" | "changed", string[]> {
@@ -15,11 +16,23 @@ export function classPolicies(values: Values): Record<string, unknown> {
   return Object.fromEntries(classesIn(values).map(([name, { reclaimPolicy }]) => [name, reclaimPolicy]));
 }
 
-/** Returns the storage classes in chart values by name: everything with a name and a reclaim policy. */
+/** Returns the storage classes in chart values by name. */
 function classesIn(values: unknown): [name: string, content: Values][] {
+  const others = Object.entries(Object(values)).flatMap(([key, value]) => {
+    if (cephPoolKeys.includes(key)) return [];
+    // The chart of proxmox-csi lists its classes here, and has this default.
+    const isList = key === "storageClass" && Array.isArray(value);
+    return [isList ? value.map((entry) => (entry?.storage ? { reclaimPolicy: "Delete", ...entry } : entry)) : value];
+  });
+  const ofCeph = cephPoolsIn(values).map(({ storageClass }) => storageClass);
+  return namedPolicies([ofCeph, others]);
+}
+
+/** Finds everything with a name and a reclaim policy. */
+function namedPolicies(values: unknown): [name: string, content: Values][] {
   if (typeof values !== "object" || values === null) return [];
   // Kubernetes can change which class is the default.
   const { name, annotations: _, isDefault: __, isDefaultClass: ___, ...content } = values as Values;
   const isClass = typeof name === "string" && "reclaimPolicy" in content;
-  return [...(isClass ? [[name, content] as [string, Values]] : []), ...Object.values(values).flatMap(classesIn)];
+  return [...(isClass ? [[name, content] as [string, Values]] : []), ...Object.values(values).flatMap(namedPolicies)];
 }

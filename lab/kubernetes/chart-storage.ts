@@ -62,13 +62,19 @@ const objectsByChart: ObjectsByChart = {
       metadata: { name: namespace, namespace },
       spec: cephClusterSpec,
     },
-    ...cephBlockPools.flatMap(({ name: pool, spec, storageClass: { name, reclaimPolicy, isDefault } }: Yaml) => [
-      { apiVersion: "ceph.rook.io/v1", kind: "CephBlockPool", metadata: { name: pool, namespace }, spec },
-      {
-        ...storageClass(name, "rook-ceph.rbd.csi.ceph.com", reclaimPolicy, isDefault),
-        parameters: { clusterID: namespace, pool },
-      },
-    ]),
+    ...cephBlockPools.flatMap(
+      ({ name: pool, spec, storageClass: { enabled, name, reclaimPolicy, isDefault } }: Yaml) => [
+        { apiVersion: "ceph.rook.io/v1", kind: "CephBlockPool", metadata: { name: pool, namespace }, spec },
+        ...(enabled
+          ? [
+              {
+                ...storageClass(name, "rook-ceph.rbd.csi.ceph.com", reclaimPolicy, isDefault),
+                parameters: { clusterID: namespace, pool },
+              },
+            ]
+          : []),
+      ],
+    ),
     ...(cephFileSystems ?? []).flatMap(({ storageClass: { enabled, name, reclaimPolicy, isDefault } = {} as Yaml }) =>
       enabled ? storageClass(name, "rook-ceph.cephfs.csi.ceph.com", reclaimPolicy, isDefault) : [],
     ),

@@ -7,6 +7,8 @@ export interface Volume {
   driver: string;
   /** @default none */
   storageClass?: string;
+  /** Parameters that a CSI driver has stored with the volume. @default none */
+  attributes?: Record<string, string>;
   /** Claim that uses the volume, or that used it if it is kept. */
   claim: { name: string; namespace: string };
   /** False for a volume that is kept although its claim was deleted. */
@@ -59,9 +61,10 @@ function keptVolume(volume: VolumeObject): Volume | [] {
   return name && namespace ? { ...kindOf(volume), claim: { name, namespace }, isBound: false } : [];
 }
 
-function kindOf(volume: VolumeObject | undefined): Pick<Volume, "driver" | "storageClass"> {
+function kindOf(volume: VolumeObject | undefined): Pick<Volume, "driver" | "storageClass" | "attributes"> {
   const storageClass = volume?.spec.storageClassName;
-  return { driver: driverOf(volume), ...(storageClass ? { storageClass } : {}) };
+  const attributes = volume?.spec.csi?.volumeAttributes;
+  return { driver: driverOf(volume), ...(storageClass ? { storageClass } : {}), ...(attributes && { attributes }) };
 }
 
 export function driverOf(volume: VolumeObject | undefined): string {

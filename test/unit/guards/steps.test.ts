@@ -287,7 +287,7 @@ describe("the guards of single steps", () => {
 
     testGuard("used-pools", /cannot remove fast/, (isHarmful) => {
       bindVolume("shop", { storageClassName: isHarmful ? "fast" : "slow" });
-      const before = { cephBlockPools: [{ storageClass: { reclaimPolicy: "Delete", name: "fast" } }] };
+      const before = { cephBlockPools: [{ name: "fast", storageClass: { enabled: true, name: "fast" } }] };
       return callHook(() => usedPoolsHook("pools", kubeconfig), release("rook-ceph-cluster", before, {}));
     });
 

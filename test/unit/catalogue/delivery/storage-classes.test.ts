@@ -19,12 +19,25 @@ describe("storage classes of a chart", () => {
     return planned("sol", "proxmox-csi", { settings }).values;
   };
   const fast = { name: "fast", storage: "rbd" };
+  const rook = (storageClass: object, name = "fast") => ({
+    cephBlockPools: [{ name, storageClass: { enabled: true, name: "fast", ...storageClass } }],
+  });
 
   const table: [what: string, before: object, after: object, deleted: string[]][] = [
     ["another reclaim policy", pools(3), pools(3, { reclaimPolicy: "Retain" }), ["fast"]],
     ["another storage", disks(fast), disks({ ...fast, storage: "zfs" }, { name: "slow", storage: "nfs" }), ["fast"]],
     ["another default class", disks(fast), disks({ ...fast, default: true }), []],
     ["another number of copies", pools(3), pools(2), []],
+    ["the chart's defaults left out", rook({ reclaimPolicy: "Delete", volumeBindingMode: "Immediate" }), rook({}), []],
+    ["Retain left out", rook({ reclaimPolicy: "Retain" }), rook({}), ["fast"]],
+    ["another pool", rook({}), rook({}, "ssd"), ["fast"]],
+    ["a change to a disabled class", rook({ enabled: false }), rook({ enabled: false, reclaimPolicy: "Retain" }), []],
+    [
+      "another storage, and no reclaim policy",
+      { storageClass: [fast] },
+      { storageClass: [{ ...fast, storage: "zfs" }] },
+      ["fast"],
+    ],
   ];
   for (const [what, before, after, deleted] of table) {
     it(`are ${deleted.length > 0 ? "created again" : "kept"} with ${what}`, async () => {

@@ -8,10 +8,10 @@ import { planned } from "../addons/planned.ts";
 describe("pools of Ceph", () => {
   const kubectl = fakeKubectl();
 
-  async function change(before: object, after: object): Promise<void> {
+  async function change(before: object, after: object, values: object = {}, volumeAttributes?: object): Promise<void> {
     const volume = {
       metadata: { name: "pv-1" },
-      spec: { storageClassName: "fast", csi: { driver: "rook-ceph.rbd.csi.ceph.com" } },
+      spec: { storageClassName: "fast", csi: { driver: "rook-ceph.rbd.csi.ceph.com", volumeAttributes } },
     };
     const claim = {
       metadata: { name: "data", namespace: "shop" },
@@ -20,12 +20,15 @@ describe("pools of Ceph", () => {
     };
     kubectl.respond = (command) => JSON.stringify({ items: [/persistentvolumes /.test(command) ? volume : claim] });
     const { result } = await runMocked(() => usedPoolsHook("sol-pools", pulumi.secret("kubeconfig")), {}, "sol");
-    const release = (settings: object) => {
+    const release = (settings: object, own: object = {}) => {
       const disks = { by: "path", filter: "." };
       const name = "rook-ceph-cluster";
-      return { name, values: planned("sol", name, { settings: { disks, ...settings } }, { "rook-ceph": true }).values };
+      return {
+        name,
+        values: planned("sol", name, { settings: { disks, ...settings }, values: own }, { "rook-ceph": true }).values,
+      };
     };
-    const args = { oldInputs: release(before), newInputs: release(after) };
+    const args = { oldInputs: release(before), newInputs: release(after, values) };
     await result.callback(args as unknown as pulumi.ResourceHookArgs);
   }
 
@@ -38,4 +41,24 @@ describe("pools of Ceph", () => {
     await change({ blockPools: [fast, slow] }, { blockPools: [fast] });
     await change({ blockPools: [fast], fileSystem: true }, { blockPools: [fast] });
   });
+
+  const pool = (name: string, className: string, enabled = true) => ({
+    cephBlockPools: [
+      { name, spec: { parameters: { compression_mode: "aggressive" } }, storageClass: { enabled, name: className } },
+    ],
+  });
+  const table: [what: string, values: object, poolOfVolume: string, isRefused: boolean][] = [
+    ["an option for the pool, in values without a reclaim policy", pool("fast", "fast"), "fast", false],
+    ["another name for the class", pool("fast", "ssd"), "fast", false],
+    ["a pool without its class", pool("fast", "fast", false), "fast", false],
+    ["another pool for the class", pool("ssd", "fast"), "fast", true],
+    ["the removal of a pool whose class has volumes in another one", { cephBlockPools: [] }, "other", false],
+  ];
+  for (const [what, values, poolOfVolume, isRefused] of table) {
+    it(`${isRefused ? "refuse" : "allow"} ${what}`, async () => {
+      const settings = { blockPools: [{ name: "fast" }] };
+      const run = change(settings, settings, values, { pool: poolOfVolume });
+      await (isRefused ? assert.rejects(run, /cannot remove fast .* shop\/data/) : run);
+    });
+  }
 });
