@@ -37,7 +37,7 @@ describe("the volumes on downstream machines that a change deletes", () => {
     await rig.pass(seconds);
     [a = "", b = "", c = ""] = rig.machines("media-workers");
   };
-  before(() => start(600));
+  beforeEach(() => start(600));
 
   const deletions = (changes: Changes) =>
     plannedDeletions(managementView(management), "media", planDownstreamCluster(media(changes)).steps.flat());
@@ -132,7 +132,6 @@ describe("the volumes on downstream machines that a change deletes", () => {
     assert.match(await judge(resized, silence), /^unknown: .*start its VMs.*requireReady: false.*allowDataLoss/);
     assert.match(await judge(resized, silence, delegated), /^overridden: .*media-machines checks them/);
     assert.match(await judge(resized, local(a), delegated), /^refused/);
-    for (const { metadata } of machines) metadata.annotations = {};
   });
 
   it("need no answer for a change that deletes none, unless the run would wait for a cluster that is down", async () => {

@@ -48,6 +48,7 @@ describe("an upgrade that fails", () => {
   let kill: { during: string; done: () => void } | undefined;
 
   beforeEach(async () => {
+    times = undefined;
     lab = openTestLab();
     const repositories = new Repositories(join(lab.folder, "repositories"));
     const { clusters } = openKubernetes(lab.world, lab.talos.clusters, repositories);

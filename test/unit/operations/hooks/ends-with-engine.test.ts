@@ -9,7 +9,7 @@ import { FakeTools, noResponse } from "../fake-tools.ts";
 describe("operations of a run whose engine was killed", () => {
   let tools: FakeTools;
   let engine: Server;
-  before(async () => {
+  beforeEach(async () => {
     tools = new FakeTools();
     engine = new Server();
     const port = await new Promise<number>((resolve, reject) => {
@@ -19,13 +19,13 @@ describe("operations of a run whose engine was killed", () => {
     });
     pulumi.runtime.resetOptions("orrery", "luna", 1, `127.0.0.1:${port}`, "", false, "");
   });
-  after(() => {
+  afterEach(() => {
     pulumi.runtime.resetOptions("", "", 1, "", "", false, "");
     engine.forceShutdown();
     tools.close();
   });
 
-  it("stop kubectl", async () => {
+  async function killDuringKubectl(): Promise<void> {
     tools.answer("cluster", "get nodes", "found");
     tools.answer("cluster", "wait nodes", noResponse);
     const ask = endsWithEngine((verb: string) => withKubectl("", "cannot wait", (kubectl) => kubectl(verb, "nodes")));
@@ -33,9 +33,12 @@ describe("operations of a run whose engine was killed", () => {
     const waiting = ask("wait");
     setTimeout(() => engine.forceShutdown(), 100);
     await assert.rejects(waiting, /^Error: cannot wait: kubectl: The operation was aborted$/);
-  });
+  }
+
+  it("stop kubectl", killDuringKubectl);
 
   it("wait for nothing more", async () => {
+    await killDuringKubectl();
     const wait = endsWithEngine(() => waitUntil(async () => ["a node is not ready"], 600));
     await assert.rejects(wait, /aborted/);
   });
