@@ -72,7 +72,7 @@ export const databaseMethod: BackupMethod = {
 };
 
 /** @param mayFail false if a database without backups is better than a failed step */
-async function protect(item: BackupItem, context: DataContext, mayFail = true): Promise<boolean> {
+async function protect(item: BackupItem, context: DataContext, { mayFail = true } = {}): Promise<boolean> {
   const live = await readDatabase(item, context.kubectl);
   if (!live) return false;
   const warn = (text: string): void => {
@@ -151,12 +151,13 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
     const others = orrery(`restore ${hintedStack(context.cluster)} --database ${item.namespace}/${item.name}`);
     throw new Error(
       `${messageOf(error)}; fix the cause and run the command again, or choose another backup with \`${others}\``,
+      { cause: error },
     );
   });
   // Git can have created the release in the meantime.
   await prepareChart();
   await handOver(item, saved, kubectl);
-  if (!isRehearsal()) await protect(item, context, false);
+  if (!isRehearsal()) await protect(item, context, { mayFail: false });
   await release(item, context);
   return point;
 }

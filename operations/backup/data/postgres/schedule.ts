@@ -10,7 +10,7 @@ import { type Kubectl, readObject } from "../../../clients/kubectl.ts";
 import type { NamespacedObject } from "../../../clients/objects.ts";
 import { putObject } from "../objects.ts";
 import type { DataContext } from "../types.ts";
-import { archiveFailure, failureIn, isBlocked, lastWal } from "./archive-check.ts";
+import { type ArchiveFailure, archiveFailure, failureIn, isBlocked, lastWal } from "./archive-check.ts";
 import {
   type Archiver,
   archiverFor,
@@ -23,16 +23,11 @@ import {
 } from "./archiver.ts";
 import { pointsIn } from "./barman.ts";
 import { apiVersion, type Database, databaseId, type Place, readDatabase } from "./cluster.ts";
+import { type Archiving, decideChange, decideFallback, type ScheduleProblem, staysBuiltIn } from "./decide.ts";
 import { waitForTransfer } from "./transfer.ts";
 
 /** It is only written after archiving has succeeded, so it also records with which archiver and bucket. */
 type Schedule = NamespacedObject & { spec: { method?: Archiver } };
-
-export interface ScheduleProblem {
-  text: string;
-  /** True if the settings of this run do not work, and false if the database has not lost anything by them. */
-  isNew: boolean;
-}
 
 const backupType = "backups.postgresql.cnpg.io";
 const scheduleType = "scheduledbackups.postgresql.cnpg.io";
@@ -41,84 +36,93 @@ const bucketAnnotation = "orrery/bucket";
 /** A base backup of a replica can need WAL from before archiving has begun. */
 const target = "primary";
 
-/**
- * Starts the backups once the pods have archived a WAL file. Otherwise, it turns archiving off, unless that would break a
- * chain of WAL files which the bucket already has, or the earlier settings have worked.
- */
+/** Sets the archiver of a database, and starts its backups once the pods have archived a WAL file. */
 export async function schedule(
   place: Place,
   live: Database,
   folder: string,
   context: DataContext,
 ): Promise<ScheduleProblem | undefined> {
-  const { kubectl, access } = context;
-  const own = [scheduleType, scheduleName(live), "--namespace", place.namespace];
-  const [earlier, before] = await Promise.all([readObject<Schedule>(kubectl, ...own), lastWal(folder, context)]);
-  const bucket = `${access.endpoint} s3://${access.bucket}`;
-  const isMoved = earlier !== undefined && (bucketOf(earlier, live) ?? bucket) !== bucket;
-  const scheduled = earlier && (earlier.spec.method ?? "barmanObjectStore");
-  const ready = live.status?.readyInstances ?? 0;
-  // The operator restarts no pod while another one is down, so the primary would lack the plugin.
-  const staysBuiltIn =
-    scheduled === "barmanObjectStore" && archiverOf(live) === scheduled && ready < Number(live.spec.instances ?? 1);
-  const archiver = staysBuiltIn ? scheduled : await archiverFor(live, context);
-  const hasWorked = before !== undefined || isMoved;
-  const isWorking = hasWorked && scheduled === archiverOf(live) && !failureIn(live) && !isBlocked(live.status);
-  const isChanged = scheduled !== undefined && (isMoved || (scheduled === "plugin" && archiver !== scheduled));
-  const undo = isWorking && isChanged ? await rememberArchiving(live, kubectl) : undefined;
-  if (archiver !== archiverOf(live)) context.progress(`waiting until ${databaseId(place)} archives its WAL`);
+  const { kubectl } = context;
+  const [earlier, before] = await Promise.all([
+    readObject<Schedule>(kubectl, scheduleType, scheduleName(live), "--namespace", place.namespace),
+    lastWal(folder, context),
+  ]);
+  const seen = archivingOf(live, earlier, before, bucketIn(context));
+  const isHeldBack = staysBuiltIn(seen);
+  const change = decideChange(seen, isHeldBack ? "barmanObjectStore" : await archiverFor(live, context));
+  const { archiver } = change;
+
+  const undo = change.canUndo ? await rememberArchiving(live, kubectl) : undefined;
+  if (archiver !== seen.current) context.progress(`waiting until ${databaseId(place)} archives its WAL`);
   await startArchiving(live, archiver, folder, context);
-  if (archiver !== "plugin" && archiverOf(live) === "plugin") await replacePendingPods(place, kubectl);
-  // Its nodes can be lost, and a recovery must not wait for it.
-  if (scheduled === archiver && ready === 0)
-    return { text: "is not ready, so its archiving was not tested", isNew: false };
+  if (change.replacesPendingPods) await replacePendingPods(place, kubectl);
+  if (change.untested) return change.untested;
+
   const failure = await archiveFailure(place, archiver, { folder, before }, context);
   if (!failure) {
     // A new schedule takes a base backup immediately.
-    if (isMoved) await kubectl("delete", ...own, "--ignore-not-found");
-    await putObject(kubectl, {
-      apiVersion,
-      kind: "ScheduledBackup",
-      metadata: { ...ownedBy(live, scheduleName(live)), annotations: { [bucketAnnotation]: bucket } },
-      spec: {
-        cluster: { name: place.name },
-        // The first field is the second.
-        schedule: `0 ${context.schedule}`,
-        target,
-        ...methodFields(archiver),
-        immediate: true,
-        backupOwnerReference: "self",
-      },
-    });
-    const isLate = staysBuiltIn && context.barmanPlugin;
+    if (seen.isMoved) await deleteSchedule(place, live, kubectl);
+    await putSchedule(live, archiver, context);
+    const isLate = isHeldBack && context.barmanPlugin;
     return isLate ? { text: "keeps the built-in Barman, because an instance is not ready", isNew: false } : undefined;
   }
-  const program = archiver === "plugin" ? "the Barman Cloud plugin" : "the built-in Barman";
-  const causes = failure.cause === "archive" ? `; ${causesFor(archiver, context)}` : "";
-  const text = `cannot archive its WAL with ${program}: ${failure.reason}${causes}`;
-  if (undo) {
-    await undo();
-    if (scheduled !== "plugin") await replacePendingPods(place, kubectl);
-    // The failed step also keeps `up` from removing the plugin.
-    return { text: `${text}; it keeps its earlier settings`, isNew: true };
-  }
-  // The plugin can be gone.
-  const isKept = scheduled === archiver || scheduled === "barmanObjectStore";
-  if (!isKept || !before) {
+
+  const { action, consequence, isNew } = decideFallback(seen, change, failure.cause);
+  if (action === "undo") {
+    await undo?.();
+    if (seen.scheduled !== "plugin") await replacePendingPods(place, kubectl);
+  } else if (action === "turn-off") {
     await unschedule(place, kubectl);
-    const isNew = (failure.cause !== "start" || ready > 0) && (!isKept || isMoved);
-    return { text: `${text}; archiving is off, so that it cannot fill the volume`, isNew };
+  } else if (action === "use-built-in") {
+    await startArchiving((await readDatabase(place, kubectl)) ?? live, "barmanObjectStore", folder, context);
+    await replacePendingPods(place, kubectl);
   }
-  if (scheduled === archiver) return { text: `${text}; its volume fills until this is fixed`, isNew: isMoved };
-  await startArchiving((await readDatabase(place, kubectl)) ?? live, "barmanObjectStore", folder, context);
-  await replacePendingPods(place, kubectl);
-  return { text: `${text}; it keeps the built-in Barman`, isNew: isMoved };
+  return { text: `${describeFailure(failure, archiver, context)}; ${consequence}`, isNew };
+}
+
+/** Turns what was read of a database into the value that the decisions take. */
+function archivingOf(
+  live: Database,
+  earlier: Schedule | undefined,
+  wal: string | undefined,
+  bucket: string,
+): Archiving {
+  return {
+    current: archiverOf(live),
+    scheduled: earlier && (earlier.spec.method ?? "barmanObjectStore"),
+    isMoved: earlier !== undefined && (bucketOf(earlier, live) ?? bucket) !== bucket,
+    hasWal: wal !== undefined,
+    isFailing: Boolean(failureIn(live)) || isBlocked(live.status),
+    instances: Number(live.spec.instances ?? 1),
+    readyInstances: live.status?.readyInstances ?? 0,
+  };
+}
+
+async function putSchedule(live: Database, archiver: Archiver, context: DataContext): Promise<void> {
+  await putObject(context.kubectl, {
+    apiVersion,
+    kind: "ScheduledBackup",
+    metadata: { ...ownedBy(live, scheduleName(live)), annotations: { [bucketAnnotation]: bucketIn(context) } },
+    spec: {
+      cluster: { name: live.metadata.name },
+      // The first field is the second.
+      schedule: `0 ${context.schedule}`,
+      target,
+      ...methodFields(archiver),
+      immediate: true,
+      backupOwnerReference: "self",
+    },
+  });
+}
+
+async function deleteSchedule(place: Place, live: Database, kubectl: Kubectl): Promise<void> {
+  await kubectl("delete", scheduleType, scheduleName(live), "--namespace", place.namespace, "--ignore-not-found");
 }
 
 export async function unschedule(place: Place, kubectl: Kubectl): Promise<void> {
   const live = await readDatabase(place, kubectl);
-  if (live)
-    await kubectl("delete", scheduleType, scheduleName(live), "--namespace", place.namespace, "--ignore-not-found");
+  if (live) await deleteSchedule(place, live, kubectl);
   await stopArchiving(place, live, kubectl);
 }
 
@@ -151,11 +155,21 @@ export async function takeBackup(
   });
 }
 
+function describeFailure({ reason, cause }: ArchiveFailure, archiver: Archiver, context: DataContext): string {
+  const program = archiver === "plugin" ? "the Barman Cloud plugin" : "the built-in Barman";
+  const causes = cause === "archive" ? `; ${causesFor(archiver, context)}` : "";
+  return `cannot archive its WAL with ${program}: ${reason}${causes}`;
+}
+
 /** Barman's own error is only in the log. */
 function causesFor(archiver: Archiver, { access }: DataContext): string {
   const image =
     archiver === "plugin" ? "" : "that its image has Barman (the add-on cloudnative-pg-barman needs none), ";
   return `read the log of its primary, and check ${image}that it reaches ${access.endpoint}, backup.authority and backup.objectLock`;
+}
+
+function bucketIn({ access }: DataContext): string {
+  return `${access.endpoint} s3://${access.bucket}`;
 }
 
 /** Schedules of version 1.2 have no annotation. */
