@@ -43,6 +43,18 @@ jobs:
       - run: npm test
       - run: npm run test:pulumi
 
+  mutation:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      - run: npm run test:mutation
+
   # The default files with the default driver. The job `real` runs them in VMs.
   talos-in-docker:
     runs-on: ubuntu-24.04

@@ -1,0 +1,113 @@
+/** The guards that `npm run test:mutation` mutates, and the tests that must notice it. */
+
+export interface Group {
+  name: string;
+  sources: string[];
+  /** They must call the sources in their own process. List the fastest first, because a run ends at its first failure. */
+  tests: string[];
+}
+
+/** In percent, for all groups together. */
+export const minimumScore = 70;
+
+export const groups: Group[] = [
+  {
+    name: "whose VM it is",
+    sources: [
+      "machines/proxmox/vms/vm-ownership.ts",
+      "machines/proxmox/vms/planned-identity.ts",
+      "machines/proxmox/vms/identify-vms.ts",
+      "operations/nodes/vms/own-vms.ts",
+      "operations/nodes/vms/ownership-verdict.ts",
+      "operations/observed/vm-claims.ts",
+      "operations/observed/vm-records.ts",
+    ],
+    tests: [
+      "test/unit/machines/proxmox/vms/vm-ownership.test.ts",
+      "test/unit/machines/proxmox/vms/planned-identity.test.ts",
+      "test/unit/machines/proxmox/groups.test.ts",
+      "test/unit/guards/own-vms.test.ts",
+      "test/unit/cli/recover/guards.test.ts",
+      "test/unit/cli/recover/take-down.test.ts",
+    ],
+  },
+  {
+    name: "whose disk it is",
+    sources: [
+      "machines/proxmox/vms/disk-ownership.ts",
+      "operations/observed/deleted-disks.ts",
+      "operations/nodes/vms/detached-disks.ts",
+      "stacks/checks/storage/disks-deleted-with-vm.ts",
+    ],
+    tests: [
+      "test/unit/machines/proxmox/vms/disk-ownership.test.ts",
+      "test/unit/operations/nodes/vms/detached-disks.test.ts",
+      "test/unit/operations/nodes/vms/update-blockers.test.ts",
+      "test/unit/guards/own-vms.test.ts",
+      "test/unit/guards/plan.test.ts",
+    ],
+  },
+  {
+    name: "whose firewall rules and VNets they are",
+    sources: [
+      "components/network/rule-lists/ownership.ts",
+      "components/network/rule-lists/changes.ts",
+      "components/network/sdn-users.ts",
+      "machines/proxmox/guest-references.ts",
+    ],
+    tests: [
+      "test/unit/components/network/rule-lists/ownership.test.ts",
+      "test/unit/components/network/sdn-users.test.ts",
+      "test/lab/parts/proxmox/rule-lists.test.ts",
+      "test/unit/stacks/shared/dependent-clusters.test.ts",
+    ],
+  },
+  {
+    name: "whose router lines they are",
+    sources: ["components/network/router-record.ts", "stacks/checks/network/router-lines.ts"],
+    tests: ["test/unit/components/network/router-record.test.ts", "test/lab/parts/vyos/guards.test.ts"],
+  },
+  {
+    name: "whose secret keys they are",
+    sources: ["operations/addons/key-records.ts"],
+    tests: ["test/unit/operations/addons/key-records.test.ts", "test/unit/operations/addons/fixed-secrets.test.ts"],
+  },
+  {
+    name: "the removal of a data disk",
+    sources: [
+      "stacks/checks/storage/removed-disks.ts",
+      "operations/nodes/vms/disk-use.ts",
+      "operations/observed/storage/osd-disks.ts",
+      "operations/observed/storage/replica-disks.ts",
+    ],
+    tests: ["test/unit/stacks/checks/storage/disk-changes.test.ts", "test/unit/operations/nodes/vms/disk-use.test.ts"],
+  },
+  {
+    name: "the update of a VM",
+    sources: ["operations/nodes/vms/update-hooks.ts", "operations/nodes/vms/update-blockers.ts"],
+    tests: [
+      "test/unit/operations/nodes/vms/update-blockers.test.ts",
+      "test/unit/operations/nodes/vms/disk-use.test.ts",
+      "test/unit/guards/steps.test.ts",
+    ],
+  },
+  {
+    name: "the last copy of a volume",
+    sources: ["operations/guards/volume-loss.ts", "operations/observed/storage/lost-claims.ts"],
+    tests: [
+      "test/unit/operations/guards/volume-loss.test.ts",
+      "test/unit/operations/nodes/removal.test.ts",
+      "test/lab/parts/talos/lost-claims.test.ts",
+    ],
+  },
+  {
+    name: "the destroy of a cluster",
+    sources: ["stacks/cluster/protection.ts", "operations/guards/replacement-hooks.ts"],
+    tests: ["test/unit/guards/steps.test.ts", "test/unit/stacks/own-mistakes.test.ts"],
+  },
+  {
+    name: "the archiving of a database",
+    sources: ["operations/backup/data/postgres/decide.ts"],
+    tests: ["test/unit/operations/backup/data/postgres-decide.test.ts"],
+  },
+];

@@ -1,0 +1,61 @@
+/**
+ * `npm run test:mutation -- [files or folders] [--since <commit>] [--jobs <number>]`: makes small changes to a copy of the
+ * guards, and prints those that no test notices. A run of all groups fails below the minimum score.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { messageOf } from "../../model/message.ts";
+import { projectFolder } from "../../setup/places.js";
+import { changedSince, copyProject, installStryker } from "./copy.ts";
+import { type Group, groups, minimumScore } from "./groups.ts";
+import { type MutatedFiles, scoreLines, scoreOf, survivorLines } from "./report.ts";
+import { selectGroups } from "./select.ts";
+import { mutate } from "./stryker.ts";
+
+try {
+  await main();
+} catch (error) {
+  console.error(`error: ${messageOf(error)}`);
+  process.exitCode = 1;
+}
+
+async function main(): Promise<void> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { since: { type: "string" }, jobs: { type: "string", default: String(availableParallelism()) } },
+  });
+  if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error(`--jobs must be 1 or more, got "${values.jobs}"`);
+  // npm changes to the project folder, but paths on the command line refer to the user's.
+  const paths = positionals.map((path) => relative(projectFolder, resolve(process.env.INIT_CWD ?? "", path)));
+  const selected = selectGroups(groups, paths, values.since === undefined ? undefined : changedSince(values.since));
+  if (selected.length === 0) return console.log(`No selected guard has changed since ${values.since}.`);
+
+  const results = await mutateAll(selected, Number(values.jobs));
+  console.log(["", ...scoreLines(results)].join("\n"));
+  const isComplete = paths.length === 0 && values.since === undefined;
+  if (isComplete && scoreOf(results) < minimumScore)
+    throw new Error(`the tests catch ${scoreOf(results)}% of the mutations, and must catch ${minimumScore}%`);
+}
+
+async function mutateAll(selected: Group[], jobs: number): Promise<MutatedFiles> {
+  const strykerPackages = installStryker();
+  const stopped = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stopped.abort(new Error("interrupted")));
+  const folder = mkdtempSync(join(tmpdir(), "orrery-mutation-"));
+  try {
+    mkdirSync(join(folder, "tmp"));
+    copyProject(join(folder, "project"), strykerPackages);
+    const results: MutatedFiles = {};
+    for (const group of selected) {
+      console.log(`== ${group.name} (at ${Math.round(process.uptime())}s)`);
+      const files = await mutate(group, { folder, strykerPackages, jobs, signal: stopped.signal });
+      for (const line of survivorLines(files)) console.log(line);
+      Object.assign(results, files);
+    }
+    return results;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
