@@ -68,7 +68,7 @@ export async function restore(
       const unknown = request.wipe.find((name) => !names.includes(name));
       if (unknown) throw new UsageError(`--wipe must be one of ${names.join(", ")}, got "${unknown}"`);
       const snapshot = request.from === noSnapshot ? undefined : await findSnapshot(request.from, cwd, found, folder);
-      const options: RestoreOptions = {
+      const options: Omit<RestoreOptions, "prepare"> = {
         ...found,
         snapshot,
         identities: () => readIdentities(request.key && resolve(cwd, request.key)),
@@ -95,15 +95,16 @@ export async function restore(
 /** `paused` lists the downstream clusters of a management cluster whose machines do not match their VMs. */
 async function restoreEtcd(
   found: ClusterCommand,
-  options: RestoreOptions,
+  options: Omit<RestoreOptions, "prepare">,
   checkSnapshot: () => Promise<void>,
 ): Promise<{ continued?: string; paused?: string[] }> {
   const { downstream, clusterState } = found;
   if (downstream) {
     const access = { management: downstream.management, proxmox: () => proxmoxFor(found) };
-    return { continued: await restoreDownstream({ ...options, ...access, checkSnapshot }) };
+    return { continued: await restoreDownstream({ ...options, ...access, checkSnapshot, prepare: undefined }) };
   }
-  if (!clusterState.stored?.hasDownstream) return { continued: await new Restore(options).run() };
+  if (!clusterState.stored?.hasDownstream)
+    return { continued: await new Restore({ ...options, prepare: undefined }).run() };
   const continued = await new Restore({ ...options, prepare: pauseInSnapshot }).run();
   const { clusters = [] } = (clusterState.outputs.downstream ?? {}) as { clusters?: string[] };
   return {

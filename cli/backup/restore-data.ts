@@ -5,7 +5,7 @@ import { messageOf } from "../../model/message.ts";
 import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { commandToRestore, itemId } from "../../operations/backup/data/record.ts";
-import type { BackupItem, DataContext, RestorePoint } from "../../operations/backup/data/types.ts";
+import type { BackupItem, RestorePoint, RollBackContext } from "../../operations/backup/data/types.ts";
 import type { ClaimObject } from "../../operations/clients/objects.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
 import { isLostClaim } from "../../operations/observed/storage/lost-claims.ts";
@@ -83,7 +83,12 @@ export function restoredText({ cluster, item, backups, restored }: RestoredData)
   ].join("\n");
 }
 
-async function rollBack(cluster: string, item: BackupItem, point: RestorePoint, context: DataContext): Promise<void> {
+async function rollBack(
+  cluster: string,
+  item: BackupItem,
+  point: RestorePoint,
+  context: RollBackContext,
+): Promise<void> {
   await methodOf(item).rollBack(item, point, context);
   try {
     await methodOf(item).protect(item, context);

@@ -75,6 +75,7 @@ export function removalHooks(
   const live = namespaceHooks(`${name}-downstream`, {
     namespaces: new Map(clusters.map(({ name }) => [name, {}])),
     kubeconfig,
+    alsoNeeded: () => undefined,
   });
   const whole = replacementHook(name, args);
   const second = secondClusterHook(name, args);

@@ -48,7 +48,12 @@ export async function driftOfRelease(
   const { kubeconfig, namespace } = place;
   const wanted = objectsIn(manifest).filter(isCompared);
   if (wanted.length === 0) return { drifted: [], unchecked: [] };
-  const { rejected, transitions, doubtAbout } = await compareObjects(kubeconfig, { namespace, wanted, secrets });
+  const { rejected, transitions, doubtAbout } = await compareObjects(kubeconfig, {
+    namespace,
+    wanted,
+    secrets,
+    isKept: () => false,
+  });
   const complete = wanted.map((each) => normalized(each, namespace));
   const mask = maskOf([...secrets, ...secretsIn(complete)]);
   const maskName = maskOf(secrets);

@@ -86,7 +86,7 @@ export class Backup extends Operation<BackupOptions> {
       if (alarm) log(`warning: ${alarm.message}`);
       if (!store) return { location: await keep(), healthy: healthy && !alarm };
       const location = await uploadSnapshot(file, cluster.name, store).catch(async (error: unknown) => {
-        throw new Error(`${messageOf(error)}; the snapshot is saved as ${await keep()} instead`);
+        throw new Error(`${messageOf(error)}; the snapshot is saved as ${await keep()} instead`, { cause: error });
       });
       return { location, healthy: healthy && !alarm };
     });

@@ -39,7 +39,7 @@ export function countObjects(file: string, path = process.env.PATH): Promise<Dri
           throw new MissingProgram(
             `${program} is not on the PATH; install etcd, etcdctl and etcdutl in the version that the cluster runs`,
           );
-        throw new Error(`${program} failed: ${lastLine(error.stderr) || error.signal}`);
+        throw new Error(`${program} failed: ${lastLine(error.stderr) || error.signal}`, { cause: error });
       });
     await run("etcd", "--version");
     await run("etcdctl", "version");

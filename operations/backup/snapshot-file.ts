@@ -51,14 +51,14 @@ export async function decrypt(name: string, file: string, target: string, keys: 
     } catch (error) {
       if (isFileError(error)) throw error;
       const reason = /no identity matched/.test(String(error)) ? "it was encrypted for another key" : "it is damaged";
-      throw new Error(`cannot decrypt snapshot ${name}: ${reason}`);
+      throw new Error(`cannot decrypt snapshot ${name}: ${reason}`, { cause: error });
     }
   } else if (text.startsWith(salted)) {
     const password = (await hasPublicPassword(file)) ? publicPassword : await keys.password();
     const decipher = createDecipheriv("aes-256-cbc", ...keyOf(password, head.subarray(salted.length, blockBytes)));
     await copy(file, target, [decipher], blockBytes).catch((error: unknown) => {
       if (isFileError(error)) throw error;
-      throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
+      throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`, { cause: error });
     });
   } else await copy(file, target);
   await decompress(name, target);
@@ -72,7 +72,7 @@ async function decompress(name: string, file: string): Promise<void> {
   try {
     await copy(compressed, file, [createZstdDecompress()]);
   } catch (error) {
-    throw isFileError(error) ? error : new Error(`cannot decompress snapshot ${name}: it is damaged`);
+    throw isFileError(error) ? error : new Error(`cannot decompress snapshot ${name}: it is damaged`, { cause: error });
   } finally {
     rmSync(compressed);
   }

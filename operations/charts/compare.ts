@@ -23,8 +23,8 @@ export interface ChartObjects {
   repeated?: readonly KubernetesObject[];
   /** A rendering with other secrets, which reveals the fields that depend on them. @default there are none */
   withOtherSecrets?: readonly KubernetesObject[];
-  /** Returns whether a live object stays although the chart drops it. @default none does */
-  isKept?: (live: KubernetesObject) => boolean;
+  /** Returns whether a live object stays although the chart drops it. */
+  isKept: (live: KubernetesObject) => boolean;
 }
 
 /** An object that the API server does not accept. */
@@ -91,7 +91,7 @@ export async function compareObjects(kubeconfig: KubeconfigText | undefined, cha
   });
   const { steps, warnings } = kubeconfig ? await tried(kubeconfig, merged) : { steps: merged, warnings: [] };
   const dropped = all.flatMap((each) => liveOf(each) ?? []).filter((live) => !steps.some((each) => each.live === live));
-  const deleted = dropped.filter((live) => !chart.isKept?.(live));
+  const deleted = dropped.filter((live) => !chart.isKept(live));
   const transitions: Transition[] = [...steps, ...deleted.map((live) => ({ live }))];
 
   const maskName = maskOf(chart.secrets ?? []);

@@ -27,8 +27,8 @@ interface Args {
   /** Labels of the program's namespaces, by name. */
   namespaces: ReadonlyMap<string, Record<string, string>>;
   kubeconfig: pulumi.Output<string>;
-  /** Returns an additional namespace that an object needs. @default none */
-  alsoNeeded?: (object: string) => string | undefined;
+  /** Returns an additional namespace that an object needs, if any. */
+  alsoNeeded: (object: string) => string | undefined;
 }
 
 /** @param name prefix of the hooks' names, unique in the stack */
@@ -66,7 +66,7 @@ export function namespaceHooks(name: string, { namespaces, kubeconfig, alsoNeede
     }),
     inside: resourceHook(`${name}-live-namespace`, async ({ newInputs }) => {
       const { kind, metadata, namespace = metadata?.namespace, name: release = metadata?.name } = newInputs as Inputs;
-      for (const needed of kind === "Namespace" ? [metadata.name] : [namespace, alsoNeeded?.(release)]) {
+      for (const needed of kind === "Namespace" ? [metadata.name] : [namespace, alsoNeeded(release)]) {
         if (needed === undefined || !namespaces.has(needed)) continue;
         if (!ready.has(needed)) ready.set(needed, restore(needed));
         await ready.get(needed);

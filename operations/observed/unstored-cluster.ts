@@ -10,8 +10,8 @@ const controlPlanePorts = [6443, 50_001];
 
 export interface Observers {
   isOpen(address: string, port: number): Promise<boolean>;
-  /** @default this machine has no credentials for Proxmox VE */
-  inventory?: () => Promise<Inventory>;
+  /** Undefined if this machine has no credentials for Proxmox VE. */
+  inventory: (() => Promise<Inventory>) | undefined;
 }
 
 /** Returns a sign of the cluster, or undefined if there is none. It needs no credentials of the cluster. */

@@ -41,8 +41,8 @@ export interface RestoreOptions extends BackupOptions {
   wipe: readonly string[];
   /** Whether an etcd with the alarm CORRUPT is replaced although it has a quorum. @default false */
   discardsCorrupt?: boolean;
-  /** Changes the decrypted snapshot before etcd starts with it. @default it is not changed */
-  prepare?: (file: string) => Promise<void>;
+  /** Changes the decrypted snapshot before etcd starts with it. Undefined unless the cluster manages other clusters. */
+  prepare: ((file: string) => Promise<void>) | undefined;
   /** File that holds the {@link Progress} from the bootstrap until the restore is complete. */
   record: string;
   healthTimeoutSeconds: number;
@@ -115,7 +115,10 @@ export class Restore extends Operation<RestoreOptions> {
         });
       } catch (error) {
         const reason = withoutHint(error);
-        throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
+        throw new Error(
+          `the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`,
+          { cause: error },
+        );
       } finally {
         // A snapshot contains the alarms of its time.
         const alarm = await readAlarm(cluster, tools.talosctl);

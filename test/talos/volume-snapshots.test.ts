@@ -79,7 +79,7 @@ describe("backups through VolumeSnapshots on real Talos", () => {
     await shell("echo third >/data/order; touch /data/later");
     await cluster.kubectl("delete", "pod", "shop", `--namespace=${namespace}`);
     const [first = assert.fail()] = await volumeMethod.list(item, context);
-    await volumeMethod.rollBack(item, first, context);
+    await volumeMethod.rollBack(item, first, { ...context, isLost: async () => false });
     shell = await startApplication();
     assert.equal(await shell("ls /data; cat /data/order; stat -c %u /data/order"), "order\nfirst\n1234\n");
   });

@@ -47,11 +47,14 @@ export interface DataContext {
   until?: string;
   /** Whose backups lost items get if two clusters have written them. @default such items are not restored */
   line?: Line;
-  /** Returns whether no copy of a PVC's volume is left. @default that is unknown */
-  isLost?: (claim: ClaimObject) => Promise<boolean>;
   progress: (message: string) => void;
   /** Receives what the user must know after the run. @default `progress` */
   warn?: (message: string) => void;
+}
+
+export interface RollBackContext extends DataContext {
+  /** Returns whether no copy of a PVC's volume is left. */
+  isLost: (claim: ClaimObject) => Promise<boolean>;
 }
 
 /** A complete backup, or a time to which a database can be replayed. */
@@ -90,5 +93,5 @@ export interface BackupMethod {
   /** Restores a backup beside the original, deletes this copy, and returns a description of its contents. */
   drill(item: BackupItem, point: RestorePoint, context: DataContext): Promise<string>;
   /** Replaces the item's data. Deletes nothing until the backup has been restored beside the original. */
-  rollBack(item: BackupItem, point: RestorePoint, context: DataContext): Promise<void>;
+  rollBack(item: BackupItem, point: RestorePoint, context: RollBackContext): Promise<void>;
 }

@@ -19,7 +19,7 @@ import {
 import { createMissing, placeOf } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
-import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
+import type { BackupItem, BackupMethod, DataContext, RestorePoint, RollBackContext } from "./types.ts";
 import {
   type ClaimManifest,
   claimFrom,
@@ -163,14 +163,14 @@ async function drill(item: BackupItem, point: RestorePoint, context: DataContext
   const spec = { accessModes: ["ReadWriteOnce"], resources, storageClassName: classBeside(original) };
   try {
     const target = await claimFrom({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }, kubectl);
-    await fill({ item, point, saved, target, mover }, context);
+    await fill({ item, point, saved, target, mover, isCurrent: async () => true }, context);
   } finally {
     await discardClaim(metadata, kubectl);
   }
   return `all files of Restic's snapshot ${point.id}`;
 }
 
-async function rollBack(item: BackupItem, point: RestorePoint, context: DataContext): Promise<void> {
+async function rollBack(item: BackupItem, point: RestorePoint, context: RollBackContext): Promise<void> {
   const { kubectl } = context;
   const saved = await loadSaved(point.folder, context);
   await requireRestartable(item, context);
@@ -192,13 +192,14 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
     throw new Error(
       `${messageOf(error)}; no pod can use the volume until \`${command}\` has finished` +
         (live && !note.successor ? "; to restore into a new volume, delete the PVC before that" : ""),
+      { cause: error },
     );
   });
 }
 
 /** No pod can mount a lost volume, so its PVC is replaced. @throws Error if a new PVC would not get a new volume */
-async function successorIfLost(claim: ClaimObject, { isLost }: DataContext): Promise<ClaimManifest | undefined> {
-  if (!(await isLost?.(claim))) return undefined;
+async function successorIfLost(claim: ClaimObject, { isLost }: RollBackContext): Promise<ClaimManifest | undefined> {
+  if (!(await isLost(claim))) return undefined;
   if (!isStatic(claim)) return unbound(claim);
   throw new Error(
     `the folder of PersistentVolume ${claim.spec.volumeName} is gone, and no storage class creates it; ` +

@@ -43,30 +43,30 @@ import type { DiskRemoval, DiskUse } from "./disk-use.ts";
 import { lostDeviceWarnings } from "./removed-devices.ts";
 import { findObstacle, type Rejection, type VmUpdate } from "./update-blockers.ts";
 
-interface VmGates {
+export interface VmGates {
   /** Runs a part of a hook. */
   step: (work: (operations: NodeOperations) => Promise<void>) => Promise<void>;
   /** Must be called after a failure of the provider. */
   end: () => Promise<void>;
   /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
   drainsForDisks: (node: string) => Promise<boolean | undefined>;
-  /** Returns why a node is a control plane that can never be interrupted. @default none is */
-  pairProblem?: (node: string) => Promise<string | undefined>;
+  /** Returns why a node is a control plane that can never be interrupted. */
+  pairProblem: (node: string) => Promise<string | undefined>;
   machineOf: (node: string) => pulumi.Resource | undefined;
-  /** Reports in a preview what would block the drain of a node. @default not reported */
-  describeDrain?: (node: string) => Promise<void>;
-  /** Returns whether a VM keeps the hardware that another tool has given it. @default none does */
-  isImported?: (node: string) => boolean;
-  /** Returns a node with the current host of its VM. @default unknown */
-  deployedNode?: (node: string) => ObservedNode | undefined;
+  /** Reports in a preview what would block the drain of a node. */
+  describeDrain: (node: string) => Promise<void>;
+  /** Returns whether a VM keeps the hardware that another tool has given it. */
+  isImported: (node: string) => boolean;
+  /** Returns a node with the current host of its VM; undefined if the state lacks it. */
+  deployedNode: (node: string) => ObservedNode | undefined;
   /** Returns the disks in the record of a node's VM; undefined if they are not recorded yet. */
   recordedDisks: (node: string) => readonly RecordedDisk[] | undefined;
-  /** Names the removed disks whose volumes are deleted. @default none */
-  allowDataLoss?: readonly string[];
-  /** Asks the node and Ceph whether they use the disks that an update detaches. @default not asked */
-  diskUse?: (removal: DiskRemoval) => Promise<DiskUse[]>;
-  /** Returns whether two hosts have different endpoints. @default none have */
-  areSeparate?: (hosts: string[]) => boolean;
+  /** Names the removed disks whose volumes are deleted. */
+  allowDataLoss: readonly string[];
+  /** Asks the node and Ceph whether they use the disks that an update detaches. */
+  diskUse: (removal: DiskRemoval) => Promise<DiskUse[]>;
+  /** Returns whether two hosts have different endpoints. */
+  areSeparate: (hosts: string[]) => boolean;
   site: Parameters<typeof migrationProblem>[2];
   drives: VmDrives;
   apartRule: Pick<ApartRule, "allowMove">;
@@ -102,7 +102,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     const { old, next } = update;
     enforce(verdictOn(refusal, await rejectionOf(node, oldInputs, update, gates)));
     for (const warning of lostDeviceWarnings(node, update)) warn(warning.text, warning);
-    const isGivenUp = (disk: string): boolean => gates.allowDataLoss?.includes(`${node}/${disk}`) === true;
+    const isGivenUp = (disk: string): boolean => gates.allowDataLoss.includes(`${node}/${disk}`);
     detached.set(node, detachedVolumes(update, isGivenUp));
     const drive = await driveFor(node, old, next, gates);
     if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
@@ -127,7 +127,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         exits.push(() => operations.diskGate.after(node));
       }
       if (effect) {
-        await operations.changes.beforeMachine(node, effect === "restarts");
+        const isDrained = effect === "restarts";
+        await operations.changes.beforeMachine(node, isDrained);
         exits.push(() => operations.changes.after(node));
       }
       if (exits.length > 0) await unlocked();
@@ -183,7 +184,7 @@ async function earlyVerdict(step: Step, gates: VmGates): Promise<Verdict> {
 
 /** Returns the state of a VM. One that was started after a refresh has stored it as off must still pass the gate. */
 function currentState(node: string, outputs: Machine, { deployedNode }: VmGates): Machine {
-  const { live, isEmptied } = deployedNode?.(node) ?? {};
+  const { live, isEmptied } = deployedNode(node) ?? {};
   return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;
 }
 
@@ -193,7 +194,7 @@ async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGat
     old: currentState(name, oldOutputs, gates) ?? {},
     next: newInputs,
     config: await observeConfig(gates.api, addressOf(oldOutputs)),
-    isImported: gates.isImported?.(name) === true,
+    isImported: gates.isImported(name),
     ownDisks: gates.recordedDisks(name) ?? describedDisks(oldOutputs),
   };
 }
@@ -215,7 +216,7 @@ async function driveFor(node: string, old: Machine, next: Machine, { drives, boo
   if (isEmptied(old ?? {}) && next?.started !== false) return { vm, needed: bootImageOn(vm.host) };
   if (old?.nodeName === next?.nodeName) return undefined;
   const found = await drives.read(vm).catch(() => undefined);
-  const isNeedless = isBootImage(found) && deployedNode?.(node)?.address !== undefined;
+  const isNeedless = isBootImage(found) && deployedNode(node)?.address !== undefined;
   return { vm, found, needed: isNeedless ? noImage : undefined };
 }
 
@@ -241,14 +242,14 @@ async function rejectionOf(
   const { old, next, isImported } = update;
   const { site, deployedNode } = gates;
   // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
-  if (gates.areSeparate?.([String(old?.nodeName), String(next?.nodeName)])) {
+  if (gates.areSeparate([String(old?.nodeName), String(next?.nodeName)])) {
     const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; ${correctionHint(site.stack)}`;
     return { part: "VM", reason };
   }
-  const obstacle = obstacleOf(deployedNode?.(node), site.stack);
+  const obstacle = obstacleOf(deployedNode(node), site.stack);
   if (obstacle) return { part: "VM", reason: obstacle };
   // A failed move stores its planned values with the previous inputs. The gate would wait for the node that is off.
-  const isLeftOff = old.started !== false && deployedNode?.(node)?.live?.isRunning === false;
+  const isLeftOff = old.started !== false && deployedNode(node)?.live?.isRunning === false;
   if (isLeftOff && !isImported && movedVolumes(inputs, old).length > 0) {
     const reason = `its VM is off after an unfinished move to another storage; run \`${cliWithoutStack("pulumi")} refresh -s ${site.stack}\` first`;
     return { part: "storage", reason };
@@ -262,7 +263,7 @@ async function rejectionOf(
   ].find((each): each is Rejection => Boolean(each.reason));
   const obstacleInProxmox = known ?? (await findObstacle(gates.api, update)) ?? (await usedDisk(node, update, gates));
   if (obstacleInProxmox || isEmptied(next) || !effectOf(inputs, update)) return obstacleInProxmox;
-  const reason = await gates.pairProblem?.(node);
+  const reason = await gates.pairProblem(node);
   return reason ? { part: "VM", reason } : undefined;
 }
 
@@ -274,7 +275,7 @@ async function usedDisk(node: string, update: VmUpdate, gates: VmGates): Promise
     .filter((disk) => disk.interface !== "scsi0" && !isPodVolume(disk.pathInDatastore))
     .map((disk) => disk.interface);
   if (isImported || interfaces.length === 0) return undefined;
-  const uses = (await gates.diskUse?.({ node, interfaces, config })) ?? [];
+  const uses = await gates.diskUse({ node, interfaces, config });
   const reason = uses.flatMap(({ refusal }) => refusal ?? []).join("\n");
   return reason ? { part: "disks", reason } : undefined;
 }
@@ -298,13 +299,13 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       if (config.isKnown && config.value.lock)
         report(`the VM of ${node} is locked by a backup, for which \`up\` waits`);
       if (effectOf(oldInputs, update) === "restarts") {
-        await gates.describeDrain?.(node);
+        await gates.describeDrain(node);
         return { what: "hardware", impact: "restart" };
       }
       const effect = describeWithoutRestart(oldInputs, update);
       const mayDrain = devicesDiffer(old?.disks, next?.disks) && (await gates.drainsForDisks(node)) !== false;
       if (!mayDrain) return effect === undefined ? undefined : { what: effect, impact: "none" };
-      await gates.describeDrain?.(node);
+      await gates.describeDrain(node);
       return { what: effect ?? "disks", impact: "drain-for-volumes" };
     },
     gates.machineOf,

@@ -29,6 +29,7 @@ import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
+import { vmGates } from "../../support/vm-gates.ts";
 import { check, deploy } from "../stacks/plan/images/site.ts";
 import { managementSite } from "./management-site.ts";
 
@@ -97,11 +98,7 @@ describe("the guards of single steps", () => {
 
     testGuard("vm-changes", /cannot add a TPM/, (isHarmful) =>
       runMocked(() => {
-        const { beforeUpdate } = vmHooks("x", {
-          api: apiWith({ config: {} }),
-          site: { stack: "x" },
-          recordedDisks() {},
-        });
+        const { beforeUpdate } = vmHooks("x", vmGates());
         const oldOutputs = { vmId: 50_011, nodeName: "pve", memory: { dedicated: 4096 } };
         const newInputs = { ...oldOutputs, memory: { dedicated: 8192 }, ...(isHarmful && { tpmState: {} }) };
         return preflightGuardsOf(beforeUpdate)[0]({ name: "xcp01", oldOutputs, newInputs });

@@ -25,8 +25,8 @@ export interface Filling {
   mover: Mover;
   /** Whether to delete other files. Without root, that fails at a closed folder, such as `lost+found`. @default false */
   hasOldFiles?: boolean;
-  /** Returns whether the target still exists. It runs during all waits. @default it does */
-  isCurrent?: () => Promise<boolean>;
+  /** Returns whether the target still exists. It runs during all waits. */
+  isCurrent: () => Promise<boolean>;
 }
 
 /** @throws Error if the backup has expired */
@@ -41,7 +41,7 @@ export async function requirePoint(item: BackupItem, point: RestorePoint, contex
  * @returns false if the target is deleted in the meantime
  */
 export async function fill(filling: Filling, context: DataContext): Promise<boolean> {
-  const { item, point, saved, target, mover, hasOldFiles = false, isCurrent = async () => true } = filling;
+  const { item, point, saved, target, mover, hasOldFiles = false, isCurrent } = filling;
   const { kubectl } = context;
   const { startTime } = await requirePoint(item, point, context);
   const { moverSecurityContext } = await prepareNamespace(item, context, async () => saved.user);

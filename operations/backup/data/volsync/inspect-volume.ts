@@ -21,7 +21,7 @@ const inspectionSeconds = 900;
  * @throws Error if that is not known
  */
 export async function hasFiles(filling: Filling, context: DataContext): Promise<boolean | undefined> {
-  const { item, isCurrent = async () => true } = filling;
+  const { item, isCurrent } = filling;
   const { kubectl } = context;
   const metadata = metadataOf(item, context);
   const read = (): Promise<JobObject | undefined> =>

@@ -1,4 +1,4 @@
-import type { DataContext } from "../../../../operations/backup/data/types.ts";
+import type { DataContext, RollBackContext } from "../../../../operations/backup/data/types.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { openRig } from "../talos/operations-rig.ts";
 import { openBucketRig } from "./bucket-rig.ts";
@@ -25,7 +25,7 @@ export async function openVolumeRig() {
       })
       .catch(reject);
   });
-  const context: DataContext = {
+  const context: RollBackContext = {
     cluster: "luna",
     kubectl,
     access,
@@ -33,6 +33,7 @@ export async function openVolumeRig() {
     schedule: "37 0 * * *",
     keepDays: 14,
     keepAtLeast: 7,
+    isLost: async () => false,
     progress() {},
     warn: (text) => void warnings.push(text),
   };

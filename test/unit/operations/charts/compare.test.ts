@@ -34,7 +34,7 @@ describe("the comparison of a chart with its cluster", () => {
         stderr: stderr || (args.includes("--validate=warn") ? warning : ""),
       });
     });
-    return compareObjects("access", { namespace: "shop", ...chart }).finally(restore);
+    return compareObjects("access", { namespace: "shop", isKept: () => false, ...chart }).finally(restore);
   }
 
   it("removes dropped fields, and keeps defaults and the replicas of an autoscaler", async () => {

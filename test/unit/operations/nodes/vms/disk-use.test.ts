@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { preflightGuardsOf } from "../../../../../operations/hooks/guard-hooks.ts";
 import { observeDiskUse } from "../../../../../operations/nodes/vms/disk-use.ts";
 import { vmHooks } from "../../../../../operations/nodes/vms/update-hooks.ts";
-import { apiWith, toolReplies } from "../../../../support/guards.ts";
+import { toolReplies } from "../../../../support/guards.ts";
 import { runMocked } from "../../../../support/mocks.ts";
+import { vmGates } from "../../../../support/vm-gates.ts";
 
 describe("a data disk that leaves its VM", () => {
   const replies = toolReplies();
@@ -195,12 +196,7 @@ describe("a data disk that leaves its VM", () => {
     };
     let result: unknown;
     await runMocked(async () => {
-      const { beforeUpdate } = vmHooks("x", {
-        api: apiWith({ config: {} }),
-        site: { stack: "x" },
-        diskUse,
-        recordedDisks() {},
-      } as never);
+      const { beforeUpdate } = vmHooks("x", vmGates({ diskUse }));
       const oldOutputs = { vmId: 50_011, nodeName: "pve", disks };
       result = await preflightGuardsOf(beforeUpdate)[0]({
         name: "wk",
