@@ -47,6 +47,7 @@ export const rolloutSchema = z.strictObject({
   storageChecks: z.boolean().default(true),
   /**
    * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
+   * They can also be left without a node that matches their affinity.
    * `"*"` also allows this while the volumes cannot be read: [volumes.md](volumes.md#other-drivers). @default none
    */
   trustedVolumeDrivers: z

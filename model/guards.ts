@@ -85,7 +85,9 @@ export const guardGroups = {
     ),
     "chart-versions": inWholeUpdates(fails(strict, "a chart version outside its upgrade path or limits")),
     hazards: fails(strict, "a change that would break running pods or downstream control plane nodes"),
-    storage: inWholeUpdates(fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas")),
+    storage: inWholeUpdates(
+      fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
+    ),
     disks: inWholeUpdates(
       fails(strict, "deleting a disk that Talos or Ceph may be using, or that was attached manually"),
     ),

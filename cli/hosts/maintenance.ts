@@ -118,14 +118,17 @@ function describePlan({ host, plan, others }: MaintainOutcome): string[] {
 
 export function describeSteps(steps: readonly Step[]): string[] {
   const width = Math.max(0, ...steps.map(({ node }) => node.length));
-  return steps.flatMap(({ node, target, reason, budgets = [], overridden = [], protections = [] }) => [
-    `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
-    ...budgets.map(
-      (name) =>
-        `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now${overridden.includes(name) ? ", so its pods are deleted" : ""}`,
-    ),
-    ...protections.map((text) => `  ${"".padEnd(width)}  ${text}`),
-  ]);
+  return steps.flatMap(
+    ({ node, target, reason, budgets = [], overridden = [], protections = [], unavailable = [] }) => [
+      `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
+      ...budgets.map(
+        (name) =>
+          `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now${overridden.includes(name) ? ", so its pods are deleted" : ""}`,
+      ),
+      ...protections.map((text) => `  ${"".padEnd(width)}  ${text}`),
+      ...unavailable.map((claim) => `  ${"".padEnd(width)}  no pod can use the PVC ${claim} until the host is back`),
+    ],
+  );
 }
 
 export function describeGuests(guests: readonly OtherGuest[]): string {

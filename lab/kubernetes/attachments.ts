@@ -4,7 +4,7 @@
  * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go (name), pkg/csi/utils.go (the first
  * free SCSI interface from 1 on; it searches all VMs for the volume), pkg/utils/volume (format of a volume handle).
  */
-import type { Yaml } from "../talos/interface.ts";
+import type { RunningNode, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";
 
@@ -18,6 +18,30 @@ export interface DiskHost {
   /** Attaches a volume to the VM of a node; returns the reason if it cannot. */
   plug(node: string, volume: string): string | undefined;
   unplug(volume: string): void;
+  isShared(storage: string): boolean;
+}
+
+/**
+ * Returns the handle and the affinity of a new volume, whose first pod runs on a node. Only a shared storage omits the zone.
+ * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/controller.go (`CreateVolume`).
+ */
+export function placeVolume(
+  storage: string,
+  name: string,
+  node?: RunningNode,
+  host?: DiskHost,
+): { volumeHandle: string; nodeAffinity?: Yaml } {
+  const [regionKey, zoneKey] = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
+  const { [regionKey]: region, [zoneKey]: zone } = node?.labels ?? {};
+  // The lab does not label the nodes of downstream clusters.
+  if (!region || !zone) return { volumeHandle: `proxmox/pve01/${storage}/vm-9999-${name}` };
+  const isShared = host?.isShared(storage) === true;
+  const segments = Object.entries({ [regionKey]: region, ...(!isShared && { [zoneKey]: zone }) });
+  const matchExpressions = segments.map(([key, value]) => ({ key, operator: "In", values: [value] }));
+  return {
+    volumeHandle: `${region}/${isShared ? "" : zone}/${storage}/vm-9999-${name}`,
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+  };
 }
 
 /** Attaches and detaches the volumes of a cluster, as of the current time. */

@@ -104,7 +104,7 @@ export class Clusters {
     const running = this.machines.runningNodes(clusterId);
     issueClusterCa(api);
     installApplications(api);
-    provisionVolumes(api, running);
+    provisionVolumes(api, running, this.diskHost);
     runDatabases(api);
     runLonghorn(api, running);
     runRook(api, withStoredTaints(api, running));

@@ -11,6 +11,7 @@ import { parse } from "yaml";
 import { diskWith } from "../talos/files.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
+import { type DiskHost, placeVolume } from "./attachments.ts";
 import { defaultClass } from "./chart-storage.ts";
 import { isLost, withoutFolder } from "./lost-volumes.ts";
 import { controlled, controllerOf, takeControl } from "./owners.ts";
@@ -44,7 +45,7 @@ export function toleratedNodes(running: RunningNode[], tolerations: readonly { k
 }
 
 /** Binds claims, and deletes volumes whose claims were deleted. */
-export function provisionVolumes(api: ClusterApi, running: RunningNode[] = []): void {
+export function provisionVolumes(api: ClusterApi, running: RunningNode[] = [], host?: DiskHost): void {
   for (const volume of api.all("persistentvolumes"))
     if (isLost(api, volume)) delete api.world.state.parts.volumeFiles?.[volume.metadata.name];
   runVolsync(api);
@@ -56,7 +57,7 @@ export function provisionVolumes(api: ClusterApi, running: RunningNode[] = []): 
     const isOrphan =
       controllerOf(claim)?.kind === "Cluster" && !databases.some((database) => controlled(claim, database));
     if (isOrphan) api.delete("v1", "PersistentVolumeClaim", name, namespace);
-    else bind(api, claim, storageNodes(running)[0] ?? running[0]);
+    else bind(api, claim, storageNodes(running)[0] ?? running[0], host);
   }
   for (const volume of api.all("persistentvolumes")) reclaim(api, volume);
   settled.set(api.state, api.state.revision);
@@ -78,7 +79,7 @@ function claimForDatabase(api: ClusterApi, database: KubernetesObject): void {
   }
 }
 
-function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | undefined): void {
+function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | undefined, host?: DiskHost): void {
   if (claim.status !== undefined || bindToExisting(api, claim)) return;
   const wanted = claim.spec?.storageClassName;
   const found = api
@@ -92,7 +93,8 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
   const volumeName = `pvc-${uid}`;
   // The CSI plugin for Proxmox stores a volume as a disk of a VM that does not exist.
   const { storage, "csi.storage.k8s.io/fstype": fsType } = (found.parameters ?? {}) as Yaml;
-  const volumeHandle = storage === undefined ? volumeName : `proxmox/pve01/${storage}/vm-9999-${volumeName}`;
+  const { volumeHandle, ...place } =
+    storage === undefined ? { volumeHandle: volumeName } : placeVolume(storage, volumeName, node, host);
   const attributes = found.parameters ? { volumeAttributes: found.parameters } : {};
   const csi = { driver: found.provisioner, volumeHandle, ...(fsType && { fsType }), ...attributes };
   const volume = api.create({
@@ -102,7 +104,9 @@ function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | unde
     spec: {
       persistentVolumeReclaimPolicy: found.reclaimPolicy ?? "Delete",
       storageClassName: found.metadata.name,
-      ...(found.provisioner === "openebs.io/local" && node ? localFolder(api, found, volumeName, node) : { csi }),
+      ...(found.provisioner === "openebs.io/local" && node
+        ? localFolder(api, found, volumeName, node)
+        : { csi, ...place }),
       claimRef: { namespace, name, uid },
     },
   });

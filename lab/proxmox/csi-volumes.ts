@@ -12,6 +12,7 @@ export function diskHost(dataCenter: DataCenter): DiskHost {
       const vm = all().find(({ config }) => config.name === node);
       return vm ? plug(dataCenter, vm, volume) : `no VM is called ${node}`;
     },
+    isShared: (storage) => dataCenter.state.storages[storage]?.shared === true,
     unplug(volume) {
       for (const vm of all()) {
         const names = Object.keys(vm.plugged ?? {}).filter((name) => vm.plugged?.[name] === volume);

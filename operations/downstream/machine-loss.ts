@@ -12,11 +12,12 @@ import type { Kubectl } from "../clients/kubectl.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
 import type { Observation } from "../observed/observation.ts";
 import { readDrainPolicy } from "../observed/storage/longhorn-drain.ts";
-import { readVolumeCopies } from "../observed/storage/volume-copies.ts";
+import { type NodeVolumes, readVolumeCopies } from "../observed/storage/volume-copies.ts";
 import { longhornDriver } from "../observed/storage/volume-longhorn.ts";
 import { type Holding, onlyCopy, type VolumeCopies } from "../observed/storage/volume-types.ts";
 import { deleteAnnotation, type Machine, machineEntry } from "./machines.ts";
 import { inDownstream } from "./running-cluster.ts";
+import { strandedByDeletions } from "./stranded-machines.ts";
 
 /** Machines that a change deletes with their disks. */
 export interface MachineDeletion {
@@ -38,7 +39,7 @@ export interface LossSettings {
   trustedVolumeDrivers?: readonly string[];
 }
 
-export interface DownstreamVolumes extends VolumeCopies {
+export interface DownstreamVolumes extends NodeVolumes {
   /** Whether Longhorn blocks the drain of a node with a last replica. */
   blocksDrains: boolean;
 }
@@ -93,6 +94,12 @@ export async function machineDeletionVerdict(
       `to delete the machines with all their data, set \`allowDataLoss: [${open.map(entryOf).join(", ")}]\``,
     ].join("; ");
     return seen.isKnown ? refused(text) : unknown(text);
+  }
+  const stranded = seen.isKnown ? strandedByDeletions(seen.value, deletions, trustedVolumeDrivers).refusals : [];
+  if (stranded.length > 0) {
+    const causes = [...new Set(deletions.map(({ cause }) => cause))].join("; ");
+    const start = `\`up\` will not delete machines of the cluster ${cluster} (${causes}): `;
+    return refused(start + [...stranded, ...hintsFor(cluster, deletions)].join("; "));
   }
   if (losses.size > 0) {
     const text = `machines of the cluster ${cluster} are deleted with their data: ${reasons([...losses.keys()])}`;

@@ -18,6 +18,7 @@ import { observe } from "../observed/observation.ts";
 import { type LossSettings, type MachineDeletion, machineDeletionVerdict, nodesOf } from "./machine-loss.ts";
 import type { Machine } from "./machines.ts";
 import type { ManagementView } from "./management-view.ts";
+import { strandedByDeletions } from "./stranded-machines.ts";
 import { proxmoxTypes } from "./vm-match.ts";
 
 export interface PreflightRequest extends LossSettings, Pick<Rollout, "overrideBudgets"> {
@@ -51,6 +52,10 @@ export async function runPreflight(view: ManagementView, preflight: PreflightReq
   const read = async () => {
     const seen = await observe(() => view.volumes(cluster));
     hasAnswered = seen.isKnown;
+    const stranded = seen.isKnown
+      ? strandedByDeletions(seen.value, deletions, preflight.trustedVolumeDrivers)
+      : undefined;
+    for (const warning of stranded?.warnings ?? []) preflight.log(`in the cluster ${cluster}, ${warning}`);
     return seen;
   };
   const loss = await machineDeletionVerdict(cluster, deletions, read, preflight);

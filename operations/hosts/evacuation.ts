@@ -12,6 +12,9 @@ import { isOverridden, lastingBudgets, splitByProtection } from "../gate/blockin
 import { describePowerLoss, stopVm } from "../gate/stop-node.ts";
 import { WaveDrain } from "../gate/wave-drain.ts";
 import { readEtcdHealth, waitsForNetwork } from "../health/health.ts";
+import { canUse, zoneLabel } from "../observed/storage/volume-affinity.ts";
+import { type NodeVolumes, readVolumeCopies } from "../observed/storage/volume-copies.ts";
+import type { StorageNode } from "../observed/storage/volume-types.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
 
@@ -26,6 +29,8 @@ export type Step = Destination & {
   overridden?: string[];
   /** The data that these budgets protect, with the next steps. @default none */
   protections?: string[];
+  /** PVCs whose volumes only the nodes of the host can use. @default none */
+  unavailable?: string[];
 };
 
 export interface Control {
@@ -67,6 +72,7 @@ export class Evacuation extends HostOperation {
     }
     if (problems.length === 0 && this.steps.size > 0) problems.push(...(await this.objections()));
     if (problems.length === 0) await this.addBudgets();
+    if (problems.length === 0) await this.addUnavailable();
     return { steps: [...this.steps.values()], problems };
   }
 
@@ -105,6 +111,23 @@ export class Evacuation extends HostOperation {
       if (budgets.length > 0) step.budgets = budgets;
       if (overridden.length > 0) step.overridden = overridden;
       if (protections.length > 0) step.protections = protections;
+    }
+  }
+
+  /** This only informs the user too. A migrated node keeps its zone label, but leaves the storage of the host behind. */
+  private async addUnavailable(): Promise<void> {
+    if (this.steps.size === 0) return;
+    const { restricted = [], nodes = [] } = await this.tools
+      .use(async ({ kubectl }): Promise<Partial<NodeVolumes>> => readVolumeCopies((await kubectl()).kubectl))
+      .catch((): Partial<NodeVolumes> => ({}));
+    const steps = [...this.steps.values()];
+    for (const { label, affinity } of restricted) {
+      const usable = nodes.filter((node) => node.isReady && canUse(node, affinity));
+      const isAway = (node: StorageNode): boolean =>
+        this.away.includes(node.name) ||
+        (node.zone === this.host && !canUse({ ...node, labels: { ...node.labels, [zoneLabel]: "" } }, affinity));
+      const step = steps.find(({ node }) => usable.some(({ name }) => name === node));
+      if (step && usable.every(isAway)) step.unavailable = [...(step.unavailable ?? []), label];
     }
   }
 

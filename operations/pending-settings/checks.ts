@@ -16,6 +16,7 @@ import type { Finding, Remaining } from "./finding.ts";
 import { metadataFindings } from "./metadata.ts";
 import { nameServerFindings } from "./name-servers.ts";
 import { kubeProxyFindings, networkPluginFindings, podRangeFindings } from "./network-plugin.ts";
+import { strandedFindings } from "./stranded-claims.ts";
 import { diskFindings } from "./volumes.ts";
 
 export interface RemainingOptions {
@@ -51,6 +52,7 @@ export const nodeChecks: readonly NodeCheck[] = [
 export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingOptions) => Promise<Finding[]>)[] = [
   (view, { allowsPluginChange }) => networkPluginFindings(view, allowsPluginChange),
   async (view, { allowsPluginChange }) => (allowsPluginChange ? datapathFindings(view) : []),
+  strandedFindings,
 ];
 
 /** They also run while the cluster does not answer. */

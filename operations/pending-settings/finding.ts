@@ -17,6 +17,7 @@ type KnownKind =
   | "replicas"
   | "addon-setting"
   | "volume-parameters"
+  | "volume-affinity"
   | "unused-disk"
   | "osd"
   | "unknown";

@@ -3,6 +3,7 @@ import { keepsPodsAway } from "../../../model/scheduling.ts";
 import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
 import type { ClaimObject, NodeObject, VolumeObject } from "../../clients/objects.ts";
 import { listVolumes } from "../../clients/persistent-volumes.ts";
+import { type LabeledNode, type RestrictedVolume, zoneLabel } from "./volume-affinity.ts";
 import { isCephDriver, readCeph } from "./volume-ceph.ts";
 import { longhornDriver, readLonghorn } from "./volume-longhorn.ts";
 import { onOtherServers } from "./volume-servers.ts";
@@ -28,14 +29,17 @@ const stateTaint = /^node\.((cloudprovider\.)?kubernetes|cilium)\.io\//;
 
 const builtInSources: readonly string[] = ["local", "hostPath", "nfs", "iscsi", "fc"];
 
+export interface NodeVolumes extends VolumeCopies {
+  nodes: StorageNode[];
+  /** Without those that have their data on a node. */
+  restricted: RestrictedVolume[];
+}
+
 /**
  * @param offline nodes that count as not ready. @default none
  * @throws Error if Kubernetes does not answer one of the requests
  */
-export async function readVolumeCopies(
-  kubectl: Kubectl,
-  offline?: readonly string[],
-): Promise<VolumeCopies & { nodes: StorageNode[] }> {
+export async function readVolumeCopies(kubectl: Kubectl, offline?: readonly string[]): Promise<NodeVolumes> {
   const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl, offline)]);
   const used = usedVolumes(volumes, claims);
   const ofLonghorn = used.filter(({ driver }) => driver === longhornDriver);
@@ -54,17 +58,38 @@ export async function readVolumeCopies(
     holdings: parts.flatMap(({ holdings }) => holdings),
     unlocated: unlocated.filter((volume) => !remote.has(volume)),
     nodes,
+    restricted: claimedVolumes(volumes, claims).flatMap(({ label, driver, spec }) => {
+      const affinity = spec.nodeAffinity?.required;
+      return affinity && !isPinned({ spec }, nodes) ? { label, driver, affinity } : [];
+    }),
   };
+}
+
+/** Returns whether a volume is known to have its data on a node that can use it. */
+export function isPinned({ spec }: Pick<VolumeObject, "spec">, nodes: readonly LabeledNode[]): boolean {
+  if (spec.local ?? spec.hostPath) return true;
+  const driver = driverIn(spec);
+  return !remoteDrivers.includes(driver) && !isCephDriver(driver) && pinnedNode(spec, nodes) !== undefined;
 }
 
 /** Returns the claims whose pods can only run on one of these nodes. */
 export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]): Promise<string[]> {
   const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl)]);
-  const claimed = new Set(claims.flatMap(({ metadata, spec }) => (metadata.deletionTimestamp ? [] : spec?.volumeName)));
-  const bound = volumes.filter(({ metadata }) => claimed.has(metadata.name));
-  return usedVolumes(bound, claims).flatMap(({ label, spec }) =>
+  return claimedVolumes(volumes, claims).flatMap(({ label, spec }) =>
     names.includes(pinnedNode(spec, nodes) ?? "") ? label : [],
   );
+}
+
+function claimedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedVolume[] {
+  const claimed = new Set(claims.flatMap(({ metadata, spec }) => (metadata.deletionTimestamp ? [] : spec?.volumeName)));
+  return usedVolumes(
+    volumes.filter(({ metadata }) => claimed.has(metadata.name)),
+    claims,
+  );
+}
+
+function driverIn(spec: VolumeObject["spec"]): string {
+  return spec.csi?.driver ?? builtInSources.find((source) => source in spec) ?? "unknown";
 }
 
 export interface ClaimCopies {
@@ -106,7 +131,7 @@ async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Pro
     heartbeat: readyCondition(status)?.lastHeartbeatTime,
     createdAt: creationTimestamp,
     taints: (spec?.taints ?? []).filter(keepsPodsAway).flatMap(({ key }) => (stateTaint.test(key) ? [] : key)),
-    zone: labels["topology.kubernetes.io/zone"],
+    zone: labels[zoneLabel],
   }));
 }
 
@@ -124,7 +149,7 @@ function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedV
       label: claim
         ? `${claim.namespace}/${claim.name}`
         : `${metadata.name} (no claim; delete this PersistentVolume instead)`,
-      driver: spec.csi?.driver ?? builtInSources.find((source) => source in spec) ?? "unknown",
+      driver: driverIn(spec),
       handle: handleOf(volume),
       attributes: spec.csi?.volumeAttributes ?? {},
       spec,
@@ -163,7 +188,7 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
  * Returns the only node that can use a volume. Drivers name it with their own labels, such as `openebs.io/nodename`. The
  * node can already be deleted, and its label can be shorter than its name.
  */
-function pinnedNode({ nodeAffinity, local }: VolumeObject["spec"], nodes: StorageNode[]): string | undefined {
+function pinnedNode({ nodeAffinity, local }: VolumeObject["spec"], nodes: readonly LabeledNode[]): string | undefined {
   const pinned = (nodeAffinity?.required?.nodeSelectorTerms ?? []).map(
     ({ matchExpressions = [], matchFields = [] }) => {
       const names = [...matchFields, ...matchExpressions].flatMap(

@@ -6,9 +6,11 @@ import { offlineNames, splitOffline } from "../../../model/offline.ts";
 import { controlPlaneTaint, keepsPodsAway } from "../../../model/scheduling.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
 import { type FitNode, type FitPlan, type StorageFit, storageFit } from "../../../operations/guards/storage-fit.ts";
+import { strandedVolumes } from "../../../operations/guards/stranded-volumes.ts";
 import type { StorageNode } from "../../../operations/observed/storage/volume-types.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { schedulingWarnings } from "../settings/immutable-settings.ts";
+import { formerHosts, plannedLabels } from "./planned-labels.ts";
 
 /**
  * An `up` can be the repair of a cluster that does not answer. The gate then changes no node that runs pods.
@@ -23,12 +25,26 @@ export async function checkStorageFit(
   const storages = storagesOf(plan, deployed);
   const isAsked = deployed.isBootstrapped && (storages.length > 0 || canLoseNodes(plan, deployed));
   const seen = isAsked ? await live.volumeCopies(offlineNames(splitOffline(plan.facts.nodes))) : undefined;
-  const { holdings = [], nodes: running = [] } = seen instanceof Error || !seen ? {} : seen;
+  const { holdings = [], nodes: running = [], restricted = [] } = seen instanceof Error || !seen ? {} : seen;
   const nodes = plan.facts.nodes.map((node) => fitNode(node, plan, running));
   const fit = storageFit(holdings, { nodes, storages, reboots: beginsReboots(plan, deployed, schematic) });
-  if (seen instanceof Error && storages.length > 0 && canLoseNodes(plan, deployed))
+  if (seen instanceof Error && (storages.length > 0 || hasHostVolumes(plan)) && canLoseNodes(plan, deployed))
     fit.warnings.push(`cannot check whether the storage fits the planned nodes: ${seen.message}`);
-  return fit;
+  const after = plan.facts.nodes.map((node, index) => {
+    const labeled = plannedLabels(node, plan.facts.nodes, running, deployed);
+    return { ...labeled, taints: nodes[index]?.taints ?? [], isReady: !node.isOffline };
+  });
+  const stranded = strandedVolumes(restricted, {
+    before: running,
+    after: () => after,
+    trustedVolumeDrivers: plan.config.rollout.trustedVolumeDrivers,
+    isReserved: plan.config.machine.scheduleOnControlPlanes === false,
+  });
+  return { refusals: [...fit.refusals, ...stranded.refusals], warnings: [...fit.warnings, ...stranded.warnings] };
+}
+
+function hasHostVolumes({ addons }: ClusterPlan): boolean {
+  return addons.some(({ name }) => name === "proxmox-csi");
 }
 
 function storagesOf({ addons }: ClusterPlan, deployed: Deployed): FitPlan["storages"] {
@@ -47,6 +63,7 @@ function canLoseNodes({ config, facts: { nodes } }: ClusterPlan, deployed: Deplo
   return (
     [...deployed.nodes.keys()].some((name) => !nodes.some((node) => node.name === name)) ||
     nodes.some(({ isOffline, role, settings }) => isOffline || (role === "controlplane" && settings.taints?.length)) ||
+    nodes.some((node) => formerHosts(node, deployed).length > 0) ||
     config.machine.scheduleOnControlPlanes === false ||
     schedulingWarnings(deployed, config, nodes).length > 0
   );

@@ -15,6 +15,7 @@ describe("attached volumes of the lab's Kubernetes", () => {
     done = [];
     problem = undefined;
     rig.kubernetes.diskHost = {
+      isShared: (name) => name === "rbd-vm",
       plug: (node, volume) => {
         done.push(`plug ${node} ${volume}`);
         return problem;
@@ -93,5 +94,36 @@ describe("attached volumes of the lab's Kubernetes", () => {
     mount("rook-ceph.rbd.csi.ceph.com");
     attachments();
     assert.deepEqual(done, []);
+  });
+
+  it("are bound to the host of their node, unless their storage is shared", () => {
+    const api = rig.kubernetes.api("luna");
+    const labels = { "topology.kubernetes.io/region": "proxmox", "topology.kubernetes.io/zone": "pve02" };
+    rig.nodes = rig.nodes.map((node) => ({ ...node, labels }));
+    for (const name of ["local-lvm", "rbd-vm"]) {
+      api.create({
+        apiVersion: storage,
+        kind: "StorageClass",
+        metadata: { name },
+        provisioner: driver,
+        parameters: { storage: name },
+      });
+      api.create({
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name, namespace: "default" },
+        spec: { storageClassName: name },
+      });
+    }
+    const places = (rig.kubernetes.list("luna", "persistentvolumes") ?? []).map(({ spec }) => [
+      spec.csi.volumeHandle.replace(/pvc-.*/, ""),
+      spec.nodeAffinity.required.nodeSelectorTerms[0].matchExpressions
+        .map(({ values }: { values: string[] }) => values)
+        .join(),
+    ]);
+    assert.deepEqual(places.sort(), [
+      ["proxmox//rbd-vm/vm-9999-", "proxmox"],
+      ["proxmox/pve02/local-lvm/vm-9999-", "proxmox,pve02"],
+    ]);
   });
 });

@@ -16,6 +16,7 @@ import {
 import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
 import { managementView } from "../../../../operations/downstream/management-view.ts";
 import { runPreflight } from "../../../../operations/downstream/preflight.ts";
+import { strandedByDeletions } from "../../../../operations/downstream/stranded-machines.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
@@ -95,6 +96,37 @@ describe("the volumes on downstream machines that a change deletes", () => {
       assert.match(text, new RegExp(`^refused: .*${node}: it has the only copy .* shop/db.*\\[${entry}\\]`));
       assert.match(await judge(changes, local(node), { allowDataLoss: [entry] }), /^overridden: .*shop\/db/);
     }
+  });
+
+  it("keep a machine on the host that a volume is bound to", async () => {
+    const zone = "topology.kubernetes.io/zone";
+    const driver = "csi.proxmox.sinextra.dev";
+    const matchExpressions = [{ key: zone, operator: "In", values: ["pve02"] }];
+    const on = (...zones: string[]): Objects => ({
+      ...volume({ csi: { driver }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } }),
+      nodes: [a, b, c].map((name, index) => ({
+        metadata: { name, labels: { [zone]: zones[index] } },
+        status: { conditions },
+      })),
+    });
+    const [one, two] = [on("pve01", "pve01", "pve02"), on("pve01", "pve02", "pve02")];
+    const warnings = async (changes: Changes, objects: Objects) => {
+      assert.equal(await judge(changes, objects), "allowed");
+      return strandedByDeletions(await readDownstreamVolumes(management, "media"), await deletions(changes), [])
+        .warnings;
+    };
+    assert.match(
+      await judge({ workers: 2 }, one),
+      new RegExp(`^refused: .*shop/db; they require a node in the zone pve02, such as ${c},`),
+    );
+    assert.match(await judge({ workers: 1 }, two), /^refused: .*shop\/db/);
+    assert.equal(await judge({ workers: 2 }, one, { trustedVolumeDrivers: [driver] }), "allowed");
+    assert.deepEqual(await warnings({ workers: 2 }, two), []);
+    assert.deepEqual(await warnings(resized, on("pve02", "pve02", "pve02")), []);
+    assert.match(
+      String(await warnings(resized, one)),
+      /shop\/db only start again if a new machine is in the zone pve02/,
+    );
   });
 
   it("let harmless work through", async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import type { Step } from "../../../../operations/hosts/evacuation.ts";
 import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
@@ -37,6 +38,37 @@ describe("the maintenance of a host", () => {
     await resume();
     assert.deepEqual(actions().slice(3), ["vm.start vm/102011", "vm.migrate vm/102021"]);
     assert.deepEqual([changedVms(), rig.cordoned()], [[], []]);
+  });
+
+  it("lists the PVCs that only the nodes of the host can use", async () => {
+    const api = rig.kubernetes();
+    const zone = "topology.kubernetes.io/zone";
+    await new ClusterTools(rig.hosted.cluster).use(async (tools) => {
+      const { kubectl } = await tools.kubectl();
+      for (const { name } of rig.hosted.cluster.nodes)
+        await kubectl("label", "node", name, `${zone}=${rig.vmOf(name).host}`, "--overwrite");
+    });
+    for (const [name, values] of Object.entries({ here: ["pve01"], there: ["pve02"], both: ["pve01", "pve02"] })) {
+      const nodeAffinity = {
+        required: { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: "In", values }] }] },
+      };
+      api.create({
+        apiVersion: "v1",
+        kind: "PersistentVolume",
+        metadata: { name },
+        spec: { csi: { driver: "csi.proxmox.sinextra.dev" }, nodeAffinity },
+      });
+      api.create({
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name, namespace: "default" },
+        spec: { volumeName: name },
+      });
+    }
+    assert.deepEqual(
+      (await plan()).steps.flatMap(({ unavailable = [] }) => unavailable),
+      ["default/here"],
+    );
   });
 
   it("names the reason why a VM cannot migrate, and lists other guests", async () => {
