@@ -2,48 +2,22 @@ import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/securit
 import * as pulumi from "@pulumi/pulumi";
 import { providerOnly } from "../machines/proxmox/firewall/rule-keeper.ts";
 import { clientOf } from "../machines/proxmox/group-access.ts";
-import type { GroupProvider, WithGroups } from "../machines/proxmox/group-providers.ts";
-import type { AddressPlan, NodePlan, SharedFacts } from "../model/facts.ts";
+import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { types } from "../model/resource-types.ts";
 import { refusalHook } from "../operations/hooks/guard-hooks.ts";
 import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import type { ComposedOptions } from "./composed-options.ts";
-import type { ApiContext } from "./network/api-resources.ts";
+import type { NetworkArgs } from "./network/args.ts";
 import { foreignGroup, groupResourceName, groupsWithNodes, securityGroup } from "./network/firewall.ts";
 import { type RouterConfiguration, type RouterFacts, routerConfiguration, routerSteps } from "./network/router.ts";
-import { configureRouter, type RouterAccess } from "./network/router-command.ts";
-import type { VyosPlan } from "./network/router-vyos.ts";
-import type { RuleLists } from "./network/rule-lists.ts";
+import { configureRouter } from "./network/router-command.ts";
 import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
-import { type GivenOptions, wire } from "./wiring.ts";
+import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
+import { withoutPlan } from "./without-plan.ts";
 
-export interface NetworkArgs extends WithGroups {
-  addresses: AddressPlan;
-  /** All nodes, which are neighbors in the router configuration. */
-  nodes: NodePlan[];
-  shared: SharedFacts;
-  /** Ranges that can reach the management ports of nodes; empty for all. */
-  managementRanges: string[];
-  /** Whether the firewall of the data center is enabled. If not, no security group is created. */
-  firewall: boolean;
-  /** Addresses of the Proxmox hosts, with which routers peer in mode `sdn`. @default none */
-  hostAddresses?: string[];
-  /** Settings of the zone and the hosts. @default none */
-  site?: RouterFacts["site"];
-  /** Router to configure over SSH. @default none: the configuration is only an output */
-  router?: RouterAccess;
-  /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
-  downstreamRouter?: RouterAccess & { plan: VyosPlan };
-  /**
-   * Access to the REST API, for the checks of the SDN and the security group. `controller` is the name of the zone's
-   * controller. @default none: only the provider is used
-   */
-  proxmox?: ApiContext & { controller?: string };
-  /** Keeps the rules that administrators add to the security group. @default the provider deletes them */
-  ruleLists?: RuleLists;
-}
+export type { NetworkArgs };
 
 /**
  * Network of a cluster. In mode `sdn`, it creates a VNet with subnets in the shared zone; in the modes `vlan` and
@@ -74,7 +48,9 @@ export class Network extends pulumi.ComponentResource {
   /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
   constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedArgs | NetworkArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire<NetworkArgs>("Network", name, given, options);
+    const { args, opts, created } = hasPlan(given)
+      ? WiredPlan.wiringOf("Network", name, given).network(name, options)
+      : withoutPlan("Network", name, given, options);
     super(types.network, name, {}, opts);
     const facts = routerFactsOf(args);
 
@@ -87,7 +63,7 @@ export class Network extends pulumi.ComponentResource {
     this.securityGroup = args.firewall ? group.name : undefined;
     this.routerConfiguration = routerConfiguration(facts);
     this.registerOutputs(args.ruleLists?.outputs("group") ?? {});
-    created?.(this);
+    created(this);
   }
 
   /**

@@ -5,13 +5,14 @@ import { types } from "../model/resource-types.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import { AddonResources } from "./platform-addons/addon-resources.ts";
-import type { PlannedAddonsArgs, PlatformAddonsArgs } from "./platform-addons/args.ts";
+import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
 import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
 import { createProvider } from "./platform-addons/provider.ts";
 import { type AddonSummary, addonSummaries, type ComposedArgs } from "./stack-plan.ts";
 import type { TalosCluster } from "./talos-cluster.ts";
-import { type GivenOptions, wire } from "./wiring.ts";
+import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
+import { withoutPlan } from "./without-plan.ts";
 
 export type { PlatformAddonsArgs };
 
@@ -65,9 +66,11 @@ export class PlatformAddons extends pulumi.ComponentResource {
   /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
   constructor(name: string, args: PlatformAddonsArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedAddonsArgs | PlatformAddonsArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire("PlatformAddons", name, given, options, withCluster);
+    const { args, opts, created } = hasPlan(given)
+      ? WiredPlan.wiringOf("PlatformAddons", name, given).platform(name, given, options)
+      : withoutPlan("PlatformAddons", name, given, options);
     super(types.platformAddons, name, {}, opts);
-    const dependsOn = created ? opts.dependsOn : afterCharts(args, opts.dependsOn);
+    const dependsOn = hasPlan(given) ? opts.dependsOn : afterCharts(args, opts.dependsOn);
     const provider = createProvider(name, args, { parent: this, dependsOn });
 
     const resources = new AddonResources(name, args, { parent: this, provider });
@@ -89,7 +92,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
       ...args.chartRecords,
       ...args.records,
     });
-    created?.(this);
+    created(this);
   }
 
   /** The same as {@link kubernetes}. */
@@ -110,8 +113,4 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);
     return !chart || (await whenKnown(chart.version)) === this.ciliumVersion;
   }
-}
-
-function withCluster(planned: PlannedAddonsArgs, { cluster }: ComposedAddonsArgs): PlatformAddonsArgs {
-  return { ...planned, kubeconfig: cluster.kubeconfig, configurations: cluster.lifecycle.configurations };
 }

@@ -4,7 +4,7 @@ import type { ComposedOptions } from "./composed-options.ts";
 import type { Network } from "./network.ts";
 import { type ClusterVersions, type ComposedArgs, versionsOf } from "./stack-plan.ts";
 import { applyConfigurations } from "./talos-cluster/apply-configurations.ts";
-import { nodesWith, type PlannedClusterArgs, type TalosClusterArgs } from "./talos-cluster/args.ts";
+import { nodesWith, type TalosClusterArgs } from "./talos-cluster/args.ts";
 import { bootstrapEtcd } from "./talos-cluster/bootstrap-etcd.ts";
 import { clusterRecord } from "./talos-cluster/cluster-record.ts";
 import { renderConfigurations } from "./talos-cluster/configurations.ts";
@@ -13,10 +13,10 @@ import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { createMachines } from "./talos-cluster/machines.ts";
 import { NodeLifecycle } from "./talos-cluster/node-lifecycle.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
-import { TalosClusterCompat, withDefaults } from "./talos-cluster/own-wiring.compat.ts";
+import { clusterWithoutPlan, TalosClusterCompat } from "./talos-cluster/own-wiring.compat.ts";
 import { createSecrets, snapshotPasswordOf } from "./talos-cluster/secrets.ts";
 import type { TalosImage } from "./talos-image.ts";
-import { type GivenOptions, wire } from "./wiring.ts";
+import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
 
 export type { NodeSummary, TalosClusterArgs };
 
@@ -73,9 +73,11 @@ export class TalosCluster extends TalosClusterCompat {
   /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
   constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedClusterArgs | TalosClusterArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire("TalosCluster", name, given, options, withImageAndNetwork);
+    const { args, opts, created } = hasPlan(given)
+      ? WiredPlan.wiringOf("TalosCluster", name, given).cluster(name, given, options)
+      : clusterWithoutPlan(name, given, options);
     super(types.talosCluster, name, {}, opts);
-    const cluster = { ...withDefaults(args), name, parent: this, state: readDeployed(name, args.facts, args.deployed) };
+    const cluster = { ...args, name, parent: this, state: readDeployed(name, args.facts, args.deployed) };
 
     // Secrets, and the values that follow from them.
     const secrets = createSecrets(cluster);
@@ -102,25 +104,11 @@ export class TalosCluster extends TalosClusterCompat {
     this.ready = bootstrap;
     this.#lifecycle = lifecycle;
     this.registerOutputs(clusterRecord(cluster, { talosconfig, forms, bootstrap, lifecycle }));
-    created?.(this);
+    created(this);
   }
 
   /** @deprecated Internal to Orrery. */
   get lifecycle(): NodeLifecycle {
     return this.#lifecycle;
   }
-}
-
-function withImageAndNetwork(
-  { beforeMachines, ...planned }: PlannedClusterArgs,
-  { image, network }: ComposedClusterArgs,
-): TalosClusterArgs {
-  return {
-    ...planned,
-    image: image.image,
-    metalInstallers: image.metalInstallers,
-    vmInstallers: image.vmInstallers,
-    securityGroup: network.securityGroup,
-    network: [...network.ready, ...beforeMachines],
-  };
 }

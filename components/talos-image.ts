@@ -4,16 +4,15 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { Schematic as SchematicResource } from "@pulumiverse/talos/imagefactory/schematic.js";
 import { Provider } from "@pulumiverse/talos/provider.js";
-import type { Release, SharedConfig } from "../config/index.ts";
-import { providerOn, type WithGroups } from "../machines/proxmox/group-providers.ts";
+import type { Release } from "../config/index.ts";
+import { providerOn } from "../machines/proxmox/group-providers.ts";
 import { httpFactoryOf } from "../model/factory-mirror.ts";
 import type { PublishedImage } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
 import { savesPlan } from "../operations/hooks/after-up.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
-import type { ImageRecords } from "./talos-image/image-checksums.ts";
-import type { ImageFiles } from "./talos-image/image-files.ts";
+import type { TalosImageArgs } from "./talos-image/args.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
   type ImagePlan,
@@ -25,7 +24,8 @@ import {
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
 import { formerLocations, imageLocations, reachableLocations } from "./talos-image/locations.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
-import { type GivenOptions, wire } from "./wiring.ts";
+import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
+import { withoutPlan } from "./without-plan.ts";
 
 /**
  * Existing files are kept, because VMs have them in their drives: even if their host, source or checksum changes. Only
@@ -38,26 +38,7 @@ const sameFile = {
 
 const publicFactory = "https://factory.talos.dev";
 
-export interface TalosImageArgs extends WithGroups {
-  /** Name of the release, for messages. */
-  releaseName: string;
-  release: Release;
-  /** `publish` builds the image and uploads it to the hosts; `use` refers to a published image. */
-  use: "publish" | "use";
-  proxmox: SharedConfig["proxmox"];
-  /** Outputs of the stack `shared` for the release; only for `use`. */
-  published?: PublishedImage;
-  /** Hashes of images. @default images are not verified */
-  records?: ImageRecords;
-  /** Hooks that run before a built image is uploaded; only for `publish`. @default none */
-  beforeUpload?: pulumi.ResourceHook[];
-  /** Guards the deletion of the boot images; only for `publish`. @default the provider deletes them by name */
-  imageFiles?: ImageFiles;
-  /** Bare-metal machines, which need their own installers; only for `use`. @default none */
-  metal?: MetalMachine[];
-  /** VMs, which get their own installers if their extensions differ from the release; only for `use`. @default none */
-  vms?: MetalMachine[];
-}
+export type { TalosImageArgs };
 
 /**
  * Boot ISO and installer of a release, from an Image Factory or built with Talos' imager.
@@ -94,7 +75,9 @@ export class TalosImage extends pulumi.ComponentResource {
   /** For an image that is not the one of a cluster's plan, as in the stack `shared`. */
   constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedArgs | TalosImageArgs, options?: GivenOptions) {
-    const { args, opts, created } = wire<TalosImageArgs>("TalosImage", name, given, options);
+    const { args, opts, created } = hasPlan(given)
+      ? WiredPlan.wiringOf("TalosImage", name, given).image(name, options)
+      : withoutPlan("TalosImage", name, given, options);
     super(types.talosImage, name, {}, opts);
     const plan = planImage(args.release, args.proxmox);
     if (args.use === "use") requirePublished(args, plan);
@@ -108,7 +91,7 @@ export class TalosImage extends pulumi.ComponentResource {
     this.vmInstallers = installers.of(args.vms);
     this.ready = pulumi.all([...bootImages, ...installers.made]).apply(() => this.image);
     this.registerOutputs(args.imageFiles?.outputs(this.#sizes) ?? {});
-    created?.(this);
+    created(this);
   }
 
   /** The default provider registers schematics with the public factory. */

@@ -1,86 +1,71 @@
-/**
- * A program only sees a summary of the plan. This file gets a component the rest, from the stack that has made the plan:
- * `stacks/cluster/component-args.ts` has the arguments, and `stacks/cluster/component-wiring.ts` the options.
- */
-
+/** How a component gets its complete arguments and options from the `plan` that a program passes to it. */
 import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../config/is-object.ts";
-import { valueAt } from "../config/schema-tree.ts";
-import { acceptHooksInMocks } from "../operations/sdk-patches/mock-monitor.ts";
 import type { ComposedOptions } from "./composed-options.ts";
+import type { NetworkArgs } from "./network/args.ts";
+import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
 import type { ComposedArgs, StackPlan } from "./stack-plan.ts";
+import type { CompleteClusterArgs } from "./talos-cluster/args.ts";
+import type { TalosImageArgs } from "./talos-image/args.ts";
 
 export type ComponentKind = "TalosImage" | "Network" | "TalosCluster" | "PlatformAddons";
 
+/** The other components in the arguments of a constructor, before they are checked. */
+export type Given<Argument extends string> = Record<Argument, unknown>;
+
+/** The options that a program passes to a constructor, before they are checked. */
 export type GivenOptions = ComposedOptions | pulumi.ComponentResourceOptions;
 
+/** Everything that the constructor of a component needs. */
 export interface Wired<Args, Component = pulumi.Resource> {
   args: Args;
   opts: pulumi.ComponentResourceOptions;
-  /** The constructor calls it last. Absent if the caller has passed the complete arguments. */
-  created?(component: Component): void;
-}
-
-/** The other components in the arguments of a component. Node.js runs a program without checking their types. */
-export type Dependencies = Partial<Record<"image" | "network" | "cluster", unknown>>;
-
-/** Returns the arguments from the plan, and the checked dependencies. */
-export type Wiring = (
-  kind: ComponentKind,
-  name: string,
-  given: Dependencies,
-  opts: GivenOptions,
-) => Wired<object> & { dependencies?: Dependencies };
-
-const withoutPlan =
-  'takes { plan } from the function compose, not settings; to write the settings in code, use new Cluster("<name>", { id, release, ... }); see docs/pulumi.md#use-a-cluster-in-your-own-program';
-
-/** Objects that the complete arguments have, and that a user's literal settings lack. */
-const plannedObjects: Record<ComponentKind, string[][]> = {
-  TalosImage: [["release", "image"], ["proxmox"]],
-  Network: [["addresses"], ["shared"]],
-  TalosCluster: [["facts", "release"]],
-  PlatformAddons: [["facts", "release"]],
-};
-
-function areComplete(kind: ComponentKind, args: unknown): boolean {
-  return plannedObjects[kind].every((path) => isObject(valueAt(args, path)));
-}
-
-const wirings = new WeakMap<StackPlan, Wiring>();
-
-export function setWiring(plan: StackPlan, wiring: Wiring): void {
-  wirings.set(plan, wiring);
+  /** Reports the finished component to the stack. The constructor calls it last. */
+  created(component: Component): void;
 }
 
 /**
- * Returns the complete arguments and options of a component.
- * @param withDependencies adds the values of other components to the arguments from the plan
- * @throws pulumi.RunError if the component does not fit its plan
+ * Completes the arguments of the four components from the checked plan. Each method throws `pulumi.RunError` if the call
+ * does not fit that plan. The implementation is `ComponentWiring` in `stacks/cluster/component-wiring.ts`.
  */
-export function wire<Args extends object, Planned = Args, Given extends Dependencies = Dependencies>(
-  kind: ComponentKind,
-  name: string,
-  args: ComposedArgs | NoInfer<Args>,
-  opts: GivenOptions = {},
-  withDependencies?: (planned: Planned, dependencies: Given) => Args,
-): Wired<Args> {
-  acceptHooksInMocks();
-  const refusal = (reason: string): Error => new pulumi.RunError(`${kind} "${name}": ${reason}`);
-  if (!isObject(args) || !("plan" in args)) {
-    if (!areComplete(kind, args)) throw refusal(withoutPlan);
-    return { args: args as Args, opts: opts as pulumi.ComponentResourceOptions };
+export interface Wiring {
+  image(name: string, opts?: GivenOptions): Wired<TalosImageArgs>;
+  network(name: string, opts?: GivenOptions): Wired<NetworkArgs>;
+  cluster(name: string, given: Given<"image" | "network">, opts?: GivenOptions): Wired<CompleteClusterArgs>;
+  platform(name: string, given: Given<"cluster">, opts?: GivenOptions): Wired<PlatformAddonsArgs>;
+}
+
+/** The `plan` of the function `compose`: a summary for the program, and the wiring for the components. */
+export class WiredPlan {
+  // It refers to the secrets and the decrypted state. A program can print the plan, or return it as an output.
+  readonly #wiring: Wiring;
+
+  private constructor(wiring: Wiring) {
+    this.#wiring = wiring;
   }
-  const wiring = wirings.get(args.plan as StackPlan);
-  if (!wiring)
-    throw refusal(
-      "plan must be the unchanged argument of the function compose; see docs/pulumi.md#compose-the-four-components",
-    );
-  const unknown = Object.keys(args).find((key) => !["plan", "image", "network", "cluster"].includes(key));
-  if (unknown)
-    throw refusal(
-      `${unknown} is not an argument; the cluster's settings belong in its stack file, or in the arguments of Cluster`,
-    );
-  const { args: planned, dependencies, ...wired } = wiring(kind, name, args as Dependencies, opts);
-  return { ...wired, args: withDependencies?.(planned as Planned, dependencies as Given) ?? (planned as Args) };
+
+  static create(summary: StackPlan, wiring: Wiring): StackPlan {
+    return Object.freeze(Object.assign(new WiredPlan(wiring), summary));
+  }
+
+  /** Returns the wiring of a component's `plan`. @throws pulumi.RunError for a copy of the plan, or an unknown argument */
+  static wiringOf(kind: ComponentKind, name: string, args: ComposedArgs): Wiring {
+    const refusal = (reason: string): Error => new pulumi.RunError(`${kind} "${name}": ${reason}`);
+    const { plan } = args;
+    if (!isObject(plan) || !(#wiring in plan))
+      throw refusal(
+        "plan must be the unchanged argument of the function compose; see docs/pulumi.md#compose-the-four-components",
+      );
+    const unknown = Object.keys(args).find((key) => !["plan", "image", "network", "cluster"].includes(key));
+    if (unknown)
+      throw refusal(
+        `${unknown} is not an argument; the cluster's settings belong in its stack file, or in the arguments of Cluster`,
+      );
+    return plan.#wiring;
+  }
+}
+
+/** Tells `{ plan }` from the complete arguments. Node.js does not check types, so `args` can be any value. */
+export function hasPlan(args: unknown): args is ComposedArgs {
+  return isObject(args) && "plan" in args;
 }

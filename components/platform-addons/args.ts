@@ -45,6 +45,3 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }
-
-/** The arguments that the cluster does not provide. */
-export type PlannedAddonsArgs = Omit<PlatformAddonsArgs, "kubeconfig" | "configurations">;

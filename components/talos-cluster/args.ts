@@ -9,7 +9,7 @@ import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
 import type { ConfigurationArgs } from "./configurations.ts";
 
-/** The complete arguments, from the plan, the image and the network. */
+/** The arguments of a program that passes no `plan`. */
 export interface TalosClusterArgs extends ConfigurationArgs {
   /** Add-ons whose settings the machines get, unless `requirements` is set. @default none */
   addons?: readonly AddonPlan[];
@@ -37,23 +37,20 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   beforeChanges?: () => Promise<void>;
 }
 
-/** The arguments that the image and the network do not provide. */
-export interface PlannedClusterArgs
-  extends Omit<TalosClusterArgs, "image" | "metalInstallers" | "vmInstallers" | "securityGroup" | "network"> {
-  /** The user's own resources that the machines wait for. */
-  beforeMachines: pulumi.Resource[];
-}
-
-/** The arguments with their defaults, and the component that the resources belong to. */
-export interface ClusterContext extends TalosClusterArgs {
-  name: string;
-  parent: pulumi.Resource;
-  /** `deployed`, completed from the state of the stack. */
-  state: Promise<MaybeObserved>;
+/** The arguments from the plan, the image and the network. Nothing that a guard needs is optional. */
+export interface CompleteClusterArgs extends TalosClusterArgs {
   requirements: NonNullable<TalosClusterArgs["requirements"]>;
   snapshotFolder: string;
   deployedStack: DeployedStack;
   beforeChanges: () => Promise<void>;
+}
+
+/** The complete arguments, and the component that the resources belong to. */
+export interface ClusterContext extends CompleteClusterArgs {
+  name: string;
+  parent: pulumi.Resource;
+  /** `deployed`, completed from the state of the stack. */
+  state: Promise<MaybeObserved>;
 }
 
 /** Returns the nodes that have a resource of a type. An offline node only has those that are in the state. */

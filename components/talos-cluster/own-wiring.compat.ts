@@ -3,11 +3,22 @@ import * as pulumi from "@pulumi/pulumi";
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import type { UpgradeTimes } from "../../model/facts.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import type { ClusterContext, TalosClusterArgs } from "./args.ts";
+import type { GivenOptions, Wired } from "../wiring.ts";
+import { withoutPlan } from "../without-plan.ts";
+import type { CompleteClusterArgs, TalosClusterArgs } from "./args.ts";
 import type { NodeLifecycle } from "./node-lifecycle.ts";
 
-/** Adds what such a program can omit. The arguments from a plan are complete. */
-export function withDefaults(args: TalosClusterArgs): Omit<ClusterContext, "name" | "parent" | "state"> {
+/** Adds the arguments that such a program can omit. */
+export function clusterWithoutPlan(
+  name: string,
+  given: TalosClusterArgs,
+  opts?: GivenOptions,
+): Wired<CompleteClusterArgs> {
+  const wired = withoutPlan("TalosCluster", name, given, opts);
+  return { ...wired, args: withDefaults(given) };
+}
+
+function withDefaults(args: TalosClusterArgs): CompleteClusterArgs {
   return {
     ...args,
     requirements: args.requirements ?? machineRequirements(args.addons ?? []),

@@ -1,18 +1,16 @@
-/** Derives the arguments of each component from the plan. */
+/** Derives the arguments of the image, the network, the add-ons and the downstream clusters from the plan. */
 
 import { join } from "node:path";
 import type { Input } from "@pulumi/pulumi";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { withResetProfiles } from "../../catalogue/delivery/release-options.ts";
-import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
 import { storedInputs } from "../../catalogue/delivery/stored-inputs.ts";
 import type { RolloutArgs } from "../../components/downstream-clusters/control-plane-hooks.ts";
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
 import type { Network, NetworkArgs } from "../../components/network.ts";
-import type { PlannedAddonsArgs } from "../../components/platform-addons/args.ts";
+import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
 import type { PlatformAddons } from "../../components/platform-addons.ts";
-import type { PlannedClusterArgs } from "../../components/talos-cluster/args.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
@@ -28,7 +26,6 @@ import { chartRecords } from "../charts/changed-releases.ts";
 import { startedCharts } from "../charts/chart-steps.ts";
 import { startedDefaults } from "../charts/started-defaults.ts";
 import { finishedCharts } from "../charts/stored-charts.ts";
-import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import { storedObjects } from "../read/stored-objects.ts";
 import { backupArgs } from "./backup-args.ts";
@@ -36,7 +33,6 @@ import { backupStoreOf, secretsOfAddons } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { controlPlaneRound } from "./control-plane-round.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
-import { plannedSystems } from "./planned-systems.ts";
 import { recordOutputs } from "./record-outputs.ts";
 
 export interface Components {
@@ -95,33 +91,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   };
 }
 
-export function talosArgs(plan: CheckedPlan): Omit<PlannedClusterArgs, "beforeMachines"> {
-  const { facts, config, shared, addons, deployed, secrets, folder, deployedStack, emptiedNode } = plan;
-  const { allowDataLoss } = config;
-  const beforeChanges = async () => {
-    if (!deployed.kubeconfig) return;
-    await refuseRemovedStorage({ cluster: facts.name, addons, allowDataLoss }, deployed.urns, deployed.kubeconfig());
-  };
-  return {
-    facts,
-    config: { ...config, protect: plan.protection.isProtected },
-    shared,
-    groups: plan.groups,
-    ruleLists: plan.ruleLists,
-    addons,
-    systems: plannedSystems(plan),
-    deployed: withRevertedImages(deployed, facts),
-    secretKeys: secrets,
-    snapshotFolder: snapshotFolder(folder),
-    backupStore: backupStoreOf(plan),
-    deployedStack,
-    beforeChanges,
-    emptiedNode,
-    correctsState: plan.correctsState,
-  };
-}
-
-export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlannedAddonsArgs {
+export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
   const { facts, addons, config, deployedStack, folder } = plan;
   return {
     facts,
@@ -144,6 +114,8 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlannedAdd
     ciliumObjects: plan.deployed.ciliumObjects,
     backups: backupArgs(plan, talos),
     folder,
+    kubeconfig: talos.kubeconfig,
+    configurations: talos.lifecycle.configurations,
   };
 }
 
@@ -201,7 +173,7 @@ function managementArgs(plan: CheckedPlan, talos: Components["talos"]): RolloutA
   };
 }
 
-function snapshotFolder(site: string): string {
+export function snapshotFolder(site: string): string {
   return join(site, ".orrery", "snapshots");
 }
 

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { DownstreamClusters } from "../../components/downstream-clusters.ts";
 import { addonSummaries, type StackPlan, versionsOf } from "../../components/stack-plan.ts";
-import { setWiring } from "../../components/wiring.ts";
+import { WiredPlan } from "../../components/wiring.ts";
 import { withShortTraces } from "../../machines/tools/short-traces.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -13,6 +13,7 @@ import type { Compose } from "../options.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { downstreamArgs } from "./component-args.ts";
 import { ComponentWiring } from "./component-wiring.ts";
+import { ComposeCalls } from "./compose-calls.ts";
 import { ownOutputs } from "./compose-checks.ts";
 import { type Composed, nodeOutputs } from "./outputs.ts";
 import { placementOf } from "./placement.ts";
@@ -29,13 +30,13 @@ export async function composeCluster(
   const { name } = plan.facts;
   const held = plan.deployedStack.preflight ?? new HeldResources();
   const place = await placementOf(name, plan, held.hold);
-  const wiring = new ComponentWiring({ stack: pulumi.getStack(), plan, available, place, held });
-  const shown = stackPlanOf(plan, reference);
-  setWiring(shown, wiring.wire);
+  const calls = new ComposeCalls(plan);
+  const wiring = new ComponentWiring({ stack: pulumi.getStack(), plan, available, place, held, calls });
+  const shown = WiredPlan.create(summaryOf(plan, reference), wiring);
   try {
     const outputs = ownOutputs(compose(shown));
-    const components = wiring.components();
-    if (plan.checkComposed) await plan.checkComposed(wiring.own.hasResources);
+    const components = calls.end();
+    if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
     const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
     if (downstream) withShortTraces(() => new DownstreamClusters(name, downstream, place(types.downstreamClusters)));
     await held.run();
@@ -51,8 +52,8 @@ export async function composeCluster(
   }
 }
 
-/** Returns copies, so that a program cannot change what the guards have checked. */
-function stackPlanOf(plan: CheckedPlan, shared: pulumi.StackReference): StackPlan {
+/** Returns what a program sees of the plan: copies, so that it cannot change what the guards have checked. */
+function summaryOf(plan: CheckedPlan, shared: pulumi.StackReference): StackPlan {
   const { facts, addons, config } = plan;
   const values = {
     name: facts.name,
@@ -63,5 +64,5 @@ function stackPlanOf(plan: CheckedPlan, shared: pulumi.StackReference): StackPla
     settings: config,
   };
   const frozen: typeof values = JSON.parse(JSON.stringify(values), (_, value) => Object.freeze(value));
-  return Object.freeze({ ...frozen, shared });
+  return { ...frozen, shared };
 }

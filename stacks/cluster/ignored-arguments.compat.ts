@@ -1,17 +1,16 @@
 /** Up to version 1.5, the components ignored their arguments `image`, `network` and `cluster`. */
 import * as pulumi from "@pulumi/pulumi";
-import type { Dependencies } from "../../components/wiring.ts";
 
 /**
  * Returns the component for such an argument. A program that omits it, or passes something else, still gets the component
  * of its plan, because the guards have only checked that one.
  */
 export function componentOfPlan<T extends pulumi.Resource>(
-  argument: keyof Dependencies,
-  given: Dependencies,
+  argument: "image" | "network" | "cluster",
+  given: unknown,
   ofPlan: T,
 ): T {
-  if (given[argument] !== undefined && given[argument] !== ofPlan) {
+  if (given !== undefined && given !== ofPlan) {
     void pulumi.log.warn(
       `the argument ${argument} is not the component that the function compose has created from its plan, so Orrery uses that one; pass it instead (docs/pulumi.md#compose-the-four-components)`,
     );

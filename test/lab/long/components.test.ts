@@ -131,10 +131,10 @@ describe("the four components in a user's program", () => {
 });
 
 describe("the four components with parts of `planCluster`, as the manual of 1.3 described", () => {
-  const { site, up, folder } = smallSite();
+  const { site, folder } = smallSite();
 
-  it("download the charts, and give the nodes the machine settings of the add-ons", async () => {
-    const errors = await up(async () => {
+  it("warn once, download the charts, and give the nodes the machine settings of the add-ons", async () => {
+    const main = async () => {
       const plan = planCluster("luna", readStackFiles(folder));
       const { releaseName, release, addresses, nodes } = plan.facts;
       const reference = new StackReference("organization/orrery/shared");
@@ -160,8 +160,20 @@ describe("the four components with parts of `planCluster`, as the manual of 1.3 
         { ...plan, kubeconfig: talos.kubeconfig, secrets: {}, folder },
         { dependsOn: talos.ready, deletedWith: talos },
       );
-    });
-    assert.deepEqual(errors, []);
+    };
+    // Both runs are in this process, and each has its warning.
+    for (const command of ["preview", "up"]) {
+      const warnings = [];
+      const errors = await withPulumi(site, "luna", (stack, options) => {
+        const onEvent = (event) => {
+          options.onEvent(event);
+          if (event.diagnosticEvent?.message.includes("lack most guards"))
+            warnings.push(event.diagnosticEvent.severity);
+        };
+        return stack[command]({ onEvent, program: main });
+      });
+      assert.deepEqual([errors, warnings], [[], ["warning"]]);
+    }
     assertMachineSettings(site);
   });
 });

@@ -3,6 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { entryText } from "../../../cli/init/templates.ts";
 import topLevel from "../../../index.ts";
@@ -166,6 +167,19 @@ describe("a program that composes the four components, with mocks", () => {
     assert.ok(![...stored].some((each) => each instanceof DeployedStack));
   });
 
+  it("sees only a summary in its plan, so it can print it", async () => {
+    let seen = { shared: undefined };
+    await run((plan) => {
+      seen = plan;
+      all(plan);
+    });
+    const summary = ["addons", "endpoint", "name", "nodes", "settings", "shared", "versions"];
+    assert.deepEqual(Reflect.ownKeys(seen).sort(), summary);
+    assert.deepEqual(Reflect.ownKeys(Object.getPrototypeOf(seen)), ["constructor"]);
+    assert.doesNotMatch(inspect(seen, { showHidden: true, depth: 1 }), /wiring/i);
+    assert.ok(Object.isFrozen(seen));
+  });
+
   it("works inside Cluster, which has typed outputs", async () => {
     await pulumi.runtime.setMocks(new SiteMocks(), "orrery", "mars");
     const compose = (plan) => ({ first: all(plan).addons.map(({ name }) => name) });
@@ -184,6 +198,7 @@ describe("a program that composes the four components, with mocks", () => {
     "must pass resources in dependsOn": (plan) => nodesOf(plan, { dependsOn: "dns" }),
     "firewall is not an argument": (plan) => new Network(plan.name, { plan, firewall: false }),
     "plan must be the unchanged argument": (plan) => all({ ...plan }),
+    'TalosImage "luna": plan must be the unchanged argument': (plan) => new TalosImage(plan.name, { plan: null }),
     "must not be async": async (plan) => all(plan),
     "must return an object": (plan) => all(plan) && "done",
     "outputs that Orrery sets itself: nodes": (plan) => all(plan) && { nodes: 3 },

@@ -1,0 +1,34 @@
+import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
+import type { AddressPlan, NodePlan, SharedFacts } from "../../model/facts.ts";
+import type { ApiContext } from "./api-resources.ts";
+import type { RouterFacts } from "./router.ts";
+import type { RouterAccess } from "./router-command.ts";
+import type { VyosPlan } from "./router-vyos.ts";
+import type { RuleLists } from "./rule-lists.ts";
+
+/** The complete arguments of `Network`. */
+export interface NetworkArgs extends WithGroups {
+  addresses: AddressPlan;
+  /** All nodes, which are neighbors in the router configuration. */
+  nodes: NodePlan[];
+  shared: SharedFacts;
+  /** Ranges that can reach the management ports of nodes; empty for all. */
+  managementRanges: string[];
+  /** Whether the firewall of the data center is enabled. If not, no security group is created. */
+  firewall: boolean;
+  /** Addresses of the Proxmox hosts, with which routers peer in mode `sdn`. @default none */
+  hostAddresses?: string[];
+  /** Settings of the zone and the hosts. @default none */
+  site?: RouterFacts["site"];
+  /** Router to configure over SSH. @default none: the configuration is only an output */
+  router?: RouterAccess;
+  /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
+  downstreamRouter?: RouterAccess & { plan: VyosPlan };
+  /**
+   * Access to the REST API, for the checks of the SDN and the security group. `controller` is the name of the zone's
+   * controller. @default none: only the provider is used
+   */
+  proxmox?: ApiContext & { controller?: string };
+  /** Keeps the rules that administrators add to the security group. @default the provider deletes them */
+  ruleLists?: RuleLists;
+}
