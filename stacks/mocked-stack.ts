@@ -67,6 +67,8 @@ export async function mockedCluster(
     deployedStack: apiContext.deployed,
     leftovers: new Leftovers([], apiContext.api),
     ownVms: new OwnVms(apiContext.api, deployed, []),
+    ruleLists: undefined,
+    checkComposed: undefined,
     conditions: new ConditionGuard(stack, {}, { destroying: false }),
     protection: new Protection(stack, planned.config.protect, options),
     secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),

@@ -46,7 +46,14 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   const { state, proxmox } = opened;
   const destroyProblem = async () =>
     (await problemOfUsers(files.clusters, proxmox)) ?? foreignUsersProblem(files.shared, { api: proxmox.api, state });
-  const guard = await guardStack(opened, { destroyProblem, isRunning: !isEmpty(state) });
+  const guard = await guardStack(opened, {
+    destroyProblem,
+    protect: () => false,
+    record: () => ({}),
+    isIndivisible: false,
+    isRunning: !isEmpty(state),
+    storedKubeconfig: undefined,
+  });
   return guard.around(async () => {
     // Check the stack file against the hosts and the clusters.
     const stacks = clusterStacksIn(folder);
@@ -127,7 +134,7 @@ export async function shared(
 function publishImages(
   config: SharedConfig,
   { current, retired }: ReturnType<typeof imagesToKeep>,
-  common: Pick<TalosImageArgs, "groups" | "records" | "beforeUpload" | "imageFiles">,
+  common: { [Key in "groups" | "records" | "beforeUpload" | "imageFiles"]: TalosImageArgs[Key] },
 ): pulumi.Output<PublishedImage>[] {
   const publish = (name: string, args: Omit<TalosImageArgs, "use">) =>
     new TalosImage(`talos-${name}`, { ...args, use: "publish" }).ready;

@@ -46,7 +46,7 @@ export type RemovalHooks = ClusterHooks &
 export function removalHooks(
   name: string,
   args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs & MachinePreflightArgs,
-): RemovalHooks {
+): Required<RemovalHooks> {
   const { downstream, addons, kubeconfig, deployed } = args;
   const clusters = downstream?.clusters ?? [];
   const keep = keepHook(name, args);

@@ -74,7 +74,7 @@ export function chartStepProblems(
   stack: string,
   plan: ChartsPlan,
   runningOf: (chart: PlannedChart) => Candidates,
-  contents: Contents = () => [],
+  contents: Contents,
 ): Problem[] {
   return [...pathProblems(stack, plan, runningOf), ...breakingProblems(stack, plan, runningOf, contents)];
 }
@@ -132,7 +132,7 @@ export async function chartStepRefusal(
   stack: string,
   plan: ChartsPlan,
   deployed: Deployed,
-  warn: (text: string) => void = () => {},
+  warn: (text: string) => void,
 ): Promise<string | undefined> {
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];
   const platform = deployed.resources?.().findLast(({ type }) => type === types.platformAddons);

@@ -52,8 +52,8 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
   isReleasePaused?: true;
   /** Keys that `publicKey` has had. @default none */
   retiredKeys?: string[];
-  /** @default all checks have passed */
-  checkComposed?: ComposedCheck;
+  /** The check that needs the result of `compose`; undefined if all checks have passed. */
+  checkComposed: ComposedCheck | undefined;
   /** Secrets of the stack, by configuration key. */
   secrets: Record<string, pulumi.Output<string>>;
 }

@@ -42,6 +42,9 @@ export interface Components {
   platform: PlatformAddons;
 }
 
+/** Published arguments, in which a plan must set the guards that a user's program can omit. */
+type WithGuards<Args, Guard extends keyof Args> = Args & Required<Pick<Args, Guard>>;
+
 export function imageArgs(plan: CheckedPlan): TalosImageArgs {
   const { facts, shared, published, folder, deployed, builds, destroying } = plan;
   return {
@@ -91,7 +94,10 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   };
 }
 
-export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
+export function platformArgs(
+  plan: CheckedPlan,
+  talos: TalosCluster,
+): WithGuards<PlatformAddonsArgs, "deployed" | "finishedCharts"> {
   const { facts, addons, config, deployedStack, folder } = plan;
   return {
     facts,
@@ -126,7 +132,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
 export function downstreamArgs(
   plan: CheckedPlan,
   { network, talos, platform }: Omit<Components, "image">,
-): DownstreamClustersArgs | undefined {
+): WithGuards<DownstreamClustersArgs, "dataOf"> | undefined {
   const { facts, config, addons, downstream, secrets, deployedStack, groups } = plan;
   const removal = removalHooks(facts.name, {
     downstream,

@@ -39,8 +39,8 @@ export interface ClusterRun extends ClusterPurpose {
   groups: ConnectedGroup[];
   /** @default none */
   formerGroups?: ProxmoxGroups["former"];
-  /** @default the run has mocks */
-  ruleLists?: RuleLists;
+  /** Keeps the firewall rules that administrators add; undefined with mocks. */
+  ruleLists: RuleLists | undefined;
 }
 
 /**

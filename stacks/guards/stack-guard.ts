@@ -17,16 +17,16 @@ import { guardSettingsRecord } from "./older-releases.compat.ts";
 interface Protection {
   /** Returns why the stack must not be destroyed; undefined if it may be. */
   destroyProblem: () => Promise<string | undefined>;
-  /** Returns whether Pulumi protects the deletion guard as well, once the resources are constructed. @default no */
-  protect?: () => boolean;
-  /** Returns further outputs of the deletion guard, at the same time. @default none */
-  record?: () => Outputs;
-  /** Whether a destroy of only some resources is refused. @default false */
-  isIndivisible?: boolean;
+  /** Returns whether Pulumi protects the deletion guard as well, once the resources are constructed. */
+  protect: () => boolean;
+  /** Returns further outputs of the deletion guard, at the same time. */
+  record: () => Outputs;
+  /** Whether a destroy of only some resources is refused. */
+  isIndivisible: boolean;
   /** Whether an update changes something that runs, and so needs a preflight. */
   isRunning: boolean;
-  /** Returns the kubeconfig with which the preflight reaches the cluster. @default none */
-  storedKubeconfig?: () => string;
+  /** Returns the kubeconfig with which the preflight reaches the cluster. Undefined without a cluster. */
+  storedKubeconfig: (() => string) | undefined;
 }
 
 export interface StackGuard {
@@ -71,14 +71,14 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
 async function withDeletionGuard(
   { nodeChanges, ...others }: Outputs,
   { options: { own }, state, checkout, guardSettings, resources }: OpenedStack,
-  { destroyProblem, protect, record: further, isIndivisible = false }: Protection,
+  { destroyProblem, protect, record: further, isIndivisible }: Protection,
   deployed: DeployedStack,
 ): Promise<Outputs> {
   // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
   const all = Promise.resolve(nodeChanges as Outputs | undefined).then((late) => ({ ...others, ...late }));
   // An own program has its own outputs, and the next run needs those of the cluster.
   const ofCluster = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
-  const ofProtection = further?.();
+  const ofProtection = further();
   const record = Promise.resolve(ofCluster).then((recorded) => ({
     ...recorded,
     ...ofProtection,
@@ -87,7 +87,7 @@ async function withDeletionGuard(
   }));
   const guard = new DeletionGuard({
     problem: destroyProblem,
-    protect: protect?.(),
+    protect: protect(),
     before: resources(),
     deployed,
     isIndivisible,

@@ -23,7 +23,7 @@ export async function checkRunningNodes(
   { facts: { nodes, release } }: ClusterPlan,
   deployed: Deployed,
   guests: Guest[],
-  start?: (vm: UnfinishedVm) => Promise<void>,
+  start: ((vm: UnfinishedVm) => Promise<void>) | undefined,
   groups: readonly GroupProvider[] = [],
 ): Promise<{ verdict: Verdict; unfinished: UnfinishedVm[] }> {
   const unknown = unknownVms(onlineNodes(nodes), guests, deployed);

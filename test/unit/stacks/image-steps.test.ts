@@ -51,7 +51,8 @@ describe("the images of servers with data", () => {
     site.release({ defaults: "v1.5" });
     const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:apps/v1:Deployment::a`;
     const resources = objects().map((outputs) => ({ urn, type: "", outputs }));
-    const refusal = () => chartStepRefusal("a", site.plan("a"), { ...deployedIn({}), resources: () => resources });
+    const refusal = () =>
+      chartStepRefusal("a", site.plan("a"), { ...deployedIn({}), resources: () => resources }, () => {});
     assert.equal(await refusal(), undefined);
     site.release({ defaults: "v1.4" });
     assert.match(await refusal(), downgrades);

@@ -105,7 +105,7 @@ describe("the defaults of a cluster", () => {
       const objects = site.plan("a").addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
       site.release({ defaults: "v1.4" });
       const resources = () => objects.map((outputs) => ({ urn, outputs }));
-      return chartStepRefusal("a", site.plan("a"), { ...site.deployed.get("a"), resources });
+      return chartStepRefusal("a", site.plan("a"), { ...site.deployed.get("a"), resources }, () => {});
     };
     assert.equal(await refusalAfter("v1.4"), undefined);
     assert.match(String(await refusalAfter("v1.5")), /the CSI drivers are missing/);

@@ -29,7 +29,12 @@ describe("the hints during a raise of the defaults", () => {
     const [plan, stored] = [site.plan(stack), storedCharts(site.deployed.get(stack))];
     const charts = plannedCharts(plan).filter(({ addon }) => addon === name);
     return {
-      refusals: chartStepProblems(stack, plan, (chart) => [stored(chart)]).map(({ hint }) => hint),
+      refusals: chartStepProblems(
+        stack,
+        plan,
+        (chart) => [stored(chart)],
+        () => [],
+      ).map(({ hint }) => hint),
       warnings: untestedWarnings(charts, stored),
     };
   }

@@ -40,7 +40,12 @@ describe("warnings about security faults", () => {
       assert.deepEqual([warnings(name), JSON.stringify(others())], [[], JSON.stringify(before)]);
       const stored = storedCharts(site.deployed.get("a"));
       assert.deepEqual(
-        chartStepProblems("a", site.plan("a"), (chart) => [stored(chart)]),
+        chartStepProblems(
+          "a",
+          site.plan("a"),
+          (chart) => [stored(chart)],
+          () => [],
+        ),
         [],
       );
       assert.match(String(running(name)), /the stack files have its fix, which is not deployed yet$/);

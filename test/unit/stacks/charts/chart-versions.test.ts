@@ -265,13 +265,13 @@ describe("limits of charts", () => {
       ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14"],
     );
     assert.match(
-      (await chartStepRefusal("sol", plan, deployedIn({}))) ?? "",
+      (await chartStepRefusal("sol", plan, deployedIn({}), () => {})) ?? "",
       /downstream.clusters.media.addons.rook-ceph.chart.version: does not work in cluster media/,
     );
     rejectHarmfulCommit("sol", plan, {}, {});
 
     const inGit = planOf(platformConfig({ delivery: "git", clusters: { media: { ...media, release: "stable" } } }));
-    assert.equal(await chartStepRefusal("sol", inGit, deployedIn({})), undefined);
+    assert.equal(await chartStepRefusal("sol", inGit, deployedIn({}), () => {}), undefined);
     assert.throws(() => rejectHarmfulCommit("sol", inGit, {}, {}), /does not work in cluster media/);
     rejectHarmfulCommit("sol", inGit, filesOf(inGit), {});
   });
@@ -322,7 +322,7 @@ describe("limits of charts", () => {
   it("refuse a Rook without CSI drivers, unless the cluster has it or follows a hint", async () => {
     const broken = { addons: { "rook-ceph": at("1.20.6") } };
     const refusalOf = (cluster: object, deployed = deployedIn({})) =>
-      chartStepRefusal("sol", planOf(cluster), deployed);
+      chartStepRefusal("sol", planOf(cluster), deployed, () => {});
     const refusal = /addons.rook-ceph.chart.version: does not work in cluster sol: pods cannot mount volumes/;
     assert.match((await refusalOf(broken)) ?? "", refusal);
     assert.match((await refusalOf(broken, stateOf(planOf({ addons: { "rook-ceph": true } })))) ?? "", refusal);
@@ -508,6 +508,7 @@ describe("upgrade paths of charts", () => {
         "sol",
         planOf({ addons: { "rook-ceph": entry } }, { charts: { "rook-ceph": "1.19.0" } }),
         () => ["v1.17.0"],
+        () => [],
       ).map(describeProblem);
     assert.match(
       problemsWith(true).join(),
@@ -519,7 +520,7 @@ describe("upgrade paths of charts", () => {
   it("the state decides if the cluster does not answer", async () => {
     const [before, next] = [at("1.10.0"), true].map((entry) => planOf({ addons: { "rook-ceph": entry } }));
     assert.match(
-      (await chartStepRefusal("sol", next, stateOf(before))) ?? "",
+      (await chartStepRefusal("sol", next, stateOf(before), () => {})) ?? "",
       /has rook-ceph v1.10.0.*\n.*does not answer/,
     );
   });

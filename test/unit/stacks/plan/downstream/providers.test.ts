@@ -115,7 +115,14 @@ describe("the providers of Cluster API", () => {
     );
     assert.equal(providerVersions(plan(release, {}, held).addons)["cluster-api"], "v1.12.10");
     const from = (version: string) =>
-      JSON.stringify(chartStepProblems("x", planned, ({ addon }) => (addon === "cluster-api" ? [version] : [])));
+      JSON.stringify(
+        chartStepProblems(
+          "x",
+          planned,
+          ({ addon }) => (addon === "cluster-api" ? [version] : []),
+          () => [],
+        ),
+      );
     assert.deepEqual(["v1.11.0", "v1.14.10"].map(from), ["[]", "[]"]);
     assert.match(from("v1.10.0"), /at most three.*releases.stable.charts.cluster-api/);
     assert.match(from("v1.15.0"), /cannot be downgraded.*addons.cluster-api-operator.chart.allowFrom/);
