@@ -30,7 +30,10 @@ export type ResourceTransform = (
   resource: Transformed & Pick<pulumi.ResourceTransformArgs, "custom" | "opts">,
 ) => (Changes & { opts?: pulumi.ResourceOptions }) | Promise<pulumi.ResourceTransformResult | undefined> | undefined;
 
-/** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */
+/**
+ * Turns a user's transform into a Pulumi transformation.
+ * Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster.
+ */
 export function asTransformation(transform: ResourceTransform): pulumi.ResourceTransformation {
   const warned = new Set<string>();
   const warn = (text: string): void => {

@@ -19,7 +19,10 @@ import { platformApiVersion } from "./crossplane/definition.ts";
 
 const removalTimeoutSeconds = 1800;
 
-/** The add-ons are those of the management cluster, including engines that apply objects from Git. */
+/**
+ * What the hooks need to judge the deletion of a downstream object.
+ * The add-ons are those of the management cluster, including engines that apply objects from Git.
+ */
 export interface DeletionArgs extends Pick<DeliveryHooksArgs, "addons" | "kubeconfig" | "deployed"> {
   /** Planned objects; undefined if no downstream clusters are left. */
   downstream?: DownstreamObjects;

@@ -34,7 +34,10 @@ export interface RolloutArgs {
   management?: { cluster: BackupOptions["cluster"]; snapshots: SnapshotPlace };
 }
 
-/** `before` belongs to the steps that change machines, and the others to a step after all of them. */
+/**
+ * Registers the hooks that roll out downstream control planes.
+ * `before` belongs to the steps that change machines, and the others to a step after all of them.
+ */
 export function controlPlaneHooks(
   name: string,
   {

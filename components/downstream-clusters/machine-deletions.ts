@@ -24,7 +24,10 @@ const groups = [
   { kind: "MachineDeployment", type: resourceTypes.deployment, setting: "workers" },
 ] as const;
 
-/** @param planned objects that the cluster will have. Machines whose owner is not among them stay. */
+/**
+ * Returns the running machines that the planned objects would delete.
+ * @param planned objects that the cluster will have. Machines whose owner is not among them stay.
+ */
 export async function plannedDeletions(
   view: ManagementView,
   name: string,

@@ -1,4 +1,4 @@
-/** Cluster API never changes machines, but replaces them. Pulumi only shows changed objects. */
+/** Finds the machines that a changed object makes Cluster API replace, because Pulumi only shows the object. */
 
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";

@@ -19,7 +19,7 @@ export function awaited(object: KubernetesObject): KubernetesObject {
   return conditions.length === 0 ? object : waiting(object, conditions);
 }
 
-/** Ignores a status that belongs to a previous specification. */
+/** Makes Pulumi wait until a `TenantCluster` has settled on its current specification. */
 export function awaitedTenant(tenant: KubernetesObject): KubernetesObject {
   return waiting(tenant, [`jsonpath={.status.settled}=${settledMark(tenant)}`]);
 }

@@ -13,8 +13,9 @@ const engineNamespace = "argocd";
 const reader = "downstream-clusters";
 
 /**
- * The principal does not register an agent whose cluster already has a Secret, and refuses its applications unless that
- * Secret has this label. Source: github.com/argoproj-labs/argocd-agent, v0.8.1: principal/registration, principal/event.go.
+ * Label that assigns a cluster's Secret to an Argo CD agent. The principal does not register an agent whose cluster
+ * already has a Secret, and refuses its applications unless that Secret has this label.
+ * Source: github.com/argoproj-labs/argocd-agent, v0.8.1: principal/registration, principal/event.go.
  */
 export const agentLabel = "argocd-agent.argoproj-labs.io/agent-name";
 

@@ -1,4 +1,7 @@
-/** Pools are the only groups of machines whose objects can be deleted while their cluster stays. */
+/**
+ * Handles the removal of a worker pool.
+ * Pools are the only groups of machines whose objects can be deleted while their cluster stays.
+ */
 import { annotated } from "../../model/annotated.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { resourceTypes } from "../../operations/clients/custom-objects.ts";
@@ -9,7 +12,8 @@ import type { DownstreamPlan } from "./cluster-plan.ts";
 import type { Inputs } from "./new-machines.ts";
 
 /**
- * By default, the provider deletes in the foreground. Kubernetes would then delete the VMs before their nodes are drained.
+ * Annotates a pool for deletion in the background. By default, the provider deletes in the foreground. Kubernetes would
+ * then delete the VMs before their nodes are drained.
  * Source: github.com/pulumi/pulumi-kubernetes: provider/pkg/metadata/overrides.go.
  */
 export function deletedInBackground(object: KubernetesObject): KubernetesObject {

@@ -14,7 +14,10 @@ import { clusterLabel, namedByContent } from "../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { groupsOf, type MachineGroup } from "../../model/machine-groups.ts";
 
-/** Control planes are replaced one at a time when their version, template or configuration changes. */
+/**
+ * Returns the TalosControlPlane of a cluster.
+ * Control planes are replaced one at a time when their version, template or configuration changes.
+ */
 export function controlPlane(args: DownstreamCluster, machineTemplate: KubernetesObject): KubernetesObject {
   const { name, release } = args;
   const [group] = groupsOf(args);

@@ -23,8 +23,8 @@ interface Placement {
 }
 
 /**
- * The provider treats the whole connection as secret. The configuration is not secret, so that its changes are
- * readable.
+ * Creates the command that applies a router's configuration.
+ * The provider treats the whole connection as secret. The configuration is not secret, so that its changes are readable.
  */
 export function configureRouter(
   step: RouterStep,

@@ -1,6 +1,6 @@
 /**
- * Scripts of version 1.7 and earlier delete everything below the cluster's paths. The provider runs the stored script for
- * a deletion, and only an update replaces it.
+ * Finds the lines of others that an old router script would delete. Scripts of version 1.7 and earlier delete everything
+ * below the cluster's paths. The provider runs the stored script for a deletion, and only an update replaces it.
  */
 import type { StoredRouter } from "./router-record.ts";
 import { hideSecrets } from "./router-script.ts";

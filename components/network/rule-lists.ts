@@ -49,7 +49,10 @@ const parallelReads = 8;
 /** Inputs whose change makes the provider update a list. Any host can change the rules of a VM. */
 const frozen = { group: ["rules", "comment"], vm: ["rules", "nodeName"] };
 
-/** Create it in every run: the engine needs its hooks to delete a list that is no longer planned. */
+/**
+ * Manages the firewall rules of security groups and VMs, and keeps those that administrators add.
+ * Create it in every run: the engine needs its hooks to delete a list that is no longer planned.
+ */
 export class RuleLists implements RuleKeeper {
   private readonly context: ApiContext;
   private readonly resources: ApiResources<ListSettings>;

@@ -89,7 +89,10 @@ export function backupHooks(
   };
 }
 
-/** The management cluster reads the same bucket with another key, so the server's answer alone would mislead. */
+/**
+ * Explains a failed backup step of a downstream cluster, and names its access key if the bucket refuses that.
+ * The management cluster reads the same bucket with another key, so the server's answer alone would mislead.
+ */
 export function downstreamFailure(
   name: string,
   { accessKeyId }: Pick<DataBackups, "accessKeyId">,

@@ -18,7 +18,10 @@ export function setFinalCheck(platform: pulumi.Resource, check: FinalCheck): voi
   checks.set(platform, check);
 }
 
-/** Must be called after the nodes have changed. The update still finishes all its steps, and stores its outputs. */
+/**
+ * Fails the update if a changed add-on does not pass its final check.
+ * Must be called after the nodes have changed. The update still finishes all its steps, and stores its outputs.
+ */
 export async function checkChangedAddons(platform: pulumi.Resource): Promise<void> {
   const check = checks.get(platform);
   if (!check || pulumi.runtime.isDryRun()) return;

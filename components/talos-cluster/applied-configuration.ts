@@ -22,7 +22,10 @@ interface Forms {
   guesses: readonly Text[];
 }
 
-/** @param before the node in the state of the stack; undefined for a new one */
+/**
+ * Returns the configuration that a node has applied, with the form of its patches.
+ * @param before the node in the state of the stack; undefined for a new one
+ */
 export function appliedConfiguration(
   before: DeployedNode | undefined,
   { next, generate, guesses }: Forms,

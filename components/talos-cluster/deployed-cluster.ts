@@ -14,7 +14,7 @@ export function resourcesIn(state: State): StoredResource[] {
   return Object.entries(state).map(([urn, resource]) => ({ ...resource, urn, name: nameOf(urn) }));
 }
 
-/** Other components also have VMs and secrets. */
+/** Returns whether a stored resource belongs to a `TalosCluster`. Other components also have VMs and secrets. */
 export function isOfCluster({ urn }: StoredResource): boolean {
   return chainOf(urn).includes(types.talosCluster);
 }

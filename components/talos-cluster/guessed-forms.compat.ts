@@ -1,6 +1,7 @@
 /**
- * Up to Orrery 1.5, the record of a node did not name the form of its patches. The search for it ends with the node's next
- * change. Never add a form here: a new one belongs in `machines/config/patches/patch-forms.ts`.
+ * Lists the forms of patches that an old node can have.
+ * Up to Orrery 1.5, the record of a node did not name the form of its patches. The search for it ends with the node's
+ * next change. Never add a form here: a new one belongs in `machines/config/patches/patch-forms.ts`.
  */
 
 import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";

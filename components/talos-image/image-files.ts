@@ -61,7 +61,10 @@ async function problemOf(context: Context, site: Site, urn: string): Promise<str
   return unknown && `${subject}, because its users are unknown: ${unknown}`;
 }
 
-/** Create it in every run of the stack `shared`: the engine needs its hooks to delete a file that is no longer planned. */
+/**
+ * Provides the hooks that guard the deletion of boot images.
+ * Create it in every run of the stack `shared`: the engine needs its hooks to delete a file that is no longer planned.
+ */
 export class ImageFiles {
   readonly hooks: pulumi.ResourceHookBinding;
   private readonly recorded: Record<string, number>;

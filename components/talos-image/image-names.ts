@@ -10,7 +10,10 @@ export function imageName(release: Release, schematic: string): string {
   return [release.talos, schematic.slice(0, shortIdLength), ...unusual].join("-") + variantOf(release);
 }
 
-/** A new version or schematic has a new name, so that files of running VMs are never overwritten. */
+/**
+ * Returns the file name of a boot image.
+ * A new version or schematic has a new name, so that files of running VMs are never overwritten.
+ */
 export function imageFileName(release: Release, schematic: string): string {
   return `talos-${release.talos}-${schematic}-${release.platform}-${release.architecture}${variantOf(release)}.iso`;
 }

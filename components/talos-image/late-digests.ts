@@ -1,4 +1,5 @@
 /**
+ * Keeps the name of an existing image when its extensions get digests.
  * The name of an image from the imager is derived from the references of its extensions. A digest that is added later
  * would give another name to an image that already runs, which reboots all nodes and replaces all downstream machines.
  */

@@ -21,7 +21,7 @@ export interface Adaptation {
 
 const disabled = { enabled: false };
 
-/** By the name of the add-on. */
+/** Changes that an add-on needs to run in a tenant's cluster, by its name. */
 export const adaptations: Readonly<Record<string, Adaptation>> = {
   "kube-prometheus-stack": {
     names: ["prometheus", "kube-prometheus-stack"],

@@ -54,7 +54,10 @@ export const selectAllPools: string = `{{- if gt (len $pools) 1 }}
 {{- $_ := set $check.spec "selector" (dict "matchExpressions" (list (dict "key" "${deploymentLabel}" "operator" "In" "values" $names))) }}
 {{- end }}`;
 
-/** Both change their arguments, and print nothing. The second does what machines/proxmox/cluster-api.ts does for a group. */
+/**
+ * Two Go templates that complete the settings of a group of machines.
+ * Both change their arguments, and print nothing. The second does what machines/proxmox/cluster-api.ts does for a group.
+ */
 export const groupDefinitions: string = `{{- define "group" -}}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]*[a-z0-9])?$" .pool) }}{{ fail (printf "the name of the pool %q can only have lower-case letters, digits and dashes" .pool) }}{{ end }}
 {{- $spec := omit .spec "patches" }}

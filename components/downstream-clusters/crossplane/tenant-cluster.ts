@@ -12,7 +12,7 @@ import type { KubernetesObject } from "../../../model/facts.ts";
 import { groupsOf, hasPools, type MachineGroup, poolKey } from "../../../model/machine-groups.ts";
 import { definition, platformApiVersion } from "./definition.ts";
 
-/** Never sets `keep`, which the migration hooks manage. */
+/** Returns the `TenantCluster` of a downstream cluster. It never sets `keep`, which the migration hooks manage. */
 export function tenantCluster(cluster: DownstreamCluster): KubernetesObject {
   const { name, config, releaseName, selection } = cluster;
   const { infrastructure, cores, memoryMiB, diskGiB, labels, id } = config;

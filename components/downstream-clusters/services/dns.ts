@@ -21,7 +21,10 @@ export interface DnsServer {
   apiKey: string;
 }
 
-/** @param zone of PowerDNS that contains the cluster's domain */
+/**
+ * Returns the external-dns that publishes a downstream cluster's names in PowerDNS.
+ * @param zone of PowerDNS that contains the cluster's domain
+ */
 export function clusterDns(
   management: DefaultsFacts,
   { name, domain, hasRoutes }: { name: string; domain: string; hasRoutes: boolean },

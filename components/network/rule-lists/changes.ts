@@ -30,7 +30,7 @@ export function describeList({ owner }: RuleList): string {
   return "group" in owner ? `the security group ${owner.group}` : `VM ${owner.vmId}`;
 }
 
-/** Returns undefined if the security group does not exist. */
+/** Reads a list of rules from Proxmox VE; undefined if its security group does not exist. */
 export async function readList(list: RuleList): Promise<FoundList | undefined> {
   const { api, owner } = list;
   const read = () => new RuleRequests(api, pathOf(list)).list();

@@ -60,6 +60,7 @@ export function ruleChanges(list: KnownList, rules: readonly FoundRule[]): { add
 }
 
 /**
+ * Who writes a list of rules in this run.
  * With `provider`, it updates the list, which deletes all rules that are not in its inputs. With `nobody`, the list has
  * other rules and needs no change. With `api`, the program changes its own rules through the REST API.
  */
@@ -72,7 +73,10 @@ export interface Circumstances {
   hasTransforms: boolean;
 }
 
-/** @param found undefined if the list does not exist or cannot be read. A hook then guards the provider's update */
+/**
+ * Decides who writes a list, so that the rules of others are kept.
+ * @param found undefined if the list does not exist or cannot be read. A hook then guards the provider's update
+ */
 export function writerOf(list: KnownList, found: FoundList | undefined, run: Circumstances): Writer {
   const { stored, record, handedOver } = list;
   // The provider's state no longer has the rules that are deployed.
