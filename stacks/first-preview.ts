@@ -7,7 +7,7 @@ import { isEmpty } from "./read/deployed.ts";
 
 const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
 
-/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore unknown in its first preview. */
+/** Makes the long outputs unknown in a stack's first preview, because the CLI would print them all below the plan. */
 export async function withShortFirstPreview(outputs: Outputs): Promise<Outputs> {
   if (fleetRun.getStore() || !pulumi.runtime.isDryRun() || !isEmpty(await readOwnState())) return outputs;
   return Object.fromEntries(

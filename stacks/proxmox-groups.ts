@@ -63,7 +63,10 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
   return { groups, former };
 }
 
-/** @throws pulumi.RunError if the resources of the group cannot be deleted in order */
+/**
+ * Connects to a group of hosts that has left the stack file, so that its resources can be deleted.
+ * @throws pulumi.RunError if the resources of the group cannot be deleted in order
+ */
 export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: Resource[]) {
   const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
   enforceGuard("former-endpoints", await formerProblem(old, shared, resources, api), pulumi.RunError);

@@ -72,7 +72,10 @@ function fixedValues(
   return entries.length > 0 ? { fixed: Object.fromEntries(entries) as Values } : {};
 }
 
-/** A deployed cluster gets the settings on which its objects and the stack file agree, unless a user has edited the objects. */
+/**
+ * Returns the settings of downstream clusters that this run records in the state. A deployed cluster gets the settings on
+ * which its objects and the stack file agree, unless a user has edited the objects.
+ */
 export function downstreamToRecord({ downstream }: ChartsPlan, deployed: Deployed): AddonRecords["downstream"] {
   const records = { ...deployed.records?.().downstream };
   const { outputs } = storedObjects(deployed, types.downstreamClusters);

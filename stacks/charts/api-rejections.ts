@@ -1,4 +1,7 @@
-/** An error with which the cluster has answered is a refusal, unless something earlier in the run can change the answer. */
+/**
+ * Decides which of the cluster's objections to a chart refuse the update.
+ * An error with which the cluster has answered is a refusal, unless something earlier in the run can change the answer.
+ */
 import { waitsFor } from "../../catalogue/plan/order.ts";
 import type { ChartObject } from "../../model/chart-changes.ts";
 import { isBuiltIn } from "../../operations/charts/manifest.ts";

@@ -125,6 +125,7 @@ export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<stri
 }
 
 /**
+ * Returns why a chart cannot go from its running version to the planned one.
  * Only asks the cluster if `up` changes a chart. Without an answer, each version in the state counts.
  * @param warn receives the manual upgrades and rollbacks that `up` reverts
  */

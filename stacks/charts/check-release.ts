@@ -19,7 +19,9 @@ import { compareRelease, headOf, isHook, secretsOf } from "./compare-release.ts"
 import type { Objection, ReleaseCheck, ReleaseCluster, ReleaseContext } from "./release-check.ts";
 import { archiveOf, inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render-release.ts";
 
-/** Never throws: a check that fails is reported as incomplete. */
+/**
+ * Checks what a changed Helm release would do to the cluster. Never throws: a check that fails is reported as incomplete.
+ */
 export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
   const check = await inspect(release, context);
   if (!release.isUnrecorded || !check.findings.some(stopsRun)) return check;

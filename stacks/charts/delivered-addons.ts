@@ -24,7 +24,7 @@ export function valuesIn(object: Objects[number]): unknown {
   return typeof ofApplicationSet === "string" ? valuesInTemplate(ofApplicationSet) : releaseIn(object).values;
 }
 
-/** Returns undefined if the objects have no image of the repository. */
+/** Returns the tag of a repository's image in the objects; undefined if they have none. */
 export function tagIn(objects: Objects, repository: string): string | undefined {
   const [, rest = ""] = JSON.stringify(objects.map(({ spec, data }) => [spec, data])).split(`${repository}:`);
   return /^[\w.-]+(@sha256:\w+)?/.exec(rest)?.[0];
@@ -39,7 +39,10 @@ export function chartIn(
   return { resource, values: resource && (valuesIn(resource) as DeployedChart["values"]) };
 }
 
-/** Returns undefined unless the objects deliver the add-on to the cluster. A shared profile only selects some clusters. */
+/**
+ * Returns the chart with which the objects deliver an add-on to a downstream cluster, if they do.
+ * A shared profile only selects some clusters.
+ */
 export function downstreamChart(
   objects: Objects,
   cluster: string,

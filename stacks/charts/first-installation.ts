@@ -22,6 +22,7 @@ const failure = "a first installation or a recovery can fail";
 const guide = "docs/own-charts.md#install-crds-first";
 
 /**
+ * Warns if a release would not install in an empty cluster.
  * Never throws, so that the checks of the release's data still run. The warnings can contain secrets.
  * @param rendered objects of the chart. @default it is rendered here
  */

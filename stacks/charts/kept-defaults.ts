@@ -7,7 +7,10 @@ import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
 import { earlierVersionsIn } from "./earlier-versions.compat.ts";
 import { storedCharts } from "./stored-charts.ts";
 
-/** Without any field, these are the oldest defaults, so a plan that knows no state upgrades nothing. */
+/**
+ * The defaults and versions that a cluster keeps after an update of Orrery.
+ * Without any field, these are the oldest defaults, so a plan that knows no state upgrades nothing.
+ */
 export type KeptDefaults = Pick<ClusterFacts, "defaults" | "earlierVersions">;
 
 interface Outputs {
@@ -15,7 +18,10 @@ interface Outputs {
   orreryDefaults?: unknown;
 }
 
-/** The oldest defaults have no output, because an update of Orrery must not change a stack. */
+/**
+ * Returns the stack output that records the defaults.
+ * The oldest defaults have no output, because an update of Orrery must not change a stack.
+ */
 export function defaultsOutput(defaults: Defaults): { orreryDefaults?: Defaults } {
   return defaults === oldestDefaults ? {} : { orreryDefaults: defaults };
 }
@@ -34,12 +40,15 @@ export function needsState({ defaults = oldestDefaults }: Pick<ClusterFacts["rel
   return defaults === oldestDefaults;
 }
 
-/** Returns undefined before the first successful `up` of a cluster. */
+/** Returns the defaults that a cluster has recorded; undefined before its first successful `up`. */
 export function deployedDefaults({ outputs }: Deployed): Defaults | undefined {
   return outputs && recordedIn(outputs());
 }
 
-/** @param ofSite for a cluster that is not deployed yet */
+/**
+ * Returns the defaults that a cluster was deployed with, so that its plan keeps them.
+ * @param ofSite for a cluster that is not deployed yet
+ */
 export function keptDefaults(
   config: ClusterConfig | undefined,
   deployed: Deployed | undefined,

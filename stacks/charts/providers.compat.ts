@@ -1,4 +1,4 @@
-/** Up to Orrery 1.3, these versions were fixed, and a stack had no output with them. */
+/** Versions of the Cluster API providers up to Orrery 1.3, when they were fixed and had no output. */
 export const earlierProviders: Readonly<Record<string, string>> = {
   "cluster-api": "v1.12.10",
   "cluster-api-bootstrap-talos": "v0.6.12",

@@ -13,7 +13,10 @@ import { observe } from "../../operations/observed/observation.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
 import { plannedNamespaces } from "./run-changes.ts";
 
-/** Only warns, because a webhook or an exemption can treat the real pod differently. */
+/**
+ * Warns of the pods of a release that the cluster would reject. It does not refuse, because a webhook or an exemption can
+ * treat the real pod differently.
+ */
 export async function podWarnings(
   kubeconfig: KubeconfigText,
   { name, namespace, path, neighbors }: PlannedRelease,

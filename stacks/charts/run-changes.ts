@@ -14,7 +14,10 @@ type Secrets = Readonly<Record<string, string>>;
 /** Settings of Talos that install CRDs or enable APIs. */
 const kindSettings = /TalosAPIAccess|(extra|inline)Manifests|ManifestConfig|runtime-config/;
 
-/** @param hasUnknownSteps whether the run can restore objects, or has resources of the user's own code */
+/**
+ * Lists the changes of this run that could resolve an objection to a chart.
+ * @param hasUnknownSteps whether the run can restore objects, or has resources of the user's own code
+ */
 export function runChanges(
   plan: ChartsPlan,
   deployed: Deployed,

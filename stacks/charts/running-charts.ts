@@ -21,7 +21,7 @@ export interface RunningChart {
   isDeployed?: boolean;
 }
 
-/** Returns undefined if the cluster has no such release, or if its version cannot be read. */
+/** Looks up the chart that a cluster runs; undefined without such a release, or if its version is unreadable. */
 export type RunningCharts = (addon: string, namespace: string | undefined) => RunningChart | undefined;
 
 /** @throws Error if a request fails */
@@ -36,7 +36,7 @@ export async function runningCharts(read: InventoryReader): Promise<RunningChart
   };
 }
 
-/** By the name of a downstream cluster; undefined for the stack's own cluster. */
+/** The running charts, by the name of a downstream cluster. The key of the stack's own cluster is undefined. */
 export type ChartsByCluster = ReadonlyMap<string | undefined, Observation<RunningCharts>>;
 
 const timeoutSeconds = 30;

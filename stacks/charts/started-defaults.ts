@@ -1,4 +1,4 @@
-/** New defaults and images stay once their rollout has begun, even if the release then has to wait again. Pure functions. */
+/** Keeps new defaults and images once their rollout has begun, even if the release then has to wait again. */
 import { isDeepStrictEqual } from "node:util";
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import type { Release } from "../../config/index.ts";

@@ -12,10 +12,13 @@ import { isPartOf } from "../../model/urn.ts";
 import { type ChartId, chartKey, type PlannedChart } from "./planned-charts.ts";
 import { earlierProviders } from "./providers.compat.ts";
 
-/** Returns undefined for a chart that is not deployed. */
+/** Looks up the deployed version of a chart; undefined if it is not deployed. */
 export type VersionOf = (chart: ChartId) => string | undefined;
 
-/** @param objects of Kubernetes, and outputs of Helm releases */
+/**
+ * Returns a lookup of the chart versions that objects name.
+ * @param objects of Kubernetes, and outputs of Helm releases
+ */
 export function versionsIn(objects: readonly Partial<KubernetesObject>[]): VersionOf {
   const versions = new Map<unknown, string>();
   for (const object of objects) {

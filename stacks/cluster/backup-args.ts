@@ -10,8 +10,8 @@ import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
- * Returns undefined if no data has ever had backups. The first step stays after the last item is removed, because its
- * deletion would come too late to release an add-on that is held.
+ * Returns the arguments of the steps that restore and back up data; undefined if no data has ever had backups. The first
+ * step stays after the last item is removed, because its deletion would come too late to release an add-on that is held.
  * @param child a downstream cluster. @default the cluster of the stack
  */
 export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: DownstreamPlan): DataStepsArgs | undefined {

@@ -39,7 +39,10 @@ export function downstreamBackupKeys({ downstream, secrets }: CheckedPlan): Reco
   );
 }
 
-/** In a rehearsal, add-ons get a wrong key for the bucket. That also stops the scheduled jobs that Git delivers. */
+/**
+ * Returns the secrets that the add-ons receive.
+ * In a rehearsal, add-ons get a wrong key for the bucket. That also stops the scheduled jobs that Git delivers.
+ */
 export function secretsOfAddons({ secrets }: CheckedPlan): CheckedPlan["secrets"] {
   if (!isRehearsal() || !secrets[backupSecretKey]) return secrets;
   return { ...secrets, [backupSecretKey]: pulumi.secret("none-in-a-rehearsal") };

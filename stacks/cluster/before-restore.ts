@@ -11,7 +11,7 @@ export function platformBeforeRestore(plan: CheckedPlan, talos: TalosCluster): P
   return { ...platformArgs(plan, talos), addons: [], backups: undefined, ciliumObjects: undefined };
 }
 
-/** The cluster keeps the outputs of its last `up`. */
+/** Returns the outputs of the last `up`, which the cluster keeps in this run. */
 export function outputsBeforeRestore(plan: CheckedPlan, talos: TalosCluster): Outputs {
   const stored = plan.deployed.outputs?.() ?? {};
   const all = Object.entries(stored).map(([name, value]) => [name, pulumi.secret(value)]);

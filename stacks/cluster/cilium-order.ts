@@ -13,6 +13,7 @@ interface CiliumOrder {
 }
 
 /**
+ * Decides whether the nodes wait for Cilium, or Cilium for the nodes.
  * Cilium may need an upgrade before Kubernetes, which changes with the first configuration of a node. The run that
  * empties a node has a target, and the engine cannot reverse dependencies of other resources.
  */

@@ -1,4 +1,4 @@
-/** Up to version 1.5, the components ignored their arguments `image`, `network` and `cluster`. */
+/** Supports programs that pass a wrong `image`, `network` or `cluster`, which the components ignored up to 1.5. */
 import * as pulumi from "@pulumi/pulumi";
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The Kubernetes provider writes its kubeconfig to the temporary folder, and never deletes it. `orrery` gives the engine
- * a separate folder. With plain Pulumi, only the program can delete the copies.
+ * Deletes the kubeconfigs that the Kubernetes provider leaves in the temporary folder.
+ * `orrery` gives the engine a separate folder. With plain Pulumi, only the program can delete the copies.
  * Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/util.go (`writeKubeconfigToFile`).
  */
 

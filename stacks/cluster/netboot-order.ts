@@ -9,7 +9,7 @@ interface NetbootOrder {
   resolve(platform: PlatformAddons): void;
 }
 
-/** New workers that the cluster's own Tinkerbell boots are configured after it. The provider only waits ten minutes. */
+/** Makes new workers wait for the cluster's own Tinkerbell, which boots them. The provider only waits ten minutes. */
 export function netbootOrder(stack: string, { facts, deployed }: CheckedPlan): NetbootOrder {
   const nodes = facts.nodes
     .filter(({ name, metal }) => metal?.netboot === stack && deployed.nodes.get(name)?.address === undefined)

@@ -9,7 +9,10 @@ import { chartsToRecord, downstreamToRecord } from "../charts/addon-records.ts";
 import { storedObjects } from "../read/stored-objects.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
-/** They depend on no resource, so the engine stores them even if the run fails. */
+/**
+ * Returns the outputs that record the charts, downstream settings and keys of this run.
+ * They depend on no resource, so the engine stores them even if the run fails.
+ */
 export function recordOutputs(plan: CheckedPlan): RecordOutputs<pulumi.Output<string>> {
   const { facts, config, addons, deployed, secrets } = plan;
   const stored: Partial<AddonRecords> = deployed.records?.() ?? {};

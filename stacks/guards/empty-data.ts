@@ -24,8 +24,8 @@ interface Check {
 }
 
 /**
- * Only the engine knows which objects a refresh has lost, so the checks are hooks.
- * Call it before the add-ons are registered.
+ * Guards against volumes and databases that would start empty although they had data. Only the engine knows which objects
+ * a refresh has lost, so the checks are hooks. Call it before the add-ons are registered.
  */
 export function guardEmptyData(plan: CheckedPlan, kubeconfig: pulumi.Output<string>): void {
   if (plan.destroying || plan.importing) return;

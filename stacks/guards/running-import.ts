@@ -2,7 +2,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../model/resource-types.ts";
 
-/** An import creates two resources that use nodes. The bootstrap only gets its program afterwards. */
+/**
+ * Keeps an import from changing nodes: the kubeconfig is read from a running control plane node, and the bootstrap only
+ * gets its program afterwards.
+ */
 export function keepNodesUnchanged(controlPlane?: string): void {
   pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {
     if (type === types.kubeconfig) return { props: { ...props, node: controlPlane }, opts };

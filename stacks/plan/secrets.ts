@@ -90,7 +90,7 @@ export function encodingProblems(
     }));
 }
 
-/** @param written `config` of the stack file */
+/** Finds secrets that the stack file has in plain text. @param written `config` of the stack file */
 export function exposedSecrets(expected: Expected[], stack: string, written: Record<string, unknown>): Problem[] {
   return [...new Set(expected.map(({ configKey }) => `orrery:${configKey}`))]
     .filter((key) => key in written && valueAt(written, [key, "secure"]) === undefined)

@@ -22,7 +22,10 @@ export function recordOutputsIn(resources: readonly Resource[]): RecordOutputs {
   return resources.findLast(({ type }) => type === types.platformAddons)?.outputs ?? {};
 }
 
-/** @param finished outputs of the last successful `up` */
+/**
+ * Reads the records from the state, for the add-ons and clusters that were really installed.
+ * @param finished outputs of the last successful `up`
+ */
 export function recordsIn(outputs: RecordOutputs, finished: Record<string, unknown>, state: Subjects): AddonRecords {
   const { addons = [], downstream } = finished as { addons?: { name: string }[]; downstream?: { clusters?: string[] } };
   const hadAddon = (addon: string): boolean => addons.some(({ name }) => name === addon);

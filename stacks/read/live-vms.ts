@@ -36,7 +36,10 @@ export function withLiveVms(
   return withInventory(deployed, read ?? { ...inventoryOf(guests, hosts), hosts: silent }, runs);
 }
 
-/** Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old. */
+/**
+ * Adds the VMs' marks for maintenance and shutdown to the deployed nodes.
+ * Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old.
+ */
 export async function withCurrentMarks(deployed: Deployed, vms: VmControl, listed: Inventory): Promise<MaybeObserved> {
   const claims = nodeClaims(deployed, []);
   const isClaimed = (guest: ListedGuest): boolean => claims.some((claim) => isSameVm(guest, claim));

@@ -9,7 +9,10 @@ import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Observed, ObservedNode } from "../../model/observed.ts";
 import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
 
-/** The refresh itself reports a VM that cannot be read. */
+/**
+ * Updates the nodes from the live configuration of their own VMs, as a refresh would.
+ * The refresh itself reports a VM that cannot be read.
+ */
 export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]): Observed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
     const { ownership } = owned.find(({ claim }) => claim.name === name && claim.vmId === node.vmId) ?? {};

@@ -5,7 +5,7 @@ import { fullStackName } from "../../operations/hooks/read-state.ts";
 import { siteDefaults } from "../charts/kept-defaults.ts";
 import { sharedStack } from "../names.ts";
 
-/** A run can only create it once. */
+/** Creates the reference to the stack `shared`. A run can only create it once. */
 export function sharedReference(): pulumi.StackReference {
   return new pulumi.StackReference(fullStackName(sharedStack));
 }

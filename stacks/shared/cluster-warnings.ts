@@ -5,7 +5,10 @@ import type { State } from "../../operations/hooks/read-state.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
 import { refusedReleases } from "./refused-releases.ts";
 
-/** The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail. */
+/**
+ * Warns about clusters whose stack files no longer match `shared`.
+ * The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail.
+ */
 export async function warnOfClusters(files: StackFiles, state: State): Promise<void> {
   const problems = problemsOfOthers([], files).map(describe);
   if (problems.length > 0) {

@@ -1,4 +1,4 @@
-/** Until version 1.2, only the clusters recorded the site's `publicKey`. */
+/** Recovers the history of the site's `publicKey` from the clusters, which alone recorded it until version 1.2. */
 import type { StackFiles } from "../../config/index.ts";
 import { keysIn } from "../../config/public-keys.ts";
 import { historyIn, type KeyHistory } from "../../operations/backup/retired-keys.ts";

@@ -6,7 +6,10 @@ import type { Hazard } from "../checks/hazards.ts";
 
 type Releases = SharedConfig["releases"];
 
-/** Two names for a device can be intended, and the plans of clusters refuse two nodes that use it. */
+/**
+ * Finds PCI and USB devices that the mappings list more than once.
+ * Two names for a device can be intended, and the plans of clusters refuse two nodes that use it.
+ */
 export function repeatedDevices({ proxmox }: SharedConfig): Problem[] {
   return (["PCI", "USB"] as const).flatMap((kind) => {
     const key = kind === "PCI" ? "pciMappings" : "usbMappings";

@@ -35,7 +35,7 @@ export interface Reported {
   warnings: Map<string, Warning>;
 }
 
-/** A symbol, so that JSON omits the field. */
+/** Key of the {@link Reported} data. It is a symbol, so that JSON omits the field. */
 export const reported: unique symbol = Symbol("reported");
 
 /** The data of a summary. `orrery` collects it from the events of the engine, and the program from its hooks. */

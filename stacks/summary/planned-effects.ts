@@ -5,7 +5,10 @@ import { fullTypeOf, nameOf } from "../../model/urn.ts";
 import { labelOf } from "./labels.ts";
 import type { Change, Plan, Reported } from "./plan.ts";
 
-/** The result is sorted, because the order of the engine's events varies. */
+/**
+ * Lists what a plan does to running nodes and their data, such as reboots.
+ * The result is sorted, because the order of the engine's events varies.
+ */
 export function plannedEffects({ changes, comparison }: Plan, reported: Reported): Effect[] {
   const { upgrade, warnings } = reported;
   const hasNewTalos = comparison?.before.release?.talos !== comparison?.after.release?.talos;

@@ -62,7 +62,10 @@ export function setVerdicts(outcome: Plan, reports: Reported, rejections: Reject
   if (refusals.length > 0) outcome.refusals = refusals;
 }
 
-/** The result is sorted, because the order of the engine's events varies. */
+/**
+ * Collects the guards' verdicts from the reports of a run.
+ * The result is sorted, because the order of the engine's events varies.
+ */
 export function verdictsIn({ changes, upgrade, warnings }: Reported): ReportedVerdict[] {
   return [
     ...[...changes].flatMap(([urn, change]) => verdictOfChange(nameOf(urn), change) ?? []),

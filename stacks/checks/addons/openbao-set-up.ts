@@ -1,4 +1,6 @@
-/** OpenBAO only runs `selfSetUp` at its first start. Orrery has no login to read its roles, so it warns about the edit. */
+/**
+ * Warns about an edit of `selfSetUp`, which OpenBAO only runs at its first start. Orrery has no login to read its roles.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { openbaoNames } from "../../../catalogue/addons/openbao/server.ts";

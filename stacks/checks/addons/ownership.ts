@@ -40,7 +40,10 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
   return { footprints, stored, adopt, provided, existingSecrets, entries };
 }
 
-/** Only queries the cluster if the plan has a Helm release or an object that the state does not have. */
+/**
+ * Refuses to take over Helm releases and objects that Orrery has not created.
+ * Only queries the cluster if the plan has a Helm release or an object that the state does not have.
+ */
 export async function takeoverVerdict(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<Verdict> {
   if (!deployed.isBootstrapped) return allowed;
   const warn = hookLog("warn");

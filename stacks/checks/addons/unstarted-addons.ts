@@ -3,7 +3,10 @@ import type { Deployed } from "../../../model/facts.ts";
 import { liveFacts } from "../../../operations/guards/live-facts.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
-/** Only the `up` that installs an add-on waits for its start. Later ones must be able to repair or remove it, so they warn. */
+/**
+ * Warns about deployed add-ons that have not started. Only the `up` that installs an add-on waits for its start. Later
+ * ones must be able to repair or remove it, so they warn.
+ */
 export async function unstartedWarnings({ addons, facts }: ClusterPlan, deployed: Deployed): Promise<string[]> {
   const warnings = addons.map(async ({ name, namespace }) => {
     const { start } = catalogue().find((entry) => entry.name === name) ?? {};

@@ -18,7 +18,10 @@ export function settingsIn(text: string): Record<string, unknown> {
   }
 }
 
-/** @param shared newest commit that the checkout shares with the default branch */
+/**
+ * Returns how a file was edited on this branch; undefined if it was not.
+ * @param shared newest commit that the checkout shares with the default branch
+ */
 export async function editsOf(files: FileVersions, path: string, shared: string): Promise<FileEdits | undefined> {
   if ([absent, untracked].includes(files.of(path).current)) return undefined;
   const base = (await files.lastChange(path, shared)) ?? shared;

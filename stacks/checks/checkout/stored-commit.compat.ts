@@ -1,10 +1,12 @@
-/** Orrery 1.4 has stored a commit without the content of the files. The next `up` adds it. */
+/**
+ * Compares a checkout with a commit that Orrery 1.4 has stored without the content of the files. The next `up` adds it.
+ */
 import { posix } from "node:path";
 import type { DeployedFiles, SiteCommit } from "../../../model/checkout.ts";
 import { lackingFiles, recordFiles } from "./deployed-files.ts";
 import { type FileVersions, isWithin } from "./file-versions.ts";
 
-/** Returns undefined if this clone does not have the commit. */
+/** Returns the site's files at a stored commit; undefined if this clone does not have it. */
 export async function filesOfCommit(files: FileVersions, { id }: SiteCommit): Promise<DeployedFiles | undefined> {
   if (!(await files.git.hasCommit(id))) return undefined;
   return recordFiles(await files.at(id), files.selection.paths, await files.git.baseOf(id));

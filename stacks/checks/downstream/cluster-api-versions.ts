@@ -32,7 +32,10 @@ export function clusterApiProblems(
   });
 }
 
-/** Cluster API 1.16 ends the contract v1beta1, which the providers for Talos have. Source: its versions.md of v1.14.2. */
+/**
+ * Refuses providers for Talos that are too old for Cluster API.
+ * Cluster API 1.16 ends the contract v1beta1, which the providers for Talos have. Source: its versions.md of v1.14.2.
+ */
 export function contractProblems(addons: readonly AddonPlan[]): Problem[] {
   const versions = providerVersions(addons);
   const core = versions[coreProvider];

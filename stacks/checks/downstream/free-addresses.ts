@@ -1,4 +1,7 @@
-/** `up` changes one pool after the other, and deletes removed pools last. Until then, their machines keep their addresses. */
+/**
+ * Checks that downstream pools have enough addresses during a change.
+ * `up` changes one pool after the other, and deletes removed pools last. Until then, their machines keep their addresses.
+ */
 import type { DownstreamPlan } from "../../../components/downstream-clusters/cluster-plan.ts";
 import { deployedDownstream } from "../../../components/downstream-clusters/deployed.ts";
 import type { Inputs } from "../../../components/downstream-clusters/new-machines.ts";

@@ -1,5 +1,6 @@
 /**
- * Cilium cannot switch running pods between veth and netkit devices. Newer agents refuse to start, and older ones drop traffic.
+ * Guards a change of Cilium's datapath mode. Cilium cannot switch running pods between veth and netkit devices. Newer
+ * agents refuse to start, and older ones drop traffic.
  * Source: github.com/cilium/cilium: Documentation/operations/performance/tuning.rst, pull requests 42482 and 44048.
  */
 import type { AddonPlan, Values } from "../../../catalogue/addon.ts";

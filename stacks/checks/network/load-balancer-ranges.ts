@@ -5,7 +5,10 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
 import { contains, nthAddress, parseRange } from "../../../model/ranges.ts";
 
-/** Cilium leaves out both ends of a prefix with more than two addresses, but not those of a span. */
+/**
+ * Finds load balancer ranges that include the network or broadcast address of a node subnet.
+ * Cilium leaves out both ends of a prefix with more than two addresses, but not those of a span.
+ */
 export function balancerEdgeHazards(
   { addresses }: Pick<ClusterFacts, "addresses">,
   deployed: Deployed | undefined,

@@ -2,7 +2,10 @@ import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { exemptNamespaces } from "../../../catalogue/addons/network-policies.ts";
 import type { Deployed } from "../../../model/facts.ts";
 
-/** Pulumi deletes last, so a removed policy still applies to the pods that the same `up` waits for. */
+/**
+ * Warns if the add-on network-policies can block other add-ons during its removal.
+ * Pulumi deletes last, so a removed policy still applies to the pods that the same `up` waits for.
+ */
 export function leavingPolicyWarnings(addons: readonly AddonPlan[], deployed: Pick<Deployed, "resources">): string[] {
   if (addons.some(({ name }) => name === "network-policies")) return [];
   const exempt = exemptNamespaces(deployed.resources?.().map(({ outputs }) => outputs) ?? []);

@@ -35,6 +35,7 @@ const components: Component[] = [
 ];
 
 /**
+ * Checks that a joining control plane node would not deploy another network plugin or kube-proxy.
  * With Orrery's Cilium, no node is kept, and patches cannot change the plugin or kube-proxy.
  * @param replaced node that this run installs again, although it can still answer
  * @returns a refusal if a control plane would deploy other components than the cluster has

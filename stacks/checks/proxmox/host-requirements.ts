@@ -8,7 +8,10 @@ import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
-/** Returns undefined if the hosts accept the plan. Only new VMs and new members of high availability cause requests. */
+/**
+ * Returns why the hosts cannot run the planned VMs; undefined if they can.
+ * Only new VMs and new members of high availability cause requests.
+ */
 export async function unfitHostProblem(
   api: ProxmoxApi,
   { proxmox }: SharedConfig,

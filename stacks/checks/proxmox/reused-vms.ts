@@ -24,7 +24,10 @@ export type VmDecision =
   /** The resources must get the ID of the restored VM. */
   | { action: "adopt"; finding: string; guest: ConfiguredGuest };
 
-/** @param isDestroy whether no VM is created, so that the stack file does not matter */
+/**
+ * Decides what a run does about a node's VM, from who owns its ID now.
+ * @param isDestroy whether no VM is created, so that the stack file does not matter
+ */
 export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: string, isDestroy: boolean): VmDecision {
   if (claim.isNew) return { action: "keep" };
   if (ownership.kind === "own") {

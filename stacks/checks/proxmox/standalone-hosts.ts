@@ -8,7 +8,10 @@ import { removalSteps } from "../../../model/removal-hints.ts";
 
 type Proxmox = SharedConfig["proxmox"];
 
-/** @param groups which also know the hosts that have left the stack file. @default only those of the file count */
+/**
+ * Refuses to move a VM between hosts that cannot migrate it.
+ * @param groups which also know the hosts that have left the stack file. @default only those of the file count
+ */
 export function moveProblems(
   nodes: readonly NodePlan[],
   proxmox: Proxmox,
@@ -30,7 +33,10 @@ export function moveProblems(
   });
 }
 
-/** @param addons names of the cluster's add-ons */
+/**
+ * Refuses settings that need all VMs in one Proxmox cluster: high availability and proxmox-csi.
+ * @param addons names of the cluster's add-ons
+ */
 export function oneGroupProblems(
   config: ClusterConfig,
   proxmox: Proxmox,

@@ -26,7 +26,7 @@ export interface HeldRelease {
 type ReadCluster = (stack: string) => Promise<Deployed>;
 
 /**
- * Returns undefined if the cluster gets the release that the stack `shared` has published.
+ * Returns the release that a cluster keeps while it waits for staging; undefined if it gets the published one.
  * @param deployed what the state of the cluster has
  */
 export async function holdRelease(

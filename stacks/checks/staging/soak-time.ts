@@ -33,7 +33,7 @@ export function waitingFor(...args: Parameters<typeof releaseWait>): string | un
   return wait && describeWait(wait);
 }
 
-/** Returns undefined if the soak time has passed since its start. Without a start, it begins now. */
+/** Returns the soak time that is left since its start; undefined if it has passed. Without a start, it begins now. */
 export function soakWait(cause: string, start: string | undefined, soak: string, nowMs: number): Wait | undefined {
   const startMs = Date.parse(start ?? "");
   const elapsedMs = Number.isNaN(startMs) ? 0 : nowMs - startMs;

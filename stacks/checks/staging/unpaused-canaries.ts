@@ -1,4 +1,7 @@
-/** A pause plans the cluster with its previous release, which only a successful `up` records. */
+/**
+ * Guards an upgrade that cannot pause at its canaries.
+ * A pause plans the cluster with its previous release, which only a successful `up` records.
+ */
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { keptInstaller } from "../../../machines/config/kept-nodes.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";

@@ -1,4 +1,7 @@
-/** `after` only holds the release of the management cluster, and not the other releases of its downstream clusters. */
+/**
+ * Warns about downstream upgrades that skip staging.
+ * `after` only holds the release of the management cluster, and not the other releases of its downstream clusters.
+ */
 import { deployedDownstream } from "../../../components/downstream-clusters/deployed.ts";
 import { pathOf } from "../../../config/problems.ts";
 import type { Deployed } from "../../../model/facts.ts";

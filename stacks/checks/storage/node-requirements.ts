@@ -13,6 +13,7 @@ import { schedulingWarnings } from "../settings/immutable-settings.ts";
 import { formerHosts, plannedLabels } from "./planned-labels.ts";
 
 /**
+ * Checks that the planned nodes meet the needs of the storage add-ons.
  * An `up` can be the repair of a cluster that does not answer. The gate then changes no node that runs pods.
  * @param schematic of the planned release
  */

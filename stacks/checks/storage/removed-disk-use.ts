@@ -43,6 +43,7 @@ export async function observeRemovedDisks(
 }
 
 /**
+ * Warns about removed disks that a VM still has.
  * After a failed update, the state has the planned disks, so the provider never detaches the removed one. After an
  * interruption, it can stay as an unused disk. Nothing tells either from a disk that the user has added since.
  */

@@ -19,7 +19,10 @@ interface Change extends ImageContext {
   release: Deployed["release"];
 }
 
-/** @param nodes with their planned images */
+/**
+ * Refuses image changes that an installed node cannot make, such as another architecture.
+ * @param nodes with their planned images
+ */
 export function fixedImageProblems(deployed: Deployed, context: ImageContext, nodes: readonly NodePlan[]): Problem[] {
   return nodes.flatMap((node) => {
     const before = deployed.nodes.get(node.name);

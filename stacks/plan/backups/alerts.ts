@@ -25,7 +25,10 @@ export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfi
   return withReportedAlerts(addons, [...expectedSnapshots({ addons, backups }, config), ...expectedData(backups)]);
 }
 
-/** Also adds the alerts for storage, which a cluster with its own setting `backup` already has. */
+/**
+ * Completes the alerts of a downstream cluster. That includes those for storage, which a cluster with its own setting
+ * `backup` already has.
+ */
 export function withAllDownstreamAlerts(
   { addons, backups }: Planned,
   config: ClusterConfig,

@@ -24,8 +24,8 @@ export interface BackupSite {
 }
 
 /**
- * Data only gets backups with the cluster's own setting, because its namespaces then receive a key of the bucket.
- * Paths of problems are relative to the cluster.
+ * Plans the backups of a downstream cluster. Data only gets backups with the cluster's own setting, because its
+ * namespaces then receive a key of the bucket. Paths of problems are relative to the cluster.
  */
 export function planDownstreamBackups(
   name: string,
@@ -45,7 +45,7 @@ export function planDownstreamBackups(
   return { ...planned, backups: planned.backups && { ...planned.backups, items, ...(accessKeyId && { accessKeyId }) } };
 }
 
-/** The add-on talos-backup in a downstream cluster has an access key too, but the backups of its data do not use it. */
+/** Warns if the data backups of a downstream cluster do not use the access key of its add-on talos-backup. */
 export function ignoredKeyWarnings(name: string, config: ClusterConfig, backups: DataBackups | undefined): string[] {
   const { accessKeyId } = entryOf(config).settings ?? {};
   if (!accessKeyId || !backups?.items.length || backups.accessKeyId) return [];

@@ -8,7 +8,7 @@ import { type DataBackups, itemId } from "../../../operations/backup/data/record
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
 import { bucketOf, entryOf } from "./settings.ts";
 
-/** @param config with the add-ons that backups need */
+/** Lists the volumes, databases and Secrets that get backups. @param config with the add-ons that backups need */
 export function planItems(
   config: ClusterConfig,
   shared: SharedConfig,

@@ -62,7 +62,10 @@ export function circularLookups(lookups: readonly Lookup[], { config, addons }: 
   );
 }
 
-/** With a fixed address, the DNS server forwards the zones to PowerDNS. Without one, that is not known. */
+/**
+ * Refuses names in a zone of PowerDNS that must resolve before PowerDNS can start.
+ * With a fixed address, the DNS server forwards the zones to PowerDNS. Without one, that is not known.
+ */
 export function deadlockProblems(lookups: readonly Lookup[], plan: PlannedCluster): Problem[] {
   const circular = circularLookups(lookups, plan);
   if (circular.length === 0 || !offersOf(plan.config).powerdns?.address) return [];

@@ -67,7 +67,10 @@ export function ownNameProblems(
     });
 }
 
-/** Clusters share the profiles of Sveltos, so they must agree on the order of the catalogue's add-ons. */
+/**
+ * Refuses settings that give downstream clusters contradicting orders of add-ons.
+ * Clusters share the profiles of Sveltos, so they must agree on the order of the catalogue's add-ons.
+ */
 export function orderProblems(clusters: readonly DownstreamPlatform[], downstream: DownstreamConfig): Problem[] {
   const edited = Object.values(downstream.clusters).flatMap(({ addons }) =>
     Object.entries(mergeAddons(downstream.addons, addons)).flatMap(([name, each]) =>

@@ -114,7 +114,10 @@ function routedClaims(downstream: DownstreamConfig): Claim[] {
   return planDownstreamAddresses(downstream).claims.filter(isRouted);
 }
 
-/** Hosts and DNS servers can be on the same LAN. The blocks in a VLAN for downstream clusters are not compared. */
+/**
+ * Finds downstream address ranges that contain a host or a DNS server.
+ * Hosts and DNS servers can be on the same LAN. The blocks in a VLAN for downstream clusters are not compared.
+ */
 export function downstreamHostProblems(own: Side, { proxmox, dns }: SharedConfig): Problem[] {
   const downstream = downstreamOf(own);
   if (!downstream) return [];

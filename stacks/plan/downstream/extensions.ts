@@ -5,7 +5,10 @@ import { needsOf, qemuGuest } from "../../../machines/nodes/extension-services.t
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { patchesByGroup } from "../../../model/machine-groups.ts";
 
-/** @param config whose patches can configure a service or load its module */
+/**
+ * Returns the extensions whose services would wait indefinitely for a configuration or for hardware.
+ * @param config whose patches can configure a service or load its module
+ */
 export function waitingExtensions(release: Release, config?: DownstreamClusterConfig): string[] {
   const texts = (config ? patchesByGroup(config) : [[]]).map((patches) => JSON.stringify(patches));
   const all = [...release.extensions, ...release.customExtensions.filter(({ enabled }) => enabled)];
@@ -19,7 +22,7 @@ export function waitingExtensions(release: Release, config?: DownstreamClusterCo
     });
 }
 
-/** Only warns, because another image would replace the machines. */
+/** Warns about extensions that cannot start. A refusal would require another image, which replaces the machines. */
 export function extensionWarnings({ name, release, releaseName, config }: DownstreamCluster): string[] {
   const waiting = waitingExtensions(release, config);
   if (waiting.length === 0) return [];

@@ -9,7 +9,10 @@ import { nodeRanges } from "../../../model/addressing.ts";
 import type { AddressPlan } from "../../../model/facts.ts";
 import { familyOf } from "../../../model/ranges.ts";
 
-/** Returns undefined if the machines are not filtered. @param management addresses of the management cluster */
+/**
+ * Plans the firewall of the VM templates; undefined if the machines are not filtered.
+ * @param management addresses of the management cluster
+ */
 export function machineFirewall(
   { firewall, network, clusters }: DownstreamConfig,
   shared: SharedConfig,

@@ -6,7 +6,7 @@ import { type Claim, isRouted } from "../network/downstream-claims.ts";
 
 type Running = ReadonlyMap<string, DeployedDownstream>;
 
-/** Any address of the deployed range can be in use. */
+/** Returns whether a new node range contains the deployed one. Any address of the deployed range can be in use. */
 export function keepsNodes({ nodes }: DeployedDownstream, next: string | undefined): boolean {
   return !nodes || !next || contains(parseRange(next), parseRange(nodes));
 }

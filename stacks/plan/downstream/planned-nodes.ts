@@ -5,6 +5,7 @@ import { boundsOf, defaultPool, poolsOf } from "../../../model/machine-groups.ts
 import { keepsPodsAway } from "../../../model/scheduling.ts";
 
 /**
+ * Returns placeholder nodes for a downstream cluster's pools.
  * A scaled pool counts with its minimum. If that leaves one worker, a second one counts, so that data gets two copies.
  * @param assumesTwo workers without taints, whatever the cluster has
  */

@@ -16,6 +16,7 @@ export interface RouteSite {
 }
 
 /**
+ * Checks that the management cluster can expose the APIs of downstream clusters.
  * An Ingress without a controller, or a route with a missing Gateway, is created without an error but does not work.
  * @param clusters with capsule-proxy
  */

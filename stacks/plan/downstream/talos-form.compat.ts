@@ -1,8 +1,9 @@
 /**
- * Talos has two forms of machine configuration: the newer one moves settings into separate documents. Orrery 1.2 and
- * 1.3 requested the form of the cluster's Talos version from the bootstrap provider, but sent patches in the older
- * form. That only works with a provider that cannot generate the newer form yet. Correcting the request replaces all
- * machines, so a deployed site keeps it for its current Talos versions, and cannot upgrade the provider meanwhile.
+ * Keeps the form of machine configuration that deployed downstream clusters request.
+ * Talos has two forms of machine configuration: the newer one moves settings into separate documents. Orrery 1.2 and 1.3
+ * requested the form of the cluster's Talos version from the bootstrap provider, but sent patches in the older form. That
+ * only works with a provider that cannot generate the newer form yet. Correcting the request replaces all machines, so a
+ * deployed site keeps it for its current Talos versions, and cannot upgrade the provider meanwhile.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: api/v1alpha3 (configurations and their
  * templates are immutable); cluster-api-control-plane-provider-talos, v0.5.13: controllers/controlplane.go (compares them).
  */

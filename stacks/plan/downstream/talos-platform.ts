@@ -1,4 +1,5 @@
 /**
+ * Warns about a release whose Talos platform cannot configure downstream machines.
  * The Proxmox provider gives a machine its address and its configuration on a cloud-init drive, which only the platform
  * nocloud reads. Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/platform.
  */

@@ -149,7 +149,10 @@ function merged(notices: readonly Notice[]): string[] {
   });
 }
 
-/** Machines of Cluster API all get the image of their release, and no devices or patches for its extensions. */
+/**
+ * Warns about extensions that cannot start on downstream machines.
+ * Machines of Cluster API all get the image of their release, and no devices or patches for its extensions.
+ */
 export function downstreamImageWarnings(cluster: string, release: Release): string[] {
   return releaseExtensions(release).flatMap((extension) => {
     const { hardware = "", module, configuration, file } = needsOf(extension, release);

@@ -17,7 +17,10 @@ export function machineOf(
   return machine && { machine, path: `metal[${index}]` };
 }
 
-/** A board does not inherit Secure Boot from its release, because its boot loader is not signed. */
+/**
+ * Returns the Secure Boot setting and the overlay of a node's image.
+ * A board does not inherit Secure Boot from its release, because its boot loader is not signed.
+ */
 export function variantOf({ image }: Release, machine?: MetalNode): Pick<NodeImage, "secureBoot" | "overlay"> {
   const { overlay, secureBoot = !overlay && image.source === "factory" && image.secureBoot } = machine ?? {};
   return { ...(secureBoot ? { secureBoot } : {}), ...(overlay ? { overlay } : {}) };

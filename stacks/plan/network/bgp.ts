@@ -1,4 +1,7 @@
-/** Nodes peer with the hosts, or with a router on their network, by link-local addresses. */
+/**
+ * Plans the BGP sessions of a cluster.
+ * Nodes peer with the hosts, or with a router on their network, by link-local addresses.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { bgpDefault } from "../../../config/cluster.ts";
 import type { ClusterConfig, Release } from "../../../config/index.ts";

@@ -27,7 +27,10 @@ export interface Claim extends Taken {
   at: Omit<Problem, "message">;
 }
 
-/** @param config @default the addresses are reserved for tenants */
+/**
+ * Lists the address ranges that a downstream cluster occupies.
+ * @param config @default the addresses are reserved for tenants
+ */
 export function claimsOf(plan: DownstreamAddresses, config?: DownstreamClusterConfig): Claim[] {
   const { clusterName, clusterId: id, vip, nodeRange } = plan;
   const ranges = { ...plan, vip: [vip], nodeRange: [`${nodeRange.first}-${nodeRange.last}`] };
@@ -53,7 +56,7 @@ export function claimsOf(plan: DownstreamAddresses, config?: DownstreamClusterCo
   );
 }
 
-/** The addresses of pods and services do not leave their cluster. */
+/** Returns whether addresses are visible outside their cluster. Those of pods and services are not. */
 export function isRouted({ key }: Claim): boolean {
   return key !== "podSubnets" && key !== "serviceSubnets";
 }

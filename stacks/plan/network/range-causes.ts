@@ -1,4 +1,4 @@
-/** A wrong range fails many comparisons. The user only needs the first one. */
+/** Reports a wrong address range once, although it fails many comparisons. */
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
 import { omittedEntries } from "../../../config/valid-part.ts";

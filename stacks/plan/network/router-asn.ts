@@ -1,6 +1,7 @@
 /**
- * In mode `sdn`, the Proxmox hosts have external BGP sessions with the router. FRR closes such a session with "Bad Peer AS"
- * if both ends have the same ASN, and the ASNs of hosts and routers have the same default.
+ * Finds routers with the same ASN as the hosts.
+ * In mode `sdn`, the Proxmox hosts have external BGP sessions with the router. FRR closes such a session with "Bad Peer
+ * AS" if both ends have the same ASN, and the ASNs of hosts and routers have the same default.
  */
 import type { ClusterConfig, StackFiles } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
@@ -57,7 +58,10 @@ function asnUses(stack: string, { network, downstream, release }: ClusterConfig,
   return uses;
 }
 
-/** Unless both routers have a name, they can be two routers, or one with static routes to the hosts. */
+/**
+ * Warns if the router of downstream clusters has the ASN of the hosts.
+ * Unless both routers have a name, they can be two routers, or one with static routes to the hosts.
+ */
 export function routerAsnWarnings({ network, downstream }: ClusterConfig, hasSpeaker: boolean): string[] {
   if (network.mode !== "sdn" || !hasSpeaker || downstream?.network.announcements !== "bgp") return [];
   const { router, routerAsn, gateway } = downstream.network;

@@ -92,7 +92,7 @@ export class FirewallRequests {
   }
 }
 
-/** A `HostRule` has no type and no action, so these are not compared. */
+/** Compares two rules by source, interface and comment. A `HostRule` has no type and no action. */
 export function isSameHostRule(one: HostRule, other: HostRule): boolean {
   return one.source === other.source && one.iface === other.iface && one.comment === other.comment;
 }

@@ -8,7 +8,7 @@ import type { Sources } from "./sources.ts";
 
 const powerDnsKey = { namespace: "external-dns", name: "external-dns-powerdns", key: "api-key" };
 
-/** Returns no objects unless `downstream.dns` is set, and PowerDNS has a zone for the cluster. */
+/** Plans external-dns for a downstream cluster, if `downstream.dns` is set and PowerDNS has a zone for it. */
 export function planDns(
   cluster: string,
   addons: readonly AddonPlan[],

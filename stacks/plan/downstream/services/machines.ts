@@ -19,8 +19,8 @@ import type { Site } from "../implied-addons.ts";
 import type { Sources } from "./sources.ts";
 
 /**
- * With `takesOver`, a commit can add the first cluster on a hypervisor without a run of Pulumi. So the credentials of
- * each configured hypervisor must already be there.
+ * Adds the credentials of every configured hypervisor to the sources, because with `takesOver`, a commit can add the
+ * first cluster on one without a run of Pulumi.
  */
 export function addHypervisorCredentials({ downstream }: Site, sources: Sources): void {
   if (!downstream.takesOver) return;
@@ -30,7 +30,10 @@ export function addHypervisorCredentials({ downstream }: Site, sources: Sources)
   }
 }
 
-/** With `takesOver`, Pulumi does not prepare a cluster's namespace. These objects give it access to the hypervisor. */
+/**
+ * Plans the objects that give a cluster's namespace access to the hypervisor. With `takesOver`, Pulumi does not prepare
+ * that namespace.
+ */
 export function planHypervisorAccess(
   { name, config }: DownstreamCluster,
   { downstream, offers }: Site,
