@@ -1,4 +1,7 @@
-/** Helm adopts an existing object of the same name, and only marks that with annotations. */
+/**
+ * Finds the Helm release that has adopted an object.
+ * Helm adopts an existing object of the same name, and only marks that with annotations.
+ */
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { objectsIn } from "../charts/manifest.ts";

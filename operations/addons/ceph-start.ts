@@ -1,6 +1,6 @@
 /**
- * Rook's chart only contains custom resources, so its release is ready long before Ceph can store anything. Rook also
- * reports the phase `Ready` for a cluster without any OSD.
+ * Checks whether a new Ceph cluster can store data. Rook's chart only contains custom resources, so its release is ready
+ * long before Ceph can store anything. Rook also reports the phase `Ready` for a cluster without any OSD.
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (cluster.go, cephstatus.go, osd/labels.go).
  */
 import { cli } from "../../config/command-name.ts";

@@ -5,7 +5,10 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 import type { LiveObject } from "../observed/owner-inventory.ts";
 
-/** A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions. */
+/**
+ * Timeout for applying CRDs.
+ * A busy API server needs more than the usual minute for the megabytes of Envoy Gateway's definitions.
+ */
 export const definitionsTimeoutSeconds = 600;
 
 export async function applyDefinitions(

@@ -41,7 +41,10 @@ interface RecordContext {
   allowDataLoss: readonly string[];
 }
 
-/** A deployed key is only recorded if the stack has it too, and no other tool has written it into the Secret. */
+/**
+ * Returns the records of the keys with which add-ons encrypt their data.
+ * A deployed key is only recorded if the stack has it too, and no other tool has written it into the Secret.
+ */
 export function keysToRecord(
   planned: readonly { addon: string; secret: ExpectedSecret; key: string | undefined }[],
   { cluster, records, objects, finished, allowDataLoss }: RecordContext,

@@ -17,6 +17,7 @@ export interface Edits {
 const ownManagers = /^(orrery$|pulumi-kubernetes-)/;
 
 /**
+ * Returns the fields of an object that were edited by hand, and the object without these edits.
  * @param wanted the live object with all fields of its chart
  * @param isAutoscaled whether an autoscaler controls `replicas`; at zero replicas, no field manager shows that
  */

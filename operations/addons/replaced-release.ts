@@ -20,7 +20,10 @@ export function readHistory(kubeconfig: KubeconfigText, release: Place): Promise
   );
 }
 
-/** An upgrade by another tool leaves Pulumi's revisions in the history, but a new installation does not. */
+/**
+ * Refuses to uninstall a release that has no revision from Pulumi.
+ * An upgrade by another tool leaves Pulumi's revisions in the history, but a new installation does not.
+ */
 export function replacedReleaseProblem(
   urn: string,
   { name, namespace }: Place,

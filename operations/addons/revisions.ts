@@ -4,7 +4,7 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { decodeRecord, type HelmRecord, type RecordContent, readRecords } from "../clients/helm-storage.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 
-/** Its values and its manifest can contain secrets. */
+/** One revision of a Helm release. Its values and its manifest can contain secrets. */
 export interface Revision {
   number: number;
   status: string;
@@ -16,7 +16,7 @@ export interface Revision {
   content: () => Pick<RecordContent, "config" | "manifest">;
 }
 
-/** Returns undefined for a release without a record. */
+/** Looks up the latest revision of a Helm release; undefined if it has no record. */
 export type RevisionOf = (name: string, namespace: string) => Revision | undefined;
 
 /** @throws Error with the output of kubectl */

@@ -1,7 +1,8 @@
 /**
+ * Ends the token renewal of an older or adopted Sveltos.
  * Up to Orrery 1.3, Sveltos reached its own cluster with a token for five hours, which it renewed. The chart's job now
- * stores and selects a permanent token after each upgrade, but it keeps the renewal, which would replace that token.
- * The same applies to an adopted Sveltos, because the renewal is the default of the chart.
+ * stores and selects a permanent token after each upgrade, but it keeps the renewal, which would replace that token. The
+ * same applies to an adopted Sveltos, because the renewal is the default of the chart.
  * Source: github.com/projectsveltos/register-mgmt-cluster, v1.14.0: cmd/main.go (`patchSveltosCluster`);
  * sveltoscluster-manager, v1.13.0: controllers/sveltoscluster_controller.go (`shouldRenewTokenRequest`).
  */

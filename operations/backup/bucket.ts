@@ -56,7 +56,7 @@ const attempts = 3;
 const requestMs = 10_000;
 const transferMs = 1_800_000;
 
-/** All methods throw a {@link BucketError} if a request fails. */
+/** Client for one S3 bucket. All methods throw a {@link BucketError} if a request fails. */
 export class Bucket {
   private readonly access: BucketAccess;
 

@@ -1,4 +1,7 @@
-/** A snapshot from Orrery 1.1 or earlier brings back its CronJob, which deletes snapshots by their age alone. */
+/**
+ * Protects snapshots from an old backup job.
+ * A snapshot from Orrery 1.1 or earlier brings back its CronJob, which deletes snapshots by their age alone.
+ */
 import { createReadStream } from "node:fs";
 import type { Store, StoredSnapshot } from "./store.ts";
 

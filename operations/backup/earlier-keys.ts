@@ -20,7 +20,7 @@ export function earlierKeysIn(resources: Resources = []): EarlierKeys | undefine
   return resources.find(({ type }) => type === types.earlierKeys)?.outputs as EarlierKeys | undefined;
 }
 
-/** Returns none if the secrets of the state are encrypted. */
+/** Returns the passwords of backups from before the new keys; none if the secrets of the state are encrypted. */
 export function earlierPasswordsIn(resources?: Resources): string[] {
   const passwords = earlierKeysIn(resources)?.passwords;
   return Array.isArray(passwords) ? passwords : [];

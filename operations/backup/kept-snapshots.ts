@@ -43,7 +43,10 @@ export async function keepSnapshots(store: Store, restored: string | undefined, 
   }
 }
 
-/** Kubernetes creates the account again with another UID, so the next scheduled job lists the snapshots itself. */
+/**
+ * Deletes the backup job's service account. Kubernetes creates it again with another UID, so the next scheduled job lists
+ * the snapshots itself.
+ */
 export async function renewJobAccount(kubectl: Kubectl): Promise<void> {
   await kubectl("delete", "serviceaccount", "default", "--namespace", "talos-backup", "--ignore-not-found");
 }

@@ -1,6 +1,7 @@
 /**
- * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must
- * only read there. Its states are in a folder of its clone, and a variable tells each process that it uses them.
+ * Name of the folder with a rehearsal's states.
+ * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must only
+ * read there. The folder is in its clone, and a variable tells each process that it uses these states.
  */
 export const rehearsalFolder = "rehearsal";
 export const rehearsalVariable = "ORRERY_REHEARSAL";

@@ -1,4 +1,5 @@
 /**
+ * Tracks the backup keys that a stack must no longer use.
  * A key that a stack has dropped from `publicKey` is *retired*, because it can be stolen. The state remembers it, so that
  * an older checkout of the site cannot encrypt new backups for it.
  */

@@ -9,7 +9,10 @@ interface Leaf {
   value: unknown;
 }
 
-/** @param shown the same differences without their secrets */
+/**
+ * Returns each added or removed map or list as one change in YAML.
+ * @param shown the same differences without their secrets
+ */
 export function blocksOf(all: readonly Difference[], shown: readonly FieldChange[], mask: Mask): FieldChange[] {
   const leaves = all.flatMap(({ block, before, after }, index) => {
     const side = before === undefined ? "after" : "before";

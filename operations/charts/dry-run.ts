@@ -11,7 +11,7 @@ export type Lookup = (object: KubernetesObject) => KubernetesObject | undefined;
 
 const unknownKind = /no matches for kind|ensure CRDs are installed/;
 
-/** @throws Error unless the cluster has answered for each object */
+/** Reads the live versions of objects from the cluster. @throws Error unless the cluster has answered for each object */
 export async function readLive(kubeconfig: KubeconfigText, objects: readonly KubernetesObject[]): Promise<Lookup> {
   const names = objects.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
     apiVersion,

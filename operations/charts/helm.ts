@@ -11,7 +11,7 @@ export interface HelmRelease {
   values: object;
 }
 
-/** The error can contain secrets. */
+/** The manifest that Helm has rendered, or its error. The error can contain secrets. */
 export type HelmOutput = { manifest: string; error?: undefined } | { error: string };
 
 /** Renders the next revision of an installed release, with the capabilities and the objects of its cluster. */

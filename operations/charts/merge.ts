@@ -41,7 +41,10 @@ const controlledFields = ["replicas", "failurePolicy", "rules"];
 export const userTools =
   /^(kubectl|helm|pulumi|orrery|argocd|k9s|headlamp|node-fetch|mozilla|curl|before-first-apply)/i;
 
-/** @param previous the object in the deployed chart; without it, every field of `wanted` is restored */
+/**
+ * Predicts the object that results when Helm applies `wanted` to the live one.
+ * @param previous the object in the deployed chart; without it, every field of `wanted` is restored
+ */
 export function patched(
   live: KubernetesObject,
   wanted: KubernetesObject,

@@ -11,13 +11,14 @@ import { isBuiltIn, titleOf } from "./manifest.ts";
 
 const levelLabel = "pod-security.kubernetes.io/enforce";
 
-/** These texts can contain secrets. */
+/** The workloads whose pods the cluster rejects, and what could not be checked. These texts can contain secrets. */
 export interface PodAnswers {
   forbidden: { workload: KubernetesObject; reason: string }[];
   unchecked: string[];
 }
 
 /**
+ * Asks the cluster whether it would admit the pods of these workloads.
  * @param planned the Namespace objects that the run applies
  * @throws Error with the output of kubectl
  */

@@ -49,7 +49,10 @@ function hasNamedSecret(path: string, text: string): boolean {
   return lines.some(([, key = "", value = ""]) => endsWithSecretName(key) && !describesSecret(key, value));
 }
 
-/** @param isDerived whether the chart computes the field from a secret */
+/**
+ * Returns a changed field for display, with its secrets hidden.
+ * @param isDerived whether the chart computes the field from a secret
+ */
 export function shownField(kind: string, difference: Difference, mask: Mask, isDerived: boolean): FieldChange {
   const { path } = difference;
   const values = [difference.before, difference.after];

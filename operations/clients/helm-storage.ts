@@ -19,7 +19,7 @@ export interface HelmRecord {
   data: { release: string };
 }
 
-/** Its values and its manifest can contain secrets. */
+/** A decoded record of a Helm release. Its values and its manifest can contain secrets. */
 export interface RecordContent {
   info: Record<string, unknown>;
   chart: { metadata: { name?: string; version?: string }; files?: { name: string }[] | null };

@@ -8,7 +8,10 @@ import { failure, type NodeAddress, type Talosctl } from "./talosctl.ts";
 const upgradeMinutes = 30;
 const limit = { timeoutSeconds: (upgradeMinutes + 1) * 60 };
 
-/** Talos stores a pulled `name:tag@digest` without the tag, and then does not find it under the full reference. */
+/**
+ * Removes the tag from a reference with a digest.
+ * Talos stores a pulled `name:tag@digest` without the tag, and then does not find it under the full reference.
+ */
 export function pullable(installer: string): string {
   return installer.replace(/:[^:/@]+(?=@)/, "");
 }

@@ -6,7 +6,7 @@ import { types } from "../../model/resource-types.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { apiNames, flagsOf, type RotationRecord } from "../rotation/record.ts";
 
-/** `--json` prints it. */
+/** A state of a cluster that restricts commands until it ends, such as a shutdown. `--json` prints it. */
 export interface Condition {
   kind: "shutdown" | "maintenance" | "import" | "restore" | "rotation" | "upgrade";
   /** `host pve01 is in maintenance`. */

@@ -1,11 +1,17 @@
-/** A VM that its host has started after a `shutdown` keeps its mark, so its next crash would count as a shutdown. */
+/**
+ * Finds outdated shutdown marks on VMs.
+ * A VM that its host has started after a `shutdown` keeps its mark, so its next crash would count as a shutdown.
+ */
 
 import type { VmAddress } from "../../machines/proxmox/vms/vm-control.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 
 type MarkedVm = VmAddress & { node: string };
 
-/** Returns none while a node is shut down: the `shutdown` can be in progress, and `power-on` removes all marks. */
+/**
+ * Lists the VMs that run again, but still have the mark of a `shutdown`.
+ * Returns none while a node is shut down: the `shutdown` can be in progress, and `power-on` removes all marks.
+ */
 export function vmsWithOldMarks(nodes: MaybeObserved["nodes"] = new Map()): MarkedVm[] {
   if ([...nodes.values()].some(({ live, isOffline }) => !isOffline && live?.isShutDown && !live.isOffline)) return [];
   return [...nodes]

@@ -4,12 +4,18 @@
  */
 import type { Condition } from "./conditions.ts";
 
-/** A maintenance has two columns, because a cluster whose nodes were all migrated is still complete. */
+/**
+ * The conditions in the table.
+ * A maintenance has two columns, because a cluster whose nodes were all migrated is still complete.
+ */
 export const columns = ["shutdown", "drained", "migrated", "import", "restore", "rotation", "upgrade"] as const;
 
 export type Column = (typeof columns)[number];
 
-/** `any`: refused if the condition holds one of the nodes that the command needs. `all`: if it holds all of them. */
+/**
+ * Whether a command can run during a condition.
+ * `any`: refused if the condition holds one of the nodes that the command needs. `all`: if it holds all of them.
+ */
 export type Cell = "yes" | "no" | "any" | "all";
 
 const [yes, no, any, all] = ["yes", "no", "any", "all"] as const;

@@ -12,7 +12,10 @@ import { versionsIn } from "../observed/configured-versions.ts";
 
 const ofComponents = ["cluster.coreDNS.image", "cluster.proxy.mode", "cluster.proxy.extraArgs"];
 
-/** Returns undefined if the change only adds or removes manifests, or if an upgrade of Kubernetes applies it. */
+/**
+ * Warns that Talos does not update the objects of a changed manifest.
+ * Returns undefined if the change only adds or removes manifests, or if an upgrade of Kubernetes applies it.
+ */
 export function changedManifestsWarning(node: GateNode, running: string, next: string): string | undefined {
   const { kubernetes } = versionsIn(next);
   if (node.role === "worker" || versionsIn(running).kubernetes !== kubernetes) return undefined;

@@ -1,5 +1,6 @@
 /**
- * Talos only reads the keys of an encrypted volume when it opens the volume. One of them must fit, and then it writes the others.
+ * Guards changes of the keys of encrypted volumes. Talos only reads the keys of an encrypted volume when it opens the
+ * volume. One of them must fit, and then it writes the others.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/encryption.go (`Open`, `syncKeys`).
  */
 import { cli } from "../../config/command-name.ts";

@@ -10,7 +10,10 @@ const defaultMtu = 1500;
 
 const linkKinds = /^((Dummy)?Link|Bond|Bridge|VLAN|VRF|Wireguard)Config$/;
 
-/** @param running documents, with older keys for all settings that have one, like `next` */
+/**
+ * Returns whether a change removes a setting that stays in effect until the node reboots.
+ * @param running documents, with older keys for all settings that have one, like `next`
+ */
 export function dropsLastingSettings(running: readonly Plain[], next: readonly Plain[]): boolean {
   const drops = (read: (documents: readonly Plain[]) => string[]): boolean => {
     const after = read(next);

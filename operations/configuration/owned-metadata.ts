@@ -9,7 +9,10 @@ import { listAt, settingAt } from "../../machines/config/patches/stack-patches.t
 import { type NodePatch, ownedMark } from "../clients/kubernetes-nodes.ts";
 import type { NodeObject, PodObject, Taint } from "../clients/objects.ts";
 
-/** Both lists are sorted, in the notation of `kubectl`: `key=value:effect` and `key=value`. */
+/**
+ * The taints and labels of a node.
+ * Both lists are sorted, in the notation of `kubectl`: `key=value:effect` and `key=value`.
+ */
 export interface Metadata {
   taints: string[];
   labels: string[];
@@ -26,7 +29,10 @@ export type MetadataChange = Record<"added" | "removed", Metadata>;
 /** A controller removes such a taint when a new node is ready for pods, as Cilium does with `node.cilium.io/agent-not-ready`. */
 const startupTaint = /(not-?ready|uninitialized|unregistered)$|startup|^readiness\.k8s\.io\//i;
 
-/** @param main the main document of a machine configuration, or a patch of it */
+/**
+ * Returns the taints and labels with which a configuration registers its node.
+ * @param main the main document of a machine configuration, or a patch of it
+ */
 export function metadataIn(main: unknown): Metadata {
   const flag = (name: string): string[] | undefined =>
     settingAt(main, ["machine", "kubelet", "extraArgs", name])?.toString().split(",").filter(Boolean);
@@ -71,7 +77,11 @@ export function union(a: Metadata, b: Metadata = a): Metadata {
   };
 }
 
-/** An owned entry is only removed while it has the owned value. @param owned @default the record on the node */
+/**
+ * Returns the taints and labels to add to a node, and those to remove.
+ * An owned entry is only removed while it has the owned value.
+ * @param owned @default the record on the node
+ */
 export function changeOf(
   node: NodeObject,
   wanted: Metadata,

@@ -10,7 +10,7 @@ const secretPlaces =
 const freeText =
   /(^|\.)(contents?|value|args|extraKernelArgs|command|environment|extraArgs\..*|env\..*|variables\..*)$/;
 
-/** The user of a URL, and a parameter with any name, can be a token. */
+/** Matches a URL that can contain a credential. The user of a URL, and a parameter with any name, can be a token. */
 export const urlWithCredentials: RegExp = /:\/\/([^\s/@]+@|[^\s?]+\?)/;
 
 /** @param sibling name of the entry that has the text */

@@ -19,7 +19,10 @@ export interface Wait extends MachineDeletion {
   changesVersion: boolean;
 }
 
-/** @param listed clusters of the stack file. Any other belongs to Orrery only if it has a `TenantCluster`. */
+/**
+ * Lists the downstream clusters whose control plane nodes wait for `up` to roll them out.
+ * @param listed clusters of the stack file. Any other belongs to Orrery only if it has a `TenantCluster`.
+ */
 export async function readWaits(kubectl: Kubectl, listed: readonly string[]): Promise<Wait[]> {
   const isOwn = async (cluster: string): Promise<boolean> =>
     listed.includes(cluster) ||

@@ -1,7 +1,7 @@
 /**
- * The tool that applies an object owns its fields, even if another tool applies the same fields later: a label that the
- * new tool removes would stay. The old tool therefore gives up its fields, which changes nothing as long as the new one
- * has them too.
+ * Hands the fields of a cluster's objects over to another tool. The tool that applies an object owns its fields, even if
+ * another tool applies the same fields later: a label that the new tool removes would stay. The old tool therefore gives
+ * up its fields, which changes nothing as long as the new one has them too.
  * Source: kubernetes.io/docs/reference/using-api/server-side-apply (an apply without a field gives it up; a field
  * without owners is deleted); github.com/crossplane-contrib/provider-kubernetes, v1.2.1:
  * internal/controller/namespaced/object/object.go (its field managers begin with `provider-kubernetes/`);

@@ -32,7 +32,10 @@ export interface GitRollout {
   downstream(clusters: readonly string[]): Promise<DownstreamProgress>;
 }
 
-/** @param purpose start of the message if `work` fails */
+/**
+ * Runs `work` with the requests that follow a commit's rollout in a cluster.
+ * @param purpose start of the message if `work` fails
+ */
 export function withGitRollout<T>(
   kubeconfig: KubeconfigText,
   purpose: string,

@@ -1,6 +1,6 @@
 /**
- * A loop in the management cluster (`last-copy.sh`) blocks the deletion of a downstream machine that may hold the only
- * copy of a volume. This module checks such a "kept" machine in full, and unblocks the deletion if it is safe.
+ * Checks a "kept" downstream machine in full, and unblocks its deletion if that is safe. A loop in the management cluster
+ * (`last-copy.sh`) keeps each machine that may hold the only copy of a volume.
  */
 import { downstreamCli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";

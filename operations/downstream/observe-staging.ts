@@ -20,6 +20,7 @@ const timeoutMs = 60_000;
 export type StagingProblem = (addons: readonly string[]) => string | undefined;
 
 /**
+ * Observes the health of a staging cluster's add-ons.
  * A failed health check, or a cluster that does not answer, holds back every change.
  * @param addonsOf returns the add-ons to check in a downstream cluster. Without any, that cluster is not read
  */

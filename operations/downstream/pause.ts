@@ -35,12 +35,12 @@ export function readClustersWith(kubeconfig: KubeconfigText): Promise<Map<string
   return withKubectl(kubeconfig, "cannot read the clusters", readClusters);
 }
 
-/** Each downstream cluster has a namespace with its name. */
+/** Recognizes a downstream cluster by its namespace, which has the cluster's name. */
 export function isDownstream({ metadata }: ClusterObject): boolean {
   return metadata.name === metadata.namespace;
 }
 
-/** Returns undefined if the cluster is not paused. */
+/** Returns why a cluster is paused; undefined if it is not. */
 export function pauseOf(cluster: ClusterObject | undefined): PauseCause | undefined {
   if (!cluster?.spec.paused) return undefined;
   const cause = cluster.metadata.annotations?.[pauseAnnotation] ?? "";

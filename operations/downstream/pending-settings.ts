@@ -13,6 +13,7 @@ import { machinesOf } from "./machines.ts";
 import { managementOf, readDownstreamCluster } from "./running-cluster.ts";
 
 /**
+ * Finds the settings of downstream clusters that are not in effect.
  * Skips clusters without a ready machine. Users can lack a route to the downstream network, so a cluster that does not
  * answer is only listed if one of its add-ons has a check. Never throws.
  * @param clusters the add-ons by the name of their cluster

@@ -17,7 +17,7 @@ import { type PreflightRequest, runPreflight } from "./preflight.ts";
 /** Time for Pulumi and Crossplane to apply a specification. */
 const applySeconds = 900;
 
-/** See {@link rollControlPlanes}. */
+/** Calls {@link rollControlPlanes} with the text of a kubeconfig. */
 export function rollWith(
   kubeconfig: KubeconfigText,
   talos: string,
@@ -39,7 +39,7 @@ export function handOver(kubeconfig: KubeconfigText, cluster: string, replicas: 
   });
 }
 
-/** See {@link readWaits}. */
+/** Calls {@link readWaits} with the text of a kubeconfig. */
 export function waitsIn(kubeconfig: KubeconfigText, listed: readonly string[]): Promise<Wait[]> {
   return use(kubeconfig, (kubectl) => readWaits(kubectl, listed));
 }

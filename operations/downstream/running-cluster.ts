@@ -30,12 +30,13 @@ export function managementOf(cluster: RunningCluster, tools: ClusterTools = new 
   };
 }
 
-/** For a status, which must not wait long. @param kubeconfig path of the file */
+/** Returns access to a management cluster with short timeouts, for a status. @param kubeconfig path of the file */
 export function quickManagement(talos: string, kubeconfig: KubeconfigPath): Management {
   return { talos, kubectl: quickRequests(kubeconfig) };
 }
 
 /**
+ * Reads a downstream cluster's nodes from its management cluster.
  * Machines without an address are left out, because no operation can reach them.
  * @throws Error if the management cluster does not answer
  */
@@ -56,7 +57,10 @@ export function readPlanes(management: Kubectl, cluster: string): Promise<Planes
   return readObject(management, resourceTypes.controlPlane, `${cluster}-control-plane`, "--namespace", cluster);
 }
 
-/** For nodes that are already known. It keeps credentials that it has read, so the management cluster can then stop. */
+/**
+ * Returns a downstream cluster whose nodes are already known.
+ * It keeps credentials that it has read, so the management cluster can then stop.
+ */
 export function downstreamCluster({ talos, kubectl }: Management, name: string, nodes: GateNode[]): RunningCluster {
   const files: Partial<Record<CredentialFile, Promise<string>>> = {};
   const reader = (file: CredentialFile) => (): Promise<string> => {
@@ -104,7 +108,7 @@ export function downstreamKubeconfig(
   return readCredentials(managementOf(management, tools).kubectl, cluster, "kubeconfig");
 }
 
-/** Needs no Talos API. */
+/** Reads a downstream cluster's nodes from its Kubernetes API, without the Talos API. */
 export async function readDownstreamNodes({ storedKubeconfig }: RunningCluster): Promise<KubernetesNode[]> {
   const access = requireCredential(await storedKubeconfig?.(), "kubeconfig");
   return withKubectl(access, "cannot read its nodes", (kubectl) => new KubernetesNodes(kubectl).nodes());

@@ -1,5 +1,6 @@
 /**
- * The state has a copy of the keys of each downstream cluster with backups. They open its snapshots of etcd.
+ * Saves the keys of each downstream cluster with backups in the state, and puts them back.
+ * They open its snapshots of etcd.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: controllers/secrets.go (it only generates
  * keys if the Secret `<name>-talos` does not exist, and derives `<name>-ca` and the talosconfig from them).
  */
@@ -28,7 +29,10 @@ export function savedKeys({ resources }: Pick<Deployed, "resources">): Map<strin
   return new Map(entries);
 }
 
-/** Returns undefined if the cluster has none yet. @param management its management cluster's kubeconfig */
+/**
+ * Reads a downstream cluster's Talos secrets; undefined if it has none yet.
+ * @param management its management cluster's kubeconfig
+ */
 export async function readKeys(management: KubeconfigText, cluster: string): Promise<string | undefined> {
   const secret = await withKubectl(management, "cannot read them", (kubectl) =>
     readObject<DataObject>(kubectl, "secret", `${cluster}-talos`, "--namespace", cluster),

@@ -91,7 +91,7 @@ export function isControlPlane({ metadata }: MachineObject): boolean {
   return "cluster.x-k8s.io/control-plane" in (metadata.labels ?? {});
 }
 
-/** Returns undefined if the machines match the VMs. */
+/** Lists the machines without a VM and the VMs without a machine; undefined if all match. */
 export function describeMismatch({ stale, unknown }: VmMatch): string | undefined {
   const parts = [
     ...(stale.length > 0 ? [`machines without a VM: ${stale.map(({ metadata }) => metadata.name).join(", ")}`] : []),

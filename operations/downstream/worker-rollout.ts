@@ -42,7 +42,7 @@ export async function waitForWorkers(
   );
 }
 
-/** See {@link waitForWorkers}. @param kubeconfig that of the management cluster */
+/** Calls {@link waitForWorkers} with the text of a kubeconfig. @param kubeconfig that of the management cluster */
 export function waitForWorkersWith(
   kubeconfig: KubeconfigText,
   cluster: string,

@@ -16,7 +16,7 @@ export function adviceText({ problem, remedy }: Advice): string {
   return `${problem}; ${remedy}`;
 }
 
-/** Returns undefined if etcd has no alarm, and is far from its quota. */
+/** Returns etcd's problem and its remedy; undefined if it has no alarm, and is far from its quota. */
 export function adviceFor(state: EtcdState, cluster: string): Advice | undefined {
   const stack = hintedStack(cluster);
   const types = alarmTypes(state.members);

@@ -13,7 +13,7 @@ type Cluster = Pick<RunningCluster, "name" | "nodes" | "offline">;
 /** Time in which Kubernetes writes, so that a full etcd raises its alarm again. */
 const writeSeconds = 10;
 
-/** An alarm never ends automatically, so nothing waits for that. */
+/** Reports an alarm of etcd. An alarm never ends automatically, so nothing waits for that. */
 export class AlarmError extends HintedError {}
 
 export function alarmIn(state: EtcdState, cluster: string): AlarmError | undefined {
@@ -21,7 +21,7 @@ export function alarmIn(state: EtcdState, cluster: string): AlarmError | undefin
   return advice && new AlarmError(advice.problem, `; ${advice.remedy}`);
 }
 
-/** Returns undefined if no member reports an alarm. */
+/** Returns an error for etcd's alarm; undefined if no member reports one. */
 export async function readAlarm(cluster: Cluster, talosctl: Talosctl): Promise<AlarmError | undefined> {
   return alarmIn(await readEtcd(cluster, talosctl), cluster.name);
 }

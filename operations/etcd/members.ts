@@ -25,7 +25,7 @@ export interface EtcdState {
   offline: GateNode[];
 }
 
-/** Returns undefined if a member does not answer. */
+/** Reads the status of a node's etcd member; undefined if it does not answer. */
 export function statusOf(node: NodeAddress, talosctl: Talosctl): Promise<EtcdStatus | undefined> {
   return talosctl.etcdStatus(node).catch(() => undefined);
 }

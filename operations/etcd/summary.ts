@@ -13,7 +13,7 @@ export interface EtcdSummary {
   advice?: Advice;
 }
 
-/** Returns undefined if no member answers. */
+/** Reads the members' database sizes, and advice if they need any; undefined if no member answers. */
 export async function readEtcdSummary(cluster: RunningCluster): Promise<EtcdSummary | undefined> {
   const state = await new ClusterTools(cluster)
     .use(({ talosctl }) => readEtcd(cluster, talosctl))

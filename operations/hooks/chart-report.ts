@@ -19,7 +19,7 @@ export function reportChartChanges(releases: readonly ReleaseChanges[]): void {
   for (const text of uncheckedTexts(releases).map(withoutColorTags)) hookLog("warn")(text, meaningOf(unknown(text)));
 }
 
-/** The engine would interpret `<{%fg 1%}>` in the text of a chart. */
+/** Escapes tags such as `<{%fg 1%}>` in the text of a chart, which the engine would interpret. */
 export function withoutColorTags(text: string): string {
   return text.replaceAll("<{%", "\\u003c{%");
 }

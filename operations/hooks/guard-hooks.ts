@@ -14,7 +14,7 @@ export interface Step
   early?: { storedKubeconfig: KubeconfigText | undefined };
 }
 
-/** A guard only reads. If it throws, its verdict is "unknown". */
+/** Judges one step of the engine, and only reads. If it throws, its verdict is "unknown". */
 export type Guard = (step: Step) => Promise<Verdict>;
 
 /** `preflight` also asks the guard before the first change. */

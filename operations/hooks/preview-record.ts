@@ -22,7 +22,7 @@ export function startRecord(): PreviewRecord {
   return record;
 }
 
-/** Returns undefined unless this run ends with a summary. */
+/** Returns what this preview has recorded for its closing summary; undefined if it has no summary. */
 export function previewRecord(): PreviewRecord | undefined {
   return records.get(currentRun());
 }

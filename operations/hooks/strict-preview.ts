@@ -8,8 +8,8 @@ import { currentRun, type RunStore } from "../sdk-patches/run-store.ts";
 const strictRuns = new WeakSet<RunStore>();
 
 /**
- * In strict mode, any refusal after this call fails the preview. The fleet program must not call this: it evaluates the
- * verdicts itself, and its `up` also begins with a preview.
+ * Makes any later refusal fail the preview, in strict mode.
+ * The fleet program must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
  */
 export function watchRefusals(): void {
   if (isStrict() && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());

@@ -32,7 +32,10 @@ export function accountedVms(clusters: readonly HostedCluster[], inventory: Iden
   return clusters.flatMap((each) => [...placedNodes(each, inventory), ...downstreamMachines(each, inventory)]);
 }
 
-/** Other tools use the same tags, so the description of a node's VM decides if it can be read. */
+/**
+ * Finds Orrery's VMs that belong to none of these clusters.
+ * Other tools use the same tags, so the description of a node's VM decides if it can be read.
+ */
 export async function findStrayVms(
   clusters: readonly HostedCluster[],
   inventory: IdentifiedVms,
@@ -57,7 +60,7 @@ export async function findStrayVms(
   return (await Promise.all(found)).flat();
 }
 
-/** A VM whose state is unknown counts as running. @param host @default all */
+/** Returns the stray VMs that run. A VM whose state is unknown counts as running. @param host @default all */
 export async function runningStrays(
   clusters: readonly HostedCluster[],
   inventory: IdentifiedVms,

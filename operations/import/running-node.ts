@@ -47,7 +47,10 @@ export async function readNode(talosctl: Talosctl, at: NodeAddress): Promise<Run
   };
 }
 
-/** Source of the fields: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources. */
+/**
+ * Reads the network and the system disk of a running node.
+ * Source of the fields: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources.
+ */
 export async function readDetails(talosctl: Talosctl, node: RunningNode, internalAddresses: string[]) {
   const read = <Type extends TalosType>(type: Type) => specsOf(talosctl, node, type);
   const [links, addresses, routes, operators] = await Promise.all([

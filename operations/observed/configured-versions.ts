@@ -25,7 +25,7 @@ interface MainDocument {
 /** ID of the schematic without any customization. */
 export const emptySchematic = "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba";
 
-/** Returns undefined if no Image Factory has built the installer. */
+/** Returns the schematic ID in an installer's reference; undefined if no Image Factory has built it. */
 export function schematicIn(installer: string): string | undefined {
   return installer.match(/-installer(?:-secureboot)?\/([0-9a-f]{64}):/)?.[1];
 }

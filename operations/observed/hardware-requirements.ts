@@ -23,6 +23,7 @@ export interface Inspection {
 }
 
 /**
+ * Checks the bond and the install disk of a machine before it gets its configuration.
  * @param at where the machine waits
  * @param configuration that it gets, which names the disk of a VM or a kept node. @default a kept node is refused
  * @throws Error if the machine does not answer, or has not read its disk

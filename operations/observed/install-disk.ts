@@ -67,7 +67,7 @@ function hasSize(condition: string, bytes: number): boolean {
   return operator.includes(bytes === limit ? "=" : bytes < limit ? "<" : ">");
 }
 
-/** @param condition such as `>= 100GB` */
+/** Returns the size in a disk selector's condition, in bytes. @param condition such as `>= 100GB` */
 export function bytesIn(condition: string): number {
   const [, amount, prefix, binary] = /([\d.]+)\s*([KMGTP])?(I)?/.exec(condition.toUpperCase()) ?? [];
   return Math.floor(toBytes(Number(amount), prefix, binary ? 1024 : 1000));

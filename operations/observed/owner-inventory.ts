@@ -81,12 +81,12 @@ export function inventoryOf(cluster: RunningCluster, timeoutSeconds: number): In
     );
 }
 
-/** @param failure begins the message of an error */
+/** Returns {@link readInventory} for the cluster of a kubeconfig. @param failure begins the message of an error */
 export function inventoryWith(kubeconfig: KubeconfigText, failure: string): InventoryReader {
   return (request) => withKubectl(kubeconfig, failure, (kubectl) => readInventory(kubectl, request));
 }
 
-/** @throws Error if a request fails */
+/** Reads the requested objects with their field managers, which show who owns them. @throws Error if a request fails */
 export async function readInventory(kubectl: Kubectl, request: InventoryRequest): Promise<Inventory> {
   const missingTypes = new Set<string>();
   const get = async (type: string, ...args: string[]): Promise<LiveObject[]> => {

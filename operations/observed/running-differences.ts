@@ -44,7 +44,10 @@ export function storedSystem(deployed: Deployed, node: string, config?: ClusterC
   };
 }
 
-/** Returns undefined for a user's own installer, which can contain more than the stack file lists. */
+/**
+ * Returns what a node's image must contain; undefined for a user's own installer, which can contain more than the stack
+ * file lists.
+ */
 export function contentOf(image: NodeImage | undefined, release: { kernelArguments?: string[] }): Content | undefined {
   if (!image || image.installer) return undefined;
   return { ...image, kernelArguments: image.kernelArguments ?? release.kernelArguments };
@@ -72,7 +75,7 @@ export function imageDifference(running: RunningImage, expected: ExpectedSystem)
   return { text: `runs the schematic ${running.schematic} instead of ${schematic}`, isBehind: false };
 }
 
-/** Returns undefined if a node runs the expected system. */
+/** Returns how a node's versions and image differ from the expected ones; undefined if they do not. */
 export function systemDifference(running: RunningSystem, expected: ExpectedSystem): SystemDifference | undefined {
   const versions = [
     { part: "Talos", runs: running.talos, wanted: expected.talos },
@@ -89,7 +92,10 @@ export function systemDifference(running: RunningSystem, expected: ExpectedSyste
   return { text: texts.join(", and "), isBehind: !isNewer && (hasOlderTalos || image?.isBehind !== false) };
 }
 
-/** An interrupted run can have upgraded a node without applying its configuration. */
+/**
+ * Reports a configuration that names another installer than expected.
+ * An interrupted run can have upgraded a node without applying its configuration.
+ */
 export function installerDifference(running: RunningSystem, expected: ExpectedSystem): SystemDifference | undefined {
   if (isSameInstaller(running.installer, expected.installer)) return undefined;
   return { text: "has a configuration with another installer", isBehind: true };

@@ -31,6 +31,7 @@ export async function bootsSecurely(talosctl: Talosctl, node: NodeAddress): Prom
 }
 
 /**
+ * Derives the content of a node's image from its installed extensions.
  * An Image Factory adds the extension `schematic`, which can contain the whole schematic. Without it, the names of the
  * installed extensions are used. Source: github.com/siderolabs/image-factory, internal/artifacts/schematic.go.
  */

@@ -9,7 +9,10 @@ import { imageOf } from "./running-image.ts";
 
 export type RunningImage = ReturnType<typeof imageOf>;
 
-/** `installer` is that of its configuration, and `schematic` that of the system that has booted. */
+/**
+ * The versions, image and configuration that a node runs.
+ * `installer` is that of its configuration, and `schematic` that of the system that has booted.
+ */
 export interface RunningSystem extends RunningVersions {
   image: RunningImage;
   /** A function, so that its secrets cannot appear in outputs or logs. */
@@ -20,7 +23,7 @@ export interface RunningSystem extends RunningVersions {
 const atOnce = 10;
 const quick = { timeoutSeconds: 20 };
 
-/** @throws ToolError if the node does not answer */
+/** Reads the system that a node runs. @throws ToolError if the node does not answer */
 export async function readRunning(node: NodeAddress, talosctl: Talosctl): Promise<RunningSystem> {
   const [talos, image, configuration] = await Promise.all([
     talosctl.version(node),

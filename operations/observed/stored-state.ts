@@ -32,7 +32,7 @@ export interface StoredCluster {
   hasOutputs: boolean;
 }
 
-/** Returns undefined if the state has no cluster. */
+/** Returns the cluster that a state describes; undefined if it has none. */
 export function storedCluster(deployed: Deployed): StoredCluster | undefined {
   const [name] = deployed.clusterNames;
   if (name === undefined) return undefined;

@@ -18,8 +18,8 @@ export type ReturnObstacle =
   | { kind: "versions"; running: Versions };
 
 /**
- * Returns undefined for an empty machine, which `Rejoin` installs. That also finds a control plane with data from before a
- * restore of etcd.
+ * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs it.
+ * `Rejoin` also finds a control plane with data from before a restore of etcd.
  * @param timeoutSeconds time for the machine to boot
  */
 export function returnObstacle(

@@ -12,7 +12,10 @@ export const datapathGuide = "docs/enable-add-ons.md#change-ciliums-datapath-mod
 /** Excludes `lxc_health`, which the agent recreates when it starts. */
 const podLink = /^lxc[0-9a-f]+$/;
 
-/** Talos' kernel supports netkit, so `auto` only falls back to veth for TPROXY. */
+/**
+ * Returns the datapath mode that Cilium uses for a setting.
+ * Talos' kernel supports netkit, so `auto` only falls back to veth for TPROXY.
+ */
 export function datapathMode(configured: unknown, hasTproxy: boolean): string {
   const mode = String(configured || "veth");
   if (mode !== "auto") return mode;

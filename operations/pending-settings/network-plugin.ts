@@ -15,7 +15,10 @@ import type { Finding } from "./finding.ts";
 /** Names of the DaemonSets of common plugins. */
 const plugins = /^(cilium|kube-flannel(-ds)?|calico-node|canal|weave-net|kube-ovn-cni|antrea-agent)$/;
 
-/** Without the setting, only Talos' Flannel counts as left over, because other plugins can be chained on purpose. */
+/**
+ * Finds what is left of a previous network plugin.
+ * Without the setting, only Talos' Flannel counts as left over, because other plugins can be chained on purpose.
+ */
 export async function networkPluginFindings(view: ClusterView, isAllowed = false): Promise<Finding[]> {
   const { stack, kubectl, list, nodes } = view;
   const all = (await list<WorkloadObject>("daemonsets"))
@@ -58,7 +61,7 @@ export async function networkPluginFindings(view: ClusterView, isAllowed = false
   return [...ofPlugins, ...ofNodes];
 }
 
-/** Only control planes have the settings of kube-proxy. */
+/** Finds a kube-proxy that still runs although it is disabled. Only control planes have the settings of kube-proxy. */
 export async function kubeProxyFindings(
   { node, configuration }: NodeView,
   { list, kubectl }: ClusterView,

@@ -1,4 +1,7 @@
-/** Pods verify the API server with the ConfigMap `kube-root-ca.crt`, which most programs only read when they start. */
+/**
+ * Makes pods trust a new CA.
+ * Pods verify the API server with the ConfigMap `kube-root-ca.crt`, which most programs only read when they start.
+ */
 import type { Tools } from "../clients/cluster-tools.ts";
 import { fieldManager, listObjects } from "../clients/kubectl.ts";
 import type { ApiObject, DataObject } from "../clients/objects.ts";

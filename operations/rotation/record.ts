@@ -11,8 +11,8 @@ export interface Authority {
 }
 
 /**
- * `accept`: nodes also accept the new authority. `restart`: pods do. `issue`: it signs all certificates. `drop`: nodes
- * refuse the old one.
+ * A step of a CA rotation. `accept`: nodes also accept the new authority. `restart`: pods do. `issue`: it signs all
+ * certificates. `drop`: nodes refuse the old one.
  */
 export type Step = "accept" | "restart" | "issue" | "drop";
 

@@ -1,4 +1,5 @@
 /**
+ * Makes Sveltos trust a new CA.
  * Sveltos reaches its own cluster with a stored kubeconfig. It renews the token in it, but never the authority.
  * Source: github.com/projectsveltos/register-mgmt-cluster, cmd/main.go (key `kubeconfig`), and sveltoscluster-manager,
  * v1.13.0: controllers/sveltoscluster_controller.go (a renewal copies the authority to the key `re-kubeconfig`).

@@ -1,7 +1,8 @@
 /**
+ * Runs callbacks before and after the engine plans its deletions.
  * The engine plans deletions after the program has returned, and no hook follows the last one. The SDK meanwhile waits in
- * one call, after whose answer the engine still accepts messages until the program ends.
- * Pulumi has no public callback for the end of a program or of its plan, so this file wraps that call.
+ * one call, after whose answer the engine still accepts messages until the program ends. Pulumi has no public callback
+ * for the end of a program or of its plan, so this file wraps that call.
  * Delete this file when a program can register callbacks for both.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`, `Cancel`).
  */

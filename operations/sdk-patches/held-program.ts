@@ -1,6 +1,6 @@
 /**
- * Pulumi has no public way to fail an inline program that has already returned. Its `rpcKeepAlive` can only delay the
- * end, so this file changes the private promise `rpcDone`.
+ * Keeps an inline program open for work that can still fail it. Pulumi has no public way to fail an inline program that
+ * has already returned. Its `rpcKeepAlive` can only delay the end, so this file changes the private promise `rpcDone`.
  * Delete this file when the SDK accepts a promise that a program must wait for, and fails the program if it rejects.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";

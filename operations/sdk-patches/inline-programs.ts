@@ -1,6 +1,6 @@
 /**
- * The Automation API has no public options for the server that runs inline programs, so its patches are applied to the
- * whole process.
+ * Installs the patches for inline programs. The Automation API has no public options for the server that runs inline
+ * programs, so its patches are applied to the whole process.
  * Delete this file together with language-server.ts and rejections.ts.
  */
 import { watchPrograms } from "./language-server.ts";

@@ -1,6 +1,7 @@
 /**
- * The Automation API has no public way to configure its connections to the engine, or to check that an inline program
- * has run to its end. This file wraps the private `LanguageServer`.
+ * Fails an inline program that has lost its engine, and manages its connections.
+ * The Automation API has no public way to configure its connections to the engine, or to check that an inline program has
+ * run to its end. This file wraps the private `LanguageServer`.
  * Delete this file when that server fails a run after a gRPC error, retries its first connection, and closes its
  * connections.
  */

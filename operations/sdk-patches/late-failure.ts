@@ -9,7 +9,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { errorWasReported, isProgramProcess } from "./program-process.ts";
 
-/** An update makes all its changes first, so this cannot refuse one. */
+/**
+ * Logs an error, and fails the run once the engine has finished.
+ * An update makes all its changes first, so this cannot refuse one.
+ */
 export function failAfterPlan(error: string): void {
   void pulumi.log.error(error);
   // When the program has its own process, a logged error does not fail it, so it needs an exit code. Set that only at

@@ -1,5 +1,5 @@
 /**
- * Pulumi's mocks replace the engine with a `MockMonitor`.
+ * Detects Pulumi's mocks, which replace the engine with a `MockMonitor`, and makes them accept hooks.
  * Pulumi has no public way to ask whether mocks are set, and its mocks cannot register hooks.
  * Delete this file when the SDK can do both.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/runtime/mocks.ts.
@@ -13,7 +13,10 @@ export function isMocked(): boolean {
   return pulumi.runtime.getMonitor() instanceof MockMonitor;
 }
 
-/** The mocks announce support for hooks, but lack the two calls that register them. Accepted hooks never run. */
+/**
+ * Lets a program with hooks run with mocks.
+ * The mocks announce support for hooks, but lack the two calls that register them. Accepted hooks never run.
+ */
 export function acceptHooksInMocks(): void {
   if (!isMocked()) return;
   const monitor = pulumi.runtime.getMonitor() as { registerResourceHook?: unknown; registerErrorHook?: unknown };

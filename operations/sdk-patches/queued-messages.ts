@@ -1,4 +1,5 @@
 /**
+ * Keeps log messages from getting lost when the SDK closes its client.
  * The SDK sends log messages one at a time, each with the client that it had when the message was logged. It closes that
  * client whenever the engine ends a call. A message that was still waiting then fails, and so does every later message.
  * Pulumi has no public way to send the waiting messages before that.

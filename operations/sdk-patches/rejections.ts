@@ -1,6 +1,6 @@
 /**
- * The Automation API has no public way to separate the errors of inline programs that run at the same time: each run
- * listens to all unhandled errors of the process.
+ * Gives each unhandled rejection to the run that has caused it. The Automation API has no public way to separate the
+ * errors of inline programs that run at the same time: each run listens to all unhandled errors of the process.
  * Delete this file when the SDK gives such an error only to the run that has caused it.
  */
 import { inlineRun } from "./run-store.ts";

@@ -1,6 +1,6 @@
 /**
- * Pulumi has no public access to the data of a run: whether its connection was lost, its open calls, and its
- * callbacks. This file reads the SDK's global variables.
+ * Reads the data of a run from the SDK's global variables: whether its connection was lost, its open calls, and its
+ * callbacks. Pulumi has no public access to them.
  * Delete this file when no other file of this folder imports it.
  */
 

@@ -1,7 +1,7 @@
 /**
- * The files in this folder use private parts of Pulumi's SDK, because it otherwise reports success for a program that
- * has lost a call, and the engine then deletes resources. No other file may do so.
- * Pulumi promises no compatibility for these parts, so this file checks their source.
+ * Checks that the installed Pulumi SDK works with these patches. The files in this folder use private parts of Pulumi's
+ * SDK, because it otherwise reports success for a program that has lost a call, and the engine then deletes resources. No
+ * other file may do so. Pulumi promises no compatibility for these parts, so this file checks their source.
  * Delete this file with the last patch of this folder, but keep the check of `oldestSdk`.
  */
 import { readFileSync } from "node:fs";
@@ -11,7 +11,10 @@ import * as pulumi from "@pulumi/pulumi";
 import semver from "semver";
 import { messageOf } from "../../model/message.ts";
 
-/** Older versions log the results of functions in plain text, such as machine configurations with all keys. */
+/**
+ * The oldest supported Pulumi SDK.
+ * Older versions log the results of functions in plain text, such as machine configurations with all keys.
+ */
 export const oldestSdk = "3.279.0";
 
 const hint = `run: npm install --save-exact @pulumi/pulumi@${oldestSdk}`;

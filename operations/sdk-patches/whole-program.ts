@@ -1,4 +1,5 @@
 /**
+ * Ensures that a program only succeeds if all its resources have reached the engine.
  * Pulumi has no public way to learn that a call to the engine was lost, or to wait until all registrations have
  * succeeded. This file watches the private `terminated`, and calls the private `waitForRPCs`.
  * Delete this file when the SDK fails such a program before the engine starts to delete, and also one whose resources

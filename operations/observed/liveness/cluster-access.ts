@@ -4,7 +4,10 @@ import { KubernetesNodes } from "../../clients/kubernetes-nodes.ts";
 
 let files = 0;
 
-/** Kubernetes can answer although the Talos API of no control plane does, which normally supplies the kubeconfig. */
+/**
+ * Returns tools that fall back to the kubeconfig in the state.
+ * Kubernetes can answer although the Talos API of no control plane does, which normally supplies the kubeconfig.
+ */
 export function withStoredAccess(tools: Tools, { storedKubeconfig }: RunningCluster): Tools {
   const stored = async (error: unknown): Promise<KubernetesNodes> => {
     const text = await storedKubeconfig?.();

@@ -8,7 +8,7 @@ import type { NodeAddress } from "../../clients/talosctl.ts";
 import { type Observation, observe } from "../observation.ts";
 import { type Answer, answerOf, isFaulty } from "./talos-probe.ts";
 
-/** Only `gone` permits a destructive step. */
+/** Whether a machine still runs. Only `gone` permits a destructive step. */
 export interface Life {
   /** `gone`: the node's kubelet does not report, and its address is silent or has a machine without a configuration. */
   state: "alive" | "gone" | "unknown";

@@ -21,7 +21,10 @@ interface Failure {
 /** gRPC gives up a connection after 20 seconds. Only then does `talosctl` report whether a machine has accepted it. */
 const thoroughSeconds = 30;
 
-/** @param isThorough waits long enough to tell an API that hangs from silence. @default false */
+/**
+ * Probes the Talos API at a node's address, and classifies the answer.
+ * @param isThorough waits long enough to tell an API that hangs from silence. @default false
+ */
 export async function answerOf(node: NodeAddress, talosctl: Talosctl, isThorough = false): Promise<Answer> {
   const options = isThorough ? { timeoutSeconds: thoroughSeconds } : undefined;
   const classify = (request: Promise<MachineStatus>): Promise<Answer> =>

@@ -16,7 +16,10 @@ import {
   type SeenPlatform,
 } from "./types.ts";
 
-/** @param secrets values that no text of the result may contain */
+/**
+ * Derives the health of the add-ons, and the root causes, from the observed objects.
+ * @param secrets values that no text of the result may contain
+ */
 export function judgePlatform(
   expected: ExpectedPlatform,
   seen: SeenPlatform,

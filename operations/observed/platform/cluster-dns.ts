@@ -10,7 +10,7 @@ import type { PlatformFault } from "./findings.ts";
 import { readPage } from "./lists.ts";
 import type { ExpectedPlatform, SeenObject } from "./types.ts";
 
-/** Only sends a request if no workload and no add-on serves DNS. */
+/** Returns whether the cluster has lost its DNS server. Only sends a request if no workload and no add-on serves DNS. */
 export async function hasLostDns(
   kubectl: Kubectl,
   { addons }: ExpectedPlatform,

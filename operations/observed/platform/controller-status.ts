@@ -34,7 +34,7 @@ const rules: [RegExp, Rule][] = [
   [/^talos\.dev ServiceAccount$/, ofTalos],
 ];
 
-/** Returns undefined if only the usual conditions are left to check. */
+/** Applies the readiness rule of an object's controller; undefined if only the usual conditions are left to check. */
 export function controllerProblem(object: SeenObject): Unready | undefined {
   const type = `${groupOf(object.apiVersion)} ${object.kind}`;
   return rules.find(([pattern]) => pattern.test(type))?.[1](object);

@@ -19,7 +19,7 @@ const required = ["ResolvedRefs", "Accepted", "Programmed"];
 /** Normal while the proxies start, or while cert-manager issues the certificate of a listener. */
 const waiting = /^(Pending|\w*InProgress|NoResources|NoReadyListeners|InvalidCertificateRef: .*does not exist)/;
 
-/** For a Gateway or a GatewayClass. */
+/** Returns why a Gateway or a GatewayClass is not ready. */
 export function ofGateway(object: SeenObject): Unready | undefined {
   const own: Part = object.status ?? {};
   const isRead = conditionOf(object, object.kind === "Gateway" ? "Programmed" : "Accepted") && isCurrent(own, object);
@@ -36,7 +36,7 @@ export function ofRoute(route: SeenObject): Unready | undefined {
     : undefined;
 }
 
-/** A policy has no status while it applies to nothing. */
+/** Returns why a Gateway API policy is not ready. It has no status while it applies to nothing. */
 export function ofPolicy(policy: SeenObject): Unready | undefined {
   return worstOf(partsOf(policy, "ancestors"), policy);
 }

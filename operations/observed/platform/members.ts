@@ -13,7 +13,10 @@ export interface Member {
   isPlatform: boolean;
 }
 
-/** The manifest of a cluster-wide object can have a namespace, which Kubernetes drops. */
+/**
+ * Returns whether a live object is the one that a manifest names.
+ * The manifest of a cluster-wide object can have a namespace, which Kubernetes drops.
+ */
 export function isSame(wanted: ObjectName, { apiVersion, kind, metadata }: ObjectName): boolean {
   const { name, namespace = metadata.namespace } = wanted.metadata;
   if (name !== metadata.name || wanted.kind !== kind) return false;

@@ -20,7 +20,7 @@ export function crashOf(pod: SeenPod): SeenContainer | undefined {
   });
 }
 
-/** Returns undefined if the evidence adds nothing to the status of the object. */
+/** Explains from its pod and events why an object is not ready; undefined if they add nothing to its status. */
 export function reasonIn({ pod, claim, events = [] }: Evidence, nowMs: number): Unready | undefined {
   if (!pod) {
     const [last] = events;
@@ -36,7 +36,7 @@ export function reasonIn({ pod, claim, events = [] }: Evidence, nowMs: number): 
   return containerReason(pod, events) ?? eventReason(pod, events, nowMs);
 }
 
-/** Returns undefined for a claim that only waits for its pod. */
+/** Explains why a PVC is pending; undefined if it only waits for its pod. */
 export function claimReason(name: string, events: readonly SeenEvent[]): Unready | undefined {
   const failure = events.find(({ type, reason }) => type === "Warning" || reason === "FailedBinding");
   const event = failure ?? events.find(({ reason }) => !reason?.startsWith("WaitFor"));

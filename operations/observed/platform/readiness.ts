@@ -34,7 +34,7 @@ export function podCounts({ kind, spec, status }: SeenObject): { ready: number; 
   return { ready: numberReady, wanted: desiredNumberScheduled, updated: updatedNumberScheduled };
 }
 
-/** Returns undefined if the object is ready. */
+/** Returns why an object is not ready; undefined if it is. */
 export function unreadyOf(object: SeenObject): Unready | undefined {
   return controllerProblem(object) ?? undeliveredOf(object);
 }

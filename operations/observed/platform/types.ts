@@ -182,7 +182,7 @@ export interface AddonState {
   reason?: string;
 }
 
-/** `--json` prints it. */
+/** The health of a cluster's add-ons, as `--json` prints it. */
 export interface PlatformHealth {
   state: "healthy" | "degraded" | "unknown";
   addons: AddonState[];
