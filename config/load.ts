@@ -34,7 +34,7 @@ interface CheckedStackFiles extends Pick<StackFiles, "clusters"> {
 }
 
 /** A cluster that a program defines instead of its stack file. */
-export interface GivenCluster {
+interface GivenCluster {
   stack: string;
   /** Content of `orrery:cluster`. */
   value: unknown;

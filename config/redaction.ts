@@ -22,7 +22,7 @@ const forms = [
 /** A name in a command line, a log line or JSON, followed by its value. A value can contain the next name. */
 const assignments = /(?<![\w.-])([\w.-]+)(?:=(?=(\\?"[^"\n]*"|[^\s&"]+))|\\?": ?\\?"(?=([^"\n]+)))/g;
 
-export interface RedactorOptions {
+interface RedactorOptions {
   /** Minimum length of a secret's line to be hidden without the other lines. @default 16 */
   shortestLine?: number;
   /** Returns whether an assignment stays although its name indicates a secret. @default none does */

@@ -174,7 +174,7 @@ export const interfaceName = z
 export const bridgeName = z.string().regex(/^[A-Za-z]\w{0,14}$/, 'a bridge such as "vmbr0", without VLAN');
 
 /** Key of a Kubernetes label, annotation or taint. */
-export const labelKey = z
+const labelKey = z
   .string()
   .regex(
     new RegExp(`^(${dnsNamePattern}/)?[A-Za-z0-9]([\\w.-]{0,61}[A-Za-z0-9])?$`),

@@ -23,7 +23,7 @@ export interface KeyRecord {
 /** Settings of a downstream cluster that cannot change. */
 export const fixedDownstreamKeys = ["vip", "pods", "services", "vlanId", "gateway", "vmNetwork"] as const;
 
-export type DownstreamRecord = Partial<Record<(typeof fixedDownstreamKeys)[number], unknown>>;
+type DownstreamRecord = Partial<Record<(typeof fixedDownstreamKeys)[number], unknown>>;
 
 export interface AddonRecords {
   /** By add-on, or by `<cluster>/<add-on>` in a downstream cluster. */

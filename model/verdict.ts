@@ -21,7 +21,7 @@ export interface Refused extends Named {
 }
 
 /** The guard got no answer. `up` starts, because it can be the repair, but only takes the step after an answer. */
-export interface Unknown extends Named {
+interface Unknown extends Named {
   kind: "unknown";
   text: string;
   /** Whether a setting allows the loss of the data that the guard could not list. @default false */
@@ -29,7 +29,7 @@ export interface Unknown extends Named {
 }
 
 /** The guard would refuse, but a setting allows the step. */
-export interface Overridden extends Named {
+interface Overridden extends Named {
   kind: "overridden";
   setting: string;
   text: string;

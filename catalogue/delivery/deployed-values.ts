@@ -5,7 +5,7 @@ import type { DeployedChart, KubernetesObject } from "../../model/facts.ts";
 import { isSetByOtherTool } from "../../model/field-managers.ts";
 import { inputsField } from "./stored-inputs.ts";
 
-export interface DeployedValue {
+interface DeployedValue {
   value: unknown;
   /** Object in which another tool has set the value, so that it proves nothing. @default Orrery has deployed it */
   editedIn?: string;

@@ -15,7 +15,7 @@ import { objectResourceName } from "./object-names.ts";
 import { chartVersionIn } from "./release-inputs.ts";
 import { hasSameValues } from "./stored-inputs.ts";
 
-export interface DeployedAddons {
+interface DeployedAddons {
   cluster: string;
   addons: readonly AddonPlan[];
   /** Inputs of the deployed resources, by name. */

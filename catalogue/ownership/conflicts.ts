@@ -11,7 +11,7 @@ import { type Owners, releaseIdOf } from "./owners.ts";
 import { collides } from "./second-installation.ts";
 
 /** Why `adopt` is not enough. */
-export type Obstacle =
+type Obstacle =
   /** Argo CD, Flux or Sveltos would revert the changes, and prune the objects later. */
   | { kind: "delivered"; by: string }
   /** The object would deploy something else, and prune what it has deployed. */

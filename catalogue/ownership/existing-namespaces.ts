@@ -8,7 +8,7 @@ import { isStricter, levelLabel } from "../plan/namespaces.ts";
 import { type Footprint, objectOf, type Question } from "./footprints.ts";
 import type { Owners } from "./owners.ts";
 
-export interface NamespaceUse {
+interface NamespaceUse {
   name: string;
   /** False if the stack file allows the add-on to take it over, and it cannot run otherwise. */
   isKept: boolean;

@@ -24,7 +24,7 @@ import {
 import { partOf } from "../delivery/delivered.ts";
 import { releaseId } from "./footprints.ts";
 
-export interface Knowledge {
+interface Knowledge {
   /** IDs of the objects and Helm releases in the state. */
   stored: ReadonlySet<string>;
   /** Helm releases of the plan. */

@@ -9,7 +9,7 @@ const clusterCharts = `argocd-agent-agent argocd-agent-principal coredns ingress
   metrics-server nvidia-device-plugin openbao reloader spegel ztunnel`.split(/\s+/);
 
 /** Returns whether the plan alone shows that a cluster can only have one installation. */
-export function runsOnce({ chart = "", provides }: PlannedRelease): boolean {
+function runsOnce({ chart = "", provides }: PlannedRelease): boolean {
   // It runs once for each DNS provider, and Helm leaves its existing definition unchanged.
   if (chart === "external-dns") return false;
   return (

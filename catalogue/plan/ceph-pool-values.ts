@@ -6,7 +6,7 @@
 import type { Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { Values } from "../addon.ts";
 
-export interface CephPool {
+interface CephPool {
   name: string;
   /** Parameter by which a storage class and its volumes refer to it, and that parameter's value. */
   parameter: "pool" | "fsName";

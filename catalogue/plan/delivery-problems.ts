@@ -3,7 +3,7 @@ import { secretReferences } from "../../config/plain-secrets.ts";
 import type { ClusterFacts, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
 
-export interface Deliveries {
+interface Deliveries {
   selected: readonly Selected[];
   facts: ClusterFacts;
   /** Names of the add-ons that provide each capability. */

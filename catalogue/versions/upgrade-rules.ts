@@ -28,7 +28,7 @@ export function hasUpgradeRule(addon: string): boolean {
   return ruleOf(addon) !== undefined;
 }
 
-export interface RefusedStep {
+interface RefusedStep {
   /** Completes "runs longhorn 1.12.1, which". */
   reason: string;
   allowed: string;

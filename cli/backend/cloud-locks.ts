@@ -5,7 +5,7 @@
  */
 import { hostname } from "node:os";
 
-export interface Update {
+interface Update {
   kind: string;
   startTime: string;
   /** Absent unless the fleet program has started the update. */

@@ -11,7 +11,7 @@ import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { sharedStack } from "../../stacks/names.ts";
 
-export const damagePage = "docs/state.md#a-damaged-state";
+const damagePage = "docs/state.md#a-damaged-state";
 
 /** The CLI's error for a damaged state in any backend. Orrery only looks into folders. */
 export const unreadableState = {

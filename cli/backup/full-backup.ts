@@ -14,7 +14,7 @@ import { backUp } from "./commands.ts";
 import { withDataContext } from "./data-context.ts";
 import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
 
-export interface FullBackup {
+interface FullBackup {
   cluster?: string;
   snapshot?: string;
   /** Volumes, databases and other items with a new backup. */

@@ -46,7 +46,7 @@ export function hasSiteBackup(request: ProjectRequest): boolean {
   return usableFiles(foldersOf(projectFolder(request), request.lab)).shared?.backup !== undefined;
 }
 
-export interface DrilledFile {
+interface DrilledFile {
   /** @default no file was opened */
   location?: string;
   stacks?: string[];

@@ -15,7 +15,7 @@ import type { Terminal } from "../progress/terminal.ts";
 import { withDataContext } from "./data-context.ts";
 import { choosePoint, shownTime } from "./restore-point.ts";
 
-export interface DataRequest extends ProjectRequest {
+interface DataRequest extends ProjectRequest {
   /** `namespace/name`. Without it, `database` and `secret`, the item is OpenBAO. */
   volume?: string;
   database?: string;
@@ -25,7 +25,7 @@ export interface DataRequest extends ProjectRequest {
   yes: boolean;
 }
 
-export interface RestoredData {
+interface RestoredData {
   cluster: string;
   item: BackupItem;
   backups: RestorePoint[];

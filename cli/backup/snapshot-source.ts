@@ -8,7 +8,7 @@ import { beforeFirstJob, latestProblem } from "../../operations/backup/kept-snap
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
-export interface FoundSnapshot {
+interface FoundSnapshot {
   name: string;
   file: string;
   /** Time of the snapshot. @default unknown */

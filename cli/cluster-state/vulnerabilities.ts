@@ -14,7 +14,7 @@ import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { supportWarnings } from "./end-of-support-warnings.ts";
 
 /** Observations of the cluster and its repository. The state is ahead of both after an `up` without a push. */
-export interface Seen {
+interface Seen {
   /** @default the state decides */
   addons?: readonly AddonState[];
   /** @default the deployed release decides */

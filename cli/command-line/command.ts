@@ -36,7 +36,7 @@ export interface Call<O extends Options = Options> {
 }
 
 /** The line starts with the command's name, and has the quotes that a shell needs. */
-export type Example = readonly [purpose: string, line: string];
+type Example = readonly [purpose: string, line: string];
 
 export interface Command<O extends Options = Options> {
   /** Names after the command, which also sets their allowed number: `<cluster> [node]`, `[stacks...]`. @default none */

@@ -6,7 +6,7 @@ import { PassThrough } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { printable } from "../../config/printable.ts";
 
-export type Keyboard = NodeJS.ReadableStream & Partial<Pick<NodeJS.ReadStream, "setRawMode" | "readableEnded">>;
+type Keyboard = NodeJS.ReadableStream & Partial<Pick<NodeJS.ReadStream, "setRawMode" | "readableEnded">>;
 
 const ctrlC = "\x03";
 

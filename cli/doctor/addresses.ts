@@ -11,7 +11,7 @@ import { inStep } from "./steps.ts";
 
 /** `refused` comes from a machine without Talos, or from a firewall. `silent` is what a free address does. */
 export type Answer = "open" | "refused" | "silent" | "no route";
-export type Probe = (address: string) => Promise<Answer>;
+type Probe = (address: string) => Promise<Answer>;
 
 const answers: Record<string, Answer> = {
   ECONNREFUSED: "refused",

@@ -17,7 +17,7 @@ import { checkPrivileges } from "./privileges.ts";
 import { inStep, type Step } from "./steps.ts";
 import { checkVmIds, readGuests } from "./vm-ids.ts";
 
-export const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
+const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
 
 const checkToken =
   "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired";

@@ -4,7 +4,7 @@
  */
 import type { BucketAccess } from "../../operations/backup/bucket.ts";
 
-export interface KeyLimits {
+interface KeyLimits {
   service: string;
   /** Whether a key can be limited to one prefix. Otherwise, it opens a whole bucket. */
   hasPrefix: boolean;

@@ -10,9 +10,9 @@ import { Bucket, type BucketAccess, BucketError } from "../../operations/backup/
 import { type Answer, probePort } from "./addresses.ts";
 
 /** A resolver answers `failed` if it forwards the question to a server that is down. */
-export type Reply = "found" | "unknown" | "failed" | "silent";
+type Reply = "found" | "unknown" | "failed" | "silent";
 
-export interface Repository {
+interface Repository {
   url: string;
   revision: string;
   username?: string;

@@ -15,7 +15,7 @@ import { inStep } from "./steps.ts";
 import { checkExcess, checkReach } from "./wide-tokens.ts";
 
 /** Returns a client for the endpoint of a host, with another token: `user@realm!token=<secret>`. */
-export type Login = (token: string, host?: string) => Get;
+type Login = (token: string, host?: string) => Get;
 
 export interface TokenAccess {
   login: Login;

@@ -32,7 +32,7 @@ import { readNotes, writeNotes } from "../state-repair/pending-creations.ts";
 import { requireKnown } from "./hosted-clusters.ts";
 import { requireLostNodes } from "./lost-nodes.ts";
 
-export interface ForgetRequest extends ProjectRequest {
+interface ForgetRequest extends ProjectRequest {
   hosts: string[];
   /** Accepts nodes that cannot be checked. @default false */
   unchecked?: boolean;

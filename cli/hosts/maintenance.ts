@@ -13,7 +13,7 @@ import type { Terminal } from "../progress/terminal.ts";
 import { requireMaintainable } from "./host-checks.ts";
 import { withClusters } from "./hosted-clusters.ts";
 
-export interface MaintainRequest extends ProjectRequest {
+interface MaintainRequest extends ProjectRequest {
   host: string;
   /** Only shows the plan. @default false */
   dryRun?: boolean;
@@ -23,7 +23,7 @@ export interface MaintainRequest extends ProjectRequest {
   confirm?: () => Promise<boolean>;
 }
 
-export interface MaintainOutcome {
+interface MaintainOutcome {
   ok: boolean;
   host: string;
   plan: Step[];
@@ -34,7 +34,7 @@ export interface MaintainOutcome {
   error?: string;
 }
 
-export interface ResumeOutcome {
+interface ResumeOutcome {
   ok: boolean;
   host: string;
   returned: string[];

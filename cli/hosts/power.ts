@@ -25,12 +25,12 @@ type PowerRequest = Pick<ClustersRequest, "clusters" | "lab" | "folder">;
 /** Time that `shutdown` waits for the states. Without power, a backend or a node can stay silent for many minutes. */
 const backendSeconds = 30;
 
-export interface ShutdownRequest extends PowerRequest, Partial<ShutdownOptions> {
+interface ShutdownRequest extends PowerRequest, Partial<ShutdownOptions> {
   /** @default the shutdown is accepted */
   confirm?: (clusters: string[]) => Promise<boolean>;
 }
 
-export interface PowerOutcome {
+interface PowerOutcome {
   ok: boolean;
   /** Nodes that are off after `shutdown`, or healthy after `power-on`. */
   done: string[];

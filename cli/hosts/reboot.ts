@@ -20,7 +20,7 @@ import { projectFolder } from "../project/folders.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 import { type RebootSteps, rebootDownstream } from "./reboot-downstream.ts";
 
-export interface RebootRequest extends ProjectRequest {
+interface RebootRequest extends ProjectRequest {
   /** @default all clusters */
   cluster?: string;
   nodes: string[];
@@ -32,7 +32,7 @@ export interface RebootRequest extends ProjectRequest {
   yes?: boolean;
 }
 
-export interface RebootOutcome {
+interface RebootOutcome {
   ok: boolean;
   rebooted: string[];
   /** Nodes that were not rebooted, or are not healthy again. */

@@ -36,7 +36,7 @@ export interface UpdateRequest extends ProjectRequest {
   confirm?: (hosts: string[]) => Promise<boolean>;
 }
 
-export interface UpdateOutcome {
+interface UpdateOutcome {
   ok: boolean;
   /** Lacks the hosts that follow one in maintenance, until that one is back. */
   plan: HostPlan[];

@@ -13,7 +13,7 @@ import type { Description } from "./describe-cluster.ts";
 import { type FilePlace, filePlaces, type Match, placesFor, runs } from "./file-places.ts";
 import type { FoundNode } from "./found-nodes.ts";
 
-export interface GivenFile {
+interface GivenFile {
   /** Path in the project. */
   name: string;
   documents: Plain[];

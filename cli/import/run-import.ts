@@ -46,7 +46,7 @@ import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } fr
 import { readTalosconfig } from "./talos-access.ts";
 import { requireAllEndpoints, requireVmAccess } from "./vm-access.ts";
 
-export interface ImportResult {
+interface ImportResult {
   /** Stacks that have got a state. */
   stacks: string[];
   /** Name of the new stack file. */

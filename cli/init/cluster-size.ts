@@ -14,7 +14,7 @@ export interface ClusterSize {
   workers: PoolSize;
 }
 
-export type Capacity = Pick<FoundHost, "name" | "endpoint" | "threads" | "freeMiB"> & { disks: FoundStorage };
+type Capacity = Pick<FoundHost, "name" | "endpoint" | "threads" | "freeMiB"> & { disks: FoundStorage };
 
 /** Values for a control plane and for a worker, from the defaults down to the smallest that Talos can use. */
 type Steps = [controlPlane: number, worker: number][];

@@ -31,7 +31,7 @@ export interface Session {
   authority?: string;
 }
 
-export interface Trust {
+interface Trust {
   fingerprints: string[];
   insecure: boolean;
 }

@@ -38,7 +38,7 @@ export function spanIn(range: string, text: string): [first: number, last: numbe
   return span[0] <= span[1] ? span : undefined;
 }
 
-export interface Search {
+interface Search {
   range: string;
   /** Returns whether an address is known to be used. Those are not probed. */
   isReserved: (address: string) => boolean;

@@ -6,7 +6,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { withIndentedQuotes } from "../../config/stack-yaml.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 
-export interface Edit {
+interface Edit {
   path: readonly string[];
   value: unknown;
 }

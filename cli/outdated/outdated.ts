@@ -52,7 +52,7 @@ export interface VersionRow {
   reason?: string;
 }
 
-export interface Change extends Omit<Update, "place"> {
+interface Change extends Omit<Update, "place"> {
   file: string;
   path: string;
 }

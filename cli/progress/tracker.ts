@@ -22,7 +22,7 @@ export interface ProgressView {
   hasMessage?: true;
 }
 
-export interface Message {
+interface Message {
   /** Absent if the message is about the whole stack. */
   urn?: string;
   text: string;

@@ -21,7 +21,7 @@ import { hasEarlierPassphrase, withPassphrase } from "./earlier-passphrase.ts";
 import { latestFile } from "./store.ts";
 import type { Conflict, Versions } from "./versions.ts";
 
-export interface FileSource {
+interface FileSource {
   /** A path, a name in the bucket, or `latest`. */
   from: string;
   /** Folder that a relative path starts from. */

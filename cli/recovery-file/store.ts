@@ -18,9 +18,9 @@ export const summarySchema = z.object({
   /** Why the file is unrelated. */
   conflict: conflictSchema.optional(),
 });
-export type Summary = z.infer<typeof summarySchema>;
+type Summary = z.infer<typeof summarySchema>;
 
-export interface StoredFile {
+interface StoredFile {
   name: string;
   timeMs: number;
   series: string;

@@ -12,7 +12,7 @@ import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { States } from "./site-states.ts";
 
-export interface RenderedDefaults {
+interface RenderedDefaults {
   kept: KeptDefaults;
   /** @default none */
   doubt?: string;

@@ -2,7 +2,7 @@ import type { Network } from "../summary/cluster-details.ts";
 import type { FleetView } from "./fleet-view.ts";
 import { type Html, html, idOf, lines, table } from "./html.ts";
 
-export interface AddressRow {
+interface AddressRow {
   id: string;
   name: string;
   /** Management cluster of a downstream cluster. */

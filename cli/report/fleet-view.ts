@@ -56,7 +56,7 @@ export interface FleetView {
   notes: Note[];
 }
 
-export const planned = "planned";
+const planned = "planned";
 export const isControlPlane = ({ role }: NodeView): boolean => role === "controlplane";
 export const isDeployed = ({ state }: NodeView): boolean => state !== planned;
 

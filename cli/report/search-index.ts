@@ -4,7 +4,7 @@ import type { FleetView, NodeView } from "./fleet-view.ts";
 import { idOf } from "./html.ts";
 
 /** ID of the element, title, and description. A title that is a range also matches the addresses or IDs in it. */
-export type Entry = [id: string, title: string, description: string];
+type Entry = [id: string, title: string, description: string];
 
 const joined = (...parts: (string | false | undefined)[]) => parts.filter(Boolean).join(" · ");
 

@@ -2,7 +2,7 @@
 import { withSiteLocations } from "../../config/locations.ts";
 import { printable } from "../../config/printable.ts";
 
-export function code(text: string): string {
+function code(text: string): string {
   const line = printable(text).replaceAll("\n", " ");
   const ticks = "`".repeat(longestTicks(line) + 1);
   return line.includes("`") ? `${ticks} ${line} ${ticks}` : `${ticks}${line}${ticks}`;

@@ -20,7 +20,7 @@ export interface ReadOptions {
 }
 
 /** A state that is stored so that the providers read some of its resources. */
-export interface Search {
+interface Search {
   state: ExportedState;
   /** Resources to read. */
   urns: string[];

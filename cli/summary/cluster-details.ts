@@ -44,7 +44,7 @@ export interface ClusterDetails {
   certificates: { name: string; expires: string }[];
 }
 
-export interface Running {
+interface Running {
   summary?: ClusterSummary;
   stored?: StoredCluster;
   release?: Deployed["release"];

@@ -15,7 +15,7 @@ export interface ValidationMessage extends Partial<Location> {
   message: string;
 }
 
-export interface Validation {
+interface Validation {
   /** The stack files that were read. */
   files: string[];
   errors: ValidationMessage[];

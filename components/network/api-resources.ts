@@ -38,7 +38,7 @@ export interface ChangePlan {
 }
 
 /** Reads Proxmox VE and returns the changes. `wanted` is undefined for a deletion, and `deployed` for a creation. */
-export type Planner<T> = (wanted: T | undefined, deployed: T | undefined) => Promise<ChangePlan>;
+type Planner<T> = (wanted: T | undefined, deployed: T | undefined) => Promise<ChangePlan>;
 
 /** Returns the outputs of a resource in the state; undefined if it has none of this type and name. */
 export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, name: string) {

@@ -18,7 +18,7 @@ export interface RouterStep {
   plan: VyosPlan;
 }
 
-export interface StoredPlan extends Required<ScriptPlan> {
+interface StoredPlan extends Required<ScriptPlan> {
   /** Whether the script is from version 1.7 or earlier, and deletes everything below the paths in `own`. */
   deletesPaths: boolean;
 }

@@ -4,8 +4,6 @@ import { sha256 } from "../../machines/tools/checksums.ts";
 import type { AddressPlan, Family } from "../../model/facts.ts";
 import { familyOf, nthAddress, parseRange } from "../../model/ranges.ts";
 
-export type SdnPlan = NonNullable<ReturnType<typeof planSdn>>;
-
 /** Last group of the gateway's address in a /64, as in the node subnets: `fffe`. */
 const gatewayNumber = 0xfffe;
 

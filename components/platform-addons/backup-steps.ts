@@ -35,7 +35,7 @@ export interface BackupStepsArgs extends BackupHooksArgs {
 }
 
 /** The parts of the platform that the steps depend on. */
-export interface StepPlatform {
+interface StepPlatform {
   parent: pulumi.Resource;
   clusterUid: pulumi.Output<string>;
   /** Whether the cluster is off, so that deployed steps must not run again. @default false */

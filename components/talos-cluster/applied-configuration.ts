@@ -6,7 +6,7 @@ import type { DeployedNode, FormRecord, RecordedForm } from "../../model/facts.t
 import { knownValue } from "../../operations/hooks/after-up.ts";
 
 /** Generates the configuration of a node in one form. */
-export type Text = () => pulumi.Output<string>;
+type Text = () => pulumi.Output<string>;
 
 export interface AppliedConfiguration {
   text: pulumi.Output<string>;

@@ -11,7 +11,7 @@ import type { PatchForm } from "../../machines/config/types.ts";
 import { hasLimitedVolume } from "../../machines/config/volume-growth.compat.ts";
 import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
 
-export interface Guess {
+interface Guess {
   form: PatchForm;
   /** Whether the provider has generated it, although `talosctl` now does for this version of Talos. @default false */
   isOfProvider?: true;

@@ -63,7 +63,7 @@ export function planMetalInstallers(release: Release, machines: MetalMachine[]):
   return planInstallers(release, machines, []);
 }
 
-export interface InstallerPlan {
+interface InstallerPlan {
   name: string;
   schematic: Schematic;
   id: string;

@@ -22,7 +22,7 @@ type Condition = (object: KubernetesObject) => boolean;
  * Returns the conditions in an object's annotation; empty without it. @throws Error for a format that the provider does
  * not support
  */
-export function conditionsOf({ metadata }: KubernetesObject): Condition[] {
+function conditionsOf({ metadata }: KubernetesObject): Condition[] {
   const text = annotation(metadata, "waitFor");
   if (text === undefined || annotation(metadata, "skipAwait") === "true") return [];
   const expressions = text.startsWith("[") ? (JSON.parse(text) as string[]) : [text];

@@ -4,7 +4,7 @@ import { TaskError } from "./errors.ts";
 
 const workersPerHost = 3;
 
-export interface Task {
+interface Task {
   host: string;
   /** `qmcreate`, `qmstart`, `imgcopy`, ... */
   type: string;

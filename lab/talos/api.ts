@@ -253,7 +253,7 @@ export function openTalosApi(
 export type TalosApi = ReturnType<typeof openTalosApi>;
 
 /** Returns the name that Talos derives from the machine's identity if the configuration contains none. */
-export function fallbackName(key: string): string {
+function fallbackName(key: string): string {
   const digest = sha256(key);
   return `talos-${digest.slice(0, 3)}-${digest.slice(3, 6)}`;
 }

@@ -14,7 +14,7 @@ import { skipInstallation } from "./guests.compat.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { EtcdCluster, Machine } from "./state.ts";
 
-export interface GuestInputs extends Omit<ConfigurationInputs, "machineSecrets"> {
+interface GuestInputs extends Omit<ConfigurationInputs, "machineSecrets"> {
   /** In the format of `talosctl gen secrets`. */
   bundle: string;
   hostname: string;

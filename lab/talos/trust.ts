@@ -7,7 +7,7 @@ import { type ClientCredentials, decode, isExpired, issuedBy, trusts } from "./c
 import type { ConfigurationFacts, TalosPart } from "./state.ts";
 
 /** Keys in `authorities`. The issuer is also accepted. */
-export interface Trust {
+interface Trust {
   issuer: string;
   accepted: string[];
 }

@@ -6,7 +6,7 @@ import { userVolumeDocument } from "./disk-volumes.ts";
 import { requiredPatches } from "./patches/patches.ts";
 import { listAt, type Plain, stackPatches } from "./patches/stack-patches.ts";
 
-export interface VolumePlan {
+interface VolumePlan {
   facts: ClusterFacts;
   config: ClusterConfig;
   addons: readonly { machine: readonly MachineRequirement[] }[];

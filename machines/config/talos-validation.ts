@@ -4,7 +4,7 @@ import type { PlacedPatch } from "./patches/stack-patches.ts";
 import { type Refusal, refusalsIn } from "./talosctl-errors.ts";
 import { type Generation, generate, generateAsWritten, patchText } from "./talosctl-generate.ts";
 
-export interface Validated {
+interface Validated {
   /** Configuration without the rejected patches; undefined without `talosctl`. */
   text?: string;
   problems: Problem[];

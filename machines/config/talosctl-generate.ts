@@ -26,7 +26,7 @@ export interface Generation {
 }
 
 /** Has neither property if no suitable `talosctl` is installed, which `up` reports. */
-export interface Generated {
+interface Generated {
   /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
   text?: string;
   /** Why Talos rejects the patches or the configuration. */

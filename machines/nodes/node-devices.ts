@@ -11,7 +11,7 @@ export interface Placed {
   host: string;
 }
 
-export interface Device {
+interface Device {
   kind: "PCI" | "USB";
   mapping: string;
   path: string;

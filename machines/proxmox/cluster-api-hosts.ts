@@ -8,7 +8,7 @@ import type { DownstreamClusterConfig, DownstreamConfig, SharedConfig } from "..
 import { imageStorageOf } from "../../config/shared.ts";
 import { boundsOf, groupName, type MachineGroup, type MachineGroups, poolsOf } from "../../model/machine-groups.ts";
 
-export interface MachineHosts {
+interface MachineHosts {
   hosts: string[];
   storage: string;
   /** Returns whether a machine on this storage needs a template on its own host. */

@@ -13,7 +13,7 @@ export function clientOf<T extends Client>(api: T, host: string | undefined): T 
   return api.of?.(host) ?? api;
 }
 
-export interface EndpointCheck {
+interface EndpointCheck {
   /** Errors of the endpoints that are down, by host. */
   silent: Map<string, string>;
   /** All hosts of each endpoint that answers, by the first host of its group. */
@@ -22,7 +22,7 @@ export interface EndpointCheck {
   problems: EndpointProblem[];
 }
 
-export interface EndpointProblem {
+interface EndpointProblem {
   message: string;
   /** @default none */
   hint?: string;

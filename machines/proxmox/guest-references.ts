@@ -38,7 +38,7 @@ export function mediaIn(config: VmConfig): string[] {
   return options.map(([file = ""]) => file.replace(/^file=/, ""));
 }
 
-export interface References {
+interface References {
   found: { guest: ListedGuest; names: string[] }[];
   /** Guests that cannot be read. */
   unread: ConfiguredGuest[];

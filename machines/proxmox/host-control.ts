@@ -5,14 +5,14 @@
  */
 import type { ProxmoxApi } from "./api.ts";
 
-export interface Member {
+interface Member {
   name: string;
   /** Address that other hosts use for SSH. @default its name */
   address: string;
   isOnline: boolean;
 }
 
-export interface Membership {
+interface Membership {
   members: Member[];
   /** True for a host without a cluster. */
   isQuorate: boolean;

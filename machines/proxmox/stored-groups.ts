@@ -7,7 +7,7 @@ import { isOfFamily, types } from "../../model/resource-types.ts";
 import { nameOf } from "../../model/urn.ts";
 
 /** Name of the provider for the common endpoint. Others add the name of their first host. */
-export const commonProvider = "proxmox";
+const commonProvider = "proxmox";
 
 /** Name of the resource for the firewall of a group, without the suffix. It has no provider of Proxmox VE. */
 export const firewallName = "data-center-firewall";

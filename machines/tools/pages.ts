@@ -3,7 +3,7 @@ import { type Answer, bodyOf, Unavailable } from "./download.ts";
 
 const mostPages = 200;
 
-export interface Page<T> {
+interface Page<T> {
   items: T[];
   /** URL of the next page if the response has no header `Link`. @default this is the last page */
   next?: string;

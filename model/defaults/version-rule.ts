@@ -2,10 +2,10 @@
 import { compareVersions } from "../../config/compatibility.ts";
 
 /** `downstreamKubernetes` is the oldest version in the downstream clusters. */
-export type RuleInput = "kubernetes" | "cilium" | "gatewayApi" | "downstreamKubernetes";
+type RuleInput = "kubernetes" | "cilium" | "gatewayApi" | "downstreamKubernetes";
 
 /** The keys are the first minor versions that each row supports, in ascending order. */
-export interface RuleTable {
+interface RuleTable {
   readonly [from: string]: VersionRule;
 }
 

@@ -22,7 +22,7 @@ export function fieldOf({ keys }: ExpectedSecret): string {
 }
 
 /** Entry in `allowDataLoss` that accepts another key. */
-export function keyData(addon: string, { name }: ExpectedSecret): string {
+function keyData(addon: string, { name }: ExpectedSecret): string {
   return `${addon}/secret/${name}`;
 }
 

@@ -6,7 +6,7 @@ import { possibleLosses } from "../charts/losses.ts";
 import { isBuiltIn, isDefinition } from "../charts/manifest.ts";
 import { userTools } from "../charts/merge.ts";
 
-export interface Edits {
+interface Edits {
   /** The edited fields, with the live value in `before`. The values can contain secrets. */
   fields: Difference[];
   /** The object without these edits. */

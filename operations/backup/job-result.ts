@@ -3,7 +3,7 @@ import { tryUntil } from "../../machines/wait.ts";
 import { type Kubectl, listObjects, readObject } from "../clients/kubectl.ts";
 import type { JobObject, ObjectCondition, PodObject } from "../clients/objects.ts";
 
-export interface JobFailure {
+interface JobFailure {
   message: string;
   /** Of the container that has failed. @default none has */
   exitCode?: number;

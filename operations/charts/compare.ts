@@ -11,7 +11,7 @@ import { patched } from "./merge.ts";
 import { type Mask, maskOf, secretsIn, shownField } from "./secrecy.ts";
 import { newImages, restartsPods } from "./workloads.ts";
 
-export interface ChartObjects {
+interface ChartObjects {
   /** Namespace of the release. */
   namespace: string;
   wanted: readonly KubernetesObject[];
@@ -50,7 +50,7 @@ export interface Transition {
   result?: KubernetesObject;
 }
 
-export interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | "restarts" | "unchecked"> {
+interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | "restarts" | "unchecked"> {
   regenerated: RegeneratedObject[];
   /** Objects that are wrong in themselves. */
   rejected: Rejection[];

@@ -101,7 +101,7 @@ function withoutVersion(object: KubernetesObject): KubernetesObject {
   return { ...object, metadata };
 }
 
-export interface Answer {
+interface Answer {
   found: Lookup;
   errors: string[];
   logs: string[];

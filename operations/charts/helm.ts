@@ -3,7 +3,7 @@ import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run } from "../../machines/tools/run-tool.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 
-export interface HelmRelease {
+interface HelmRelease {
   name: string;
   namespace: string;
   /** Path of the chart. */
@@ -30,7 +30,7 @@ export async function renderUpgrade(
   return { manifest: [manifest, ...hooks.map((hook) => hook.manifest)].map(withLineEnd).join("---\n") };
 }
 
-export interface TemplateOptions {
+interface TemplateOptions {
   kubernetes: string;
   /** `group/version` and `group/version/Kind`. */
   apis: readonly string[];

@@ -12,7 +12,7 @@ import { isBuiltIn, titleOf } from "./manifest.ts";
 const levelLabel = "pod-security.kubernetes.io/enforce";
 
 /** The workloads whose pods the cluster rejects, and what could not be checked. These texts can contain secrets. */
-export interface PodAnswers {
+interface PodAnswers {
   forbidden: { workload: KubernetesObject; reason: string }[];
   unchecked: string[];
 }

@@ -7,7 +7,7 @@ import { readVolumes } from "../clients/persistent-volumes.ts";
 import type { Transition } from "./compare.ts";
 import { isDefinition } from "./manifest.ts";
 
-export interface UnusedClaim {
+interface UnusedClaim {
   /** `<namespace>/<name>` */
   claim: string;
   /** The workload that uses it now. */

@@ -32,7 +32,7 @@ const kinds = {
   "untrusted-server": /certificate signed by unknown authority/,
 } satisfies Record<string, RegExp>;
 
-export type ErrorKind = keyof typeof kinds;
+type ErrorKind = keyof typeof kinds;
 
 /**
  * Returns whether an error has one of these kinds. Only the `missing-` kinds mean "absent".

@@ -27,7 +27,7 @@ export interface RecordContent {
   manifest?: string;
 }
 
-export interface RecordQuery {
+interface RecordQuery {
   /** @default all releases of the cluster */
   release?: { name: string; namespace: string };
   /** Value of the label `owner`, or `any`. @default helm */

@@ -12,7 +12,7 @@ const limit = { timeoutSeconds: (upgradeMinutes + 1) * 60 };
  * Removes the tag from a reference with a digest.
  * Talos stores a pulled `name:tag@digest` without the tag, and then does not find it under the full reference.
  */
-export function pullable(installer: string): string {
+function pullable(installer: string): string {
   return installer.replace(/:[^:/@]+(?=@)/, "");
 }
 

@@ -63,7 +63,7 @@ export interface SecurityContext {
   supplementalGroups?: number[];
 }
 
-export interface Container {
+interface Container {
   name: string;
   image: string;
   command?: string[];

@@ -26,7 +26,7 @@ export interface Condition {
 }
 
 /** The places in which commands record conditions. */
-export interface Records {
+interface Records {
   /** Resources in the state of the stack. */
   resources: readonly { type: string; outputs?: Record<string, unknown> }[];
   /** The cluster in that state. Maintenances and shutdowns are only found if its nodes have `live`. */

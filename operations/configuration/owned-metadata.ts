@@ -18,7 +18,7 @@ export interface Metadata {
   labels: string[];
 }
 
-export interface OwnedRecord extends Metadata {
+interface OwnedRecord extends Metadata {
   /** True from an edit of the node's configuration until the node has its taints and labels. @default false */
   isDue?: true;
 }
@@ -97,7 +97,7 @@ export function changeOf(
   };
 }
 
-export function presentOn({ metadata, spec }: NodeObject): Metadata {
+function presentOn({ metadata, spec }: NodeObject): Metadata {
   const labels = Object.entries(metadata.labels ?? {}).map((label) => label.join("="));
   return { taints: (spec?.taints ?? []).map(taintText), labels };
 }

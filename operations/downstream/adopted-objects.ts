@@ -23,7 +23,7 @@ export interface Group {
   configuration: object;
 }
 
-export interface WorkerTemplate {
+interface WorkerTemplate {
   metadata?: { labels?: Record<string, string> };
   spec: { version?: string; infrastructureRef: { name: string }; bootstrap: { configRef: { name: string } } };
 }

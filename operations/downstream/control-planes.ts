@@ -17,7 +17,7 @@ const pausedBy = "orrery";
 /** Marks a new machine until it has passed the health gate. */
 export const trialAnnotation = "orrery/on-trial";
 export const clonedFrom = "cluster.x-k8s.io/cloned-from-name";
-export const configType = "talosconfigs.bootstrap.cluster.x-k8s.io";
+const configType = "talosconfigs.bootstrap.cluster.x-k8s.io";
 
 /** The specification of a TalosControlPlane. */
 export interface ControlPlaneSpec {

@@ -135,11 +135,7 @@ function etcdProblem({ status }: Owner): string | undefined {
  * move to other nodes. A control plane is also an etcd member, and the others must keep the quorum without it.
  * @param etcdProblem message of the Talos provider about etcd; it contains one machine with an unhealthy member
  */
-export function refusal(
-  machine: Machine,
-  machines: readonly Machine[],
-  etcdProblem: string | undefined,
-): string | undefined {
+function refusal(machine: Machine, machines: readonly Machine[], etcdProblem: string | undefined): string | undefined {
   if (!machine.controlPlane) return undefined;
   const planes = machines.filter(({ controlPlane }) => controlPlane);
   if (planes.length === 1) {

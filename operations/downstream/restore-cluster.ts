@@ -26,7 +26,7 @@ import { isOnProxmox } from "./resumption.ts";
 import { type Management, readDownstreamCluster, readPlanes } from "./running-cluster.ts";
 import { isControlPlane, matchVms } from "./vm-match.ts";
 
-export interface DownstreamRestoreOptions extends RestoreOptions {
+interface DownstreamRestoreOptions extends RestoreOptions {
   management: Management;
   proxmox: () => Promise<Client>;
   /** Is called before a control plane is replaced. @throws Error if the snapshot cannot be used */

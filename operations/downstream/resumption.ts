@@ -10,7 +10,7 @@ import { type ClusterObject, describePause, pauseOf, readClusters, setPause } fr
 import { type Management, readDownstreamCluster, readDownstreamNodes } from "./running-cluster.ts";
 import { describeMismatch, isControlPlane, matchVms, type VmMatch } from "./vm-match.ts";
 
-export interface ResumptionOptions {
+interface ResumptionOptions {
   /** Of the management cluster. */
   stack: string;
   management: Management;

@@ -28,7 +28,7 @@ export type ProxmoxClusterObject = {
   spec: { allowedNodes?: string[]; ipv4Config: { prefix: number; gateway?: string } };
 };
 
-export interface UnknownVm {
+interface UnknownVm {
   name: string;
   vmId: number;
   host: string;

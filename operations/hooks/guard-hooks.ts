@@ -18,7 +18,7 @@ export interface Step
 export type Guard = (step: Step) => Promise<Verdict>;
 
 /** `preflight` also asks the guard before the first change. */
-export type GuardMode = "preflight";
+type GuardMode = "preflight";
 
 const earlyGuards = new WeakMap<object, Guard>();
 

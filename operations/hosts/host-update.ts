@@ -61,7 +61,7 @@ export interface HostPlan {
 }
 
 /** Time in which a reboot must begin after the command has ended. `shutdown -r` waits for a minute. */
-export const rebootDelaySeconds = 150;
+const rebootDelaySeconds = 150;
 
 /** Exit code of ssh if the host closes the connection, and also if it accepts none. */
 const disconnected = 255;

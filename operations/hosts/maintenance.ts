@@ -17,7 +17,7 @@ export interface OtherGuest {
   host: string;
 }
 
-export interface MaintenancePlan {
+interface MaintenancePlan {
   steps: Step[];
   /** Running guests of the host that are not nodes of these clusters, and are not changed. */
   others: OtherGuest[];

@@ -35,7 +35,7 @@ export interface NodeFailure {
   error: string;
 }
 
-export interface ShutdownResult {
+interface ShutdownResult {
   /** Nodes that are off, also those that have lost their power. */
   off: string[];
   lostPower: string[];

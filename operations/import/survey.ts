@@ -11,7 +11,7 @@ import type { NodeObject } from "../clients/objects.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { type NodeDetails, type RunningNode, readDetails, readNode } from "./running-node.ts";
 
-export type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
+type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
 /** Running parts of a cluster that has a stack file. */
 export interface Survey {

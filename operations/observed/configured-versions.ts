@@ -2,7 +2,7 @@
 import { kubernetesRange } from "../../config/compatibility.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 
-export interface ConfiguredVersions {
+interface ConfiguredVersions {
   /** Installer reference, which can have a digest. */
   installer: string;
   /** Schematic of the installer; undefined if no Image Factory has built it. */

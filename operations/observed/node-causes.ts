@@ -31,7 +31,7 @@ export interface NodeReport {
   hasTime: boolean;
 }
 
-export interface DiagnosisOptions {
+interface DiagnosisOptions {
   /** The `talosctl` of the node's cluster, for hints. @default that of the stack that hints are about */
   command?: string;
   /** @default read from the node */

@@ -28,7 +28,7 @@ export interface ObservedVms<Claim extends VmClaim> {
   seen?: IdentifiedVms;
 }
 
-export interface OwnershipSources {
+interface OwnershipSources {
   api: Client;
   inventory: Observation<Inventory>;
   /** Returns the cluster with its credentials. It is only called if a node must be queried. */

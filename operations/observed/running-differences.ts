@@ -15,7 +15,7 @@ export interface ExpectedSystem extends Versions {
   content?: Content;
 }
 
-export interface SystemDifference {
+interface SystemDifference {
   /** Such as `runs Talos v1.14.1 instead of v1.14.2`. */
   text: string;
   /** Whether an upgrade ends the difference, and not a downgrade or only the removal of what a user has added. */

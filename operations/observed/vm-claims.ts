@@ -69,7 +69,7 @@ export function vmIdIn({ urn, type, outputs }: Resource): number | undefined {
   return (isOfOrrery && Number(id)) || undefined;
 }
 
-export function isTemplate(urn: string): boolean {
+function isTemplate(urn: string): boolean {
   return chainOf(urn).includes(types.downstreamClusters);
 }
 

@@ -36,7 +36,7 @@ export interface Remains {
   nodes: NodeRemains[];
 }
 
-export interface KnownVms {
+interface KnownVms {
   /** By the name of the node. */
   vms: ReadonlyMap<string, VmClaim>;
   inventory: () => Promise<Observation<IdentifiedVms>>;

@@ -7,7 +7,7 @@ import { createRequire } from "node:module";
 import type { Extension, Name } from "@peculiar/asn1-x509";
 import type { Api, Authority } from "./record.ts";
 
-export interface Client {
+interface Client {
   user: string;
   /** A role of Talos, or a group of Kubernetes. */
   group: string;

@@ -10,7 +10,7 @@ import type { DataObject } from "../clients/objects.ts";
 import { parseCertificate } from "./certificates.ts";
 import { extendCertificate } from "./client-certificate.ts";
 
-export interface Renewal {
+interface Renewal {
   secret: string;
   apply: () => Promise<unknown>;
 }

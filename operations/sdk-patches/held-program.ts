@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { inlineRun } from "./run-store.ts";
 
-export interface Hold {
+interface Hold {
   release(): void;
   /** Fails the program, even if it has already returned. */
   fail(reason: unknown): void;

@@ -35,7 +35,7 @@ interface Fault {
 }
 
 /** The versions that a cluster runs, which can differ from its stack files. */
-export interface Running {
+interface Running {
   /** The plan with the `defaults` and `imageTags` that are deployed. */
   plan: ChartsPlan;
   charts: VersionOf;

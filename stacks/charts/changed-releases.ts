@@ -108,7 +108,7 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
 }
 
 /** Additional data that the state stores about Helm releases, because their resources lack it. Keyed by `keyOf`. */
-export interface ChartRecords {
+interface ChartRecords {
   /** Digests of the version and the values of releases from Git. */
   gitCharts?: Record<string, string>;
   /** Paths of the values that contain secrets. When a program reads its state, secrets look like any other value. */

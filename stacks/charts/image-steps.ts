@@ -27,7 +27,7 @@ const servers: readonly Server[] = [
   { name: "zitadel", value: tagPath("zitadel"), ofChart: zitadelOfChart },
 ];
 
-export interface ImageStep extends ChartId {
+interface ImageStep extends ChartId {
   from: string;
   to: string;
   isUpgrade: boolean;

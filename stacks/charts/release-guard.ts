@@ -48,7 +48,7 @@ const mostAtOnce = 4;
 /** Name suffixes of the Pulumi resources that contain the version or the values of a chart. */
 const chartResources = ["", "-application", "-helmrelease", "-ocirepository", "-clusterprofile", "-configmap"];
 
-export interface CheckOptions {
+interface CheckOptions {
   /** @default each release is fully checked */
   memory?: CheckMemory;
   /** Whether the run can restore objects, or has resources of the user's own code. @default false */
@@ -229,7 +229,7 @@ function needsProtection({ release, isComplete, findings }: CheckedRelease): boo
 }
 
 /** @param management access to the cluster in which Argo CD runs */
-export function clusterWith(kubeconfig: KubeconfigText, management = kubeconfig): ReleaseCluster {
+function clusterWith(kubeconfig: KubeconfigText, management = kubeconfig): ReleaseCluster {
   let apis: Promise<string[]> | undefined;
   return {
     kubeconfig,

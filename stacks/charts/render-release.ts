@@ -54,7 +54,7 @@ export interface RenderTarget {
   cluster?: { kubeconfig: KubeconfigText; apis: () => Promise<string[]> };
 }
 
-export interface Rendering {
+interface Rendering {
   output: HelmOutput;
   templates: Templates;
   /**

@@ -15,14 +15,14 @@ import {
 } from "../../operations/observed/owner-inventory.ts";
 import type { ChartId } from "./planned-charts.ts";
 
-export interface RunningChart {
+interface RunningChart {
   version: string;
   /** Whether Helm has finished its installation. Undefined if only an engine requests it: Argo CD keeps no records of Helm. */
   isDeployed?: boolean;
 }
 
 /** Looks up the chart that a cluster runs; undefined without such a release, or if its version is unreadable. */
-export type RunningCharts = (addon: string, namespace: string | undefined) => RunningChart | undefined;
+type RunningCharts = (addon: string, namespace: string | undefined) => RunningChart | undefined;
 
 /** @throws Error if a request fails */
 export async function runningCharts(read: InventoryReader): Promise<RunningCharts> {

@@ -5,7 +5,7 @@ import type { Release } from "../../config/index.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 
-export type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
+type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
 
 /** Returns what this `up` begins to deploy. The output `release` only has it after a successful one. */
 export function startedDefaults({ defaults, imageTags }: Release, { release }: Deployed): StartedDefaults | undefined {

@@ -75,7 +75,7 @@ export function newlyNamedCharts(
   return Object.fromEntries(entries);
 }
 
-export interface ChartChange {
+interface ChartChange {
   /** Absent for an add-on that was added. */
   from?: string;
   version: string;

@@ -11,7 +11,7 @@ interface Resource {
 }
 
 /** The values that the resources of a state show. */
-export interface Subjects {
+interface Subjects {
   hasAddon(name: string): boolean;
   hasSecret(place: string): boolean;
   hasCluster(name: string): boolean;

@@ -7,7 +7,7 @@ import type { ToolResult } from "../../machines/tools/run-tool.ts";
 import type { Commit, SiteCommit } from "../../model/checkout.ts";
 import { messageOf } from "../../model/message.ts";
 
-export interface Clone {
+interface Clone {
   /** Path of the site in the repository, with a slash at its end. It is empty at the root. */
   folder: string;
   /** Identifies the working tree and its user. It stays the same if the folder is renamed, and differs in a copy. */

@@ -19,7 +19,7 @@ import { readStateOf } from "../read/read-state.ts";
 import { canKeepRelease } from "./images.ts";
 import { ownVmsIn } from "./own-vms.ts";
 
-export type Clusters = Record<string, ClusterConfig>;
+type Clusters = Record<string, ClusterConfig>;
 
 export interface Proxmox {
   groups: readonly ConnectedGroup[];

@@ -7,7 +7,7 @@ interface TestLevel {
 }
 
 /** Texts for the field `tested` of add-ons. */
-export const testLevels: Record<NonNullable<Addon["tested"]>, TestLevel> = {
+const testLevels: Record<NonNullable<Addon["tested"]>, TestLevel> = {
   pods: { label: "as pods", meaning: "its chart has run on Talos nodes" },
   process: {
     label: "as a process",

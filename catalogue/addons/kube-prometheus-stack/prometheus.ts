@@ -120,7 +120,7 @@ function monitor(name: string, labels: Record<string, string>, ports: string[]):
   };
 }
 
-export const networkMonitors: readonly Values[] = [
+const networkMonitors: readonly Values[] = [
   monitor("cilium-agent", { "k8s-app": "cilium" }, ["prometheus", "hubble-metrics"]),
   monitor("cilium-envoy", { "k8s-app": "cilium-envoy" }, ["envoy-metrics"]),
   monitor("cilium-operator", { "io.cilium/app": "operator" }, ["prometheus"]),

@@ -14,7 +14,7 @@ const labels = { "app.kubernetes.io/name": name };
 /** Name by which the parts of the server find each other. It is stored with the data, so it is not the pod's address. */
 export const internalHost = `${name}-internal.${name}.svc`;
 
-export interface Store {
+interface Store {
   storageGiB: number;
   storageClass?: string | undefined;
   buckets: readonly { name: string }[];

@@ -2,7 +2,7 @@
 import { cli, orrery } from "../../../config/command-name.ts";
 
 /** Names for the same thing, and the answer to them. It is a function, because a hint depends on the command line. */
-export type Pointer = [names: readonly string[], answer: (name: string) => string];
+type Pointer = [names: readonly string[], answer: (name: string) => string];
 
 /** Commands that mean the same here. None stands for `destroy`: `helm uninstall` and `kubectl delete` remove far less. */
 export const commandAliases: ReadonlyMap<string, string> = new Map([

@@ -95,7 +95,7 @@ function otherOwner({ reason = "" }: Progress, cluster: string): string | undefi
 }
 
 /** @param text list of Applications in JSON */
-export function addonsByArgo({ addons }: Platform, text: string): Map<string, DownstreamAddon[]> {
+function addonsByArgo({ addons }: Platform, text: string): Map<string, DownstreamAddon[]> {
   const { items = [] } = JSON.parse(text) as Listed<ApplicationObject>;
   const applications = new Map(items.map((item) => [item.metadata.name, item]));
   return new Map(

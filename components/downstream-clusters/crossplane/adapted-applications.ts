@@ -11,7 +11,7 @@ import { mergeValues } from "../../../catalogue/merge.ts";
 /** Replaces `{{` in templates that are meant for Helm, because Sveltos would evaluate them first. */
 export const helmBraces = "stand-in-braces";
 
-export interface Adaptation {
+interface Adaptation {
   /** Names for `application`. */
   names: readonly string[];
   /** Add-on whose chart is also installed. @default none */

@@ -15,7 +15,7 @@ import { platformApiVersion } from "./definition.ts";
 export const providerConfig = "orrery-downstream";
 
 /** Fields of a wrapped object, as expressions of the template. */
-export interface Wrapped {
+interface Wrapped {
   key: string;
   manifest: string;
   /** Whether deleting the `Object` also deletes the object. */

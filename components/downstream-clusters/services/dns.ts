@@ -13,7 +13,7 @@ import type { KubernetesObject } from "../../../model/facts.ts";
 import { deployment, podSpec, servicesNamespace } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
-export interface DnsServer {
+interface DnsServer {
   url: string;
   serverId: string;
   insecure: boolean;

@@ -14,7 +14,7 @@ export const profileType = "ClusterProfile.config.projectsveltos.io";
 const defaultTier = 100;
 
 /** A profile that is being deployed to a cluster. */
-export interface Claimant {
+interface Claimant {
   profile: KubernetesObject;
   cluster: KubernetesObject;
   /** Cluster with the profiles. */

@@ -5,7 +5,7 @@
  */
 import type { Yaml } from "../../talos/interface.ts";
 
-export interface ConfiguredLink {
+interface ConfiguredLink {
   name: string;
   /** Names or MAC addresses of the ports. @default none: it is not a bond */
   bond?: { mode: string; ports: string[] };

@@ -10,7 +10,7 @@ export const controlPlaneRole = "node-role.kubernetes.io/control-plane";
 
 export const schedulingKey = "cluster.allowSchedulingOnControlPlanes";
 
-export interface Folded {
+interface Folded {
   /** Settings with older keys, as a main document. */
   older: Plain;
   /** The document with the settings that have none; undefined if there are no such settings. */

@@ -5,7 +5,7 @@
 import * as codecs from "./codecs.ts";
 
 /** A key of a document, the older key with the same meaning, and how their values differ. */
-export type Field = readonly [key: string, older: string, codec?: codecs.Codec];
+type Field = readonly [key: string, older: string, codec?: codecs.Codec];
 
 export interface Kind {
   fields?: readonly Field[];

@@ -9,7 +9,7 @@ import { kindOf, nodeKind, type Section, sectionOf, sections } from "./sections.
 import { defaultSections, unfolded } from "./unfold.ts";
 import { documentForm, hasDocuments, olderForm } from "./versions.ts";
 
-export interface Target {
+interface Target {
   role: "controlplane" | "worker";
   /** Version whose form the cluster has. */
   format: string;

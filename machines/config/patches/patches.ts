@@ -140,7 +140,7 @@ export function registryPatches(context: PatchContext, node: NodePlan): Plain[] 
   ];
 }
 
-export function controlPlanePatches(context: PatchContext): Patch[] {
+function controlPlanePatches(context: PatchContext): Patch[] {
   return present([
     certificatesPatch(context),
     apiServerPatch(context),
@@ -150,7 +150,7 @@ export function controlPlanePatches(context: PatchContext): Patch[] {
   ]);
 }
 
-export function nodePatches(context: PatchContext, node: NodePlan, installer: string): Patch[] {
+function nodePatches(context: PatchContext, node: NodePlan, installer: string): Patch[] {
   const machine = machinesOf(node).describe(node, context.facts.release);
   const { sysctls } = node.settings;
   return present([

@@ -18,7 +18,7 @@ import { isHeld } from "../vms/vm-holds.ts";
 import { ApartRule, apartRuleName, haComment, haHost, idOf, isManaged, keptApart } from "./anti-affinity.ts";
 import { currentState, haSettings, requireState } from "./state.ts";
 
-export interface HaRule {
+interface HaRule {
   name: string;
   nodes: NodePlan[];
   /** Hosts that the VMs prefer. @default the rule keeps the VMs on different hosts */

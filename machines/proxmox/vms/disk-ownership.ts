@@ -19,7 +19,7 @@ export interface AttachedDisk {
 }
 
 /** A disk of ours that is no longer at its interface. */
-export interface MisplacedDisk extends Required<RecordedDisk> {
+interface MisplacedDisk extends Required<RecordedDisk> {
   /** Its key in the configuration now: `unused0`, or another interface. */
   key: string;
 }

@@ -9,7 +9,7 @@ import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 const backupSeconds = 1800;
 
 /** Returns undefined for a VM that cannot be read. Proxmox VE enforces its locks itself, and a lost VM has none. */
-export function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
+function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
   return api.call<VmConfig>("GET", `${pathOf(vm)}/config`).then(
     (config) => config?.lock?.toString(),
     () => undefined,

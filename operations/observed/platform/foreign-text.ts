@@ -5,7 +5,7 @@ import { endsWithSecretName } from "../../../config/secret-names.ts";
 
 const [reasonLength, lineLength, logLines] = [700, 240, 5];
 
-export interface ForeignText {
+interface ForeignText {
   line: (text: string) => string;
   /** Returns the last lines. */
   log: (lines: readonly string[]) => string[];

@@ -7,7 +7,7 @@ export const absent = "absent";
 /** Version of a file that was never added to Git. It can contain a secret, so it gets no hash. */
 export const untracked = "untracked";
 
-export interface Change {
+interface Change {
   /** A merge has several. */
   from: string[];
   to: string;

@@ -16,7 +16,7 @@ import { isSameRelease, type ReleaseRecord, withCurrentRelease } from "./release
 import { describeWait, releaseWait, type Wait } from "./soak-time.ts";
 import { releaseProblem } from "./staging-health.ts";
 
-export interface HeldRelease {
+interface HeldRelease {
   /** The facts of the stack `shared`, with the release that the cluster gets instead of the new one. */
   published: SharedFacts;
   reason: Warning;

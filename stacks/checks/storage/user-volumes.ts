@@ -14,7 +14,7 @@ import type { ClusterPlan } from "../../plan/plan.ts";
 
 type Plan = Pick<ClusterPlan, "facts" | "config" | "addons">;
 
-export interface VolumeNeed {
+interface VolumeNeed {
   addon: AddonPlan;
   /** Names of user volumes, by node. */
   volumes: Map<string, string[]>;

@@ -26,7 +26,7 @@ import { addHypervisorCredentials, planHypervisorAccess, planMachineLoop } from 
 import { Sources } from "./services/sources.ts";
 import { planVaultRegistration, planVaultServer } from "./services/vault.ts";
 
-export interface Services {
+interface Services {
   /** Secrets and objects for all clusters. Undefined if no cluster needs the namespace of the services. */
   shared?: SharedServices;
   /** Objects that come and go with a cluster. */

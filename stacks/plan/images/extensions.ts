@@ -42,7 +42,7 @@ export interface Blocked {
   path?: string;
 }
 
-export const rebootLoop = "Talos would wait for it and reboot every 70 minutes";
+const rebootLoop = "Talos would wait for it and reboot every 70 minutes";
 
 export function blockedExtensions(context: ImageContext, node: NodePlan): Blocked[] {
   const { facts, config, shared, requirements } = context;

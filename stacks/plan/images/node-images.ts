@@ -18,7 +18,7 @@ import { kernelArgumentsOf } from "./kernel-arguments.ts";
 import { ownInstallerOf, ownInstallerProblems, unusedSettings } from "./own-installer.ts";
 import { machineOf, variantOf, variantProblems } from "./variants.ts";
 
-export interface NodeImages {
+interface NodeImages {
   /** Nodes of the cluster, each with its image. */
   nodes: NodePlan[];
   problems: Problem[];

@@ -11,7 +11,7 @@ import type { AddressPlan } from "../../../model/facts.ts";
 import { contains, parseRange } from "../../../model/ranges.ts";
 
 /** Returns the ASN of Cilium's own BGP speaker, which peers with the daemon on its node. */
-export function ciliumAsn(clusterId: number): number {
+function ciliumAsn(clusterId: number): number {
   return 4_220_000_000 + clusterId * 1000;
 }
 

@@ -12,7 +12,7 @@ const purposes = {
   serviceSubnets: "services",
 } as const;
 
-export interface Taken {
+interface Taken {
   range: Range;
   /** For messages: `the gateway 10.10.40.1`. */
   text: string;

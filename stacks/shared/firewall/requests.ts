@@ -13,7 +13,7 @@ export interface HostRule {
   comment?: string;
 }
 
-export interface Member {
+interface Member {
   cidr: string;
   comment?: string;
 }
