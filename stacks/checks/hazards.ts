@@ -46,7 +46,10 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
   };
 }
 
-/** @param ofNewCluster problems that only a new cluster is refused for */
+/**
+ * Lists the harmful settings of a plan, and whether this run would cause the harm.
+ * @param ofNewCluster problems that only a new cluster is refused for
+ */
 export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNewCluster: Problem[]): Hazard[] {
   // The state no longer shows which settings a lost cluster had.
   const deployed = stored?.isRebuilt ? undefined : stored;

@@ -126,8 +126,8 @@ export function platformArgs(
 }
 
 /**
- * Returns undefined if the stack has no downstream clusters. Always registers their deletion hooks, because the state
- * can still contain clusters.
+ * Returns the arguments of `DownstreamClusters`; undefined if the stack has none.
+ * Always registers their deletion hooks, because the state can still contain clusters.
  */
 export function downstreamArgs(
   plan: CheckedPlan,

@@ -9,7 +9,10 @@ import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { readRemaining } from "../read/pending-settings.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
-/** Must be called after the nodes have changed. That step has already reported the VMs with pending changes. */
+/**
+ * Warns about settings that are deployed, but not in effect.
+ * Must be called after the nodes have changed. That step has already reported the VMs with pending changes.
+ */
 export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
   if (pulumi.runtime.isDryRun() || isMocked() || plan.reportsRemaining) return;
   // An `up --target` can skip the secrets.

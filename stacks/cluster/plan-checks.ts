@@ -53,7 +53,7 @@ import type { StackInputs } from "./stack-inputs.ts";
 import { removedVms } from "./vm-ownership.ts";
 import { clusterWarnings } from "./warnings.ts";
 
-/** A preview has the kind of the run that it previews. */
+/** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
 export type RunKind = "up" | "import" | "destroy";
 
 export interface CheckContext {
@@ -121,7 +121,10 @@ const guardsOf: Record<RunKind, Name[]> = {
   destroy: ["state", "conditions"],
 };
 
-/** Must be called after the function `compose`, and before its resources can change. */
+/**
+ * Finishes the checks that depend on whether `compose` adds resources.
+ * Must be called after the function `compose`, and before its resources can change.
+ */
 export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
 
 /**

@@ -29,7 +29,10 @@ interface Context {
 /** Time for a machine that was just started to answer. */
 const bootSeconds = 180;
 
-/** A preview reports the refusals and continues, because `replace` needs it, and is their way out. */
+/**
+ * Returns why an update cannot proceed with nodes that are offline or returning.
+ * A preview reports the refusals and continues, because `replace` needs it, and is their way out.
+ */
 export async function offlineProblem(context: Context): Promise<string | undefined> {
   const { deployed, run, isPreview, warn } = context;
   if (!deployed.isBootstrapped || run.emptiedNode !== undefined) return undefined;
