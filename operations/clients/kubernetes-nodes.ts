@@ -36,10 +36,13 @@ export interface KubernetesNode {
   pending?: Partial<Record<Pending, string>>;
 }
 
-/** `system`: an installer has written the disk. `configuration`: it has settings that Talos only reads at boot. */
+/**
+ * Why a node still needs a reboot.
+ * `system`: an installer has written the disk. `configuration`: it has settings that Talos only reads at boot.
+ */
 export type Pending = "system" | "configuration";
 
-/** Null deletes a key. */
+/** A merge patch for a Node. Null deletes a key. */
 export interface NodePatch {
   metadata?: Partial<Record<"labels" | "annotations", Record<string, string | null>>>;
   spec?: NodeObject["spec"];

@@ -111,7 +111,10 @@ export class ControlPlaneSteps {
   }
 }
 
-/** The name of a member is unknown until it has started, and that of a machine's node until it has its provider ID. */
+/**
+ * Returns whether an etcd member runs on a machine.
+ * The name of a member is unknown until it has started, and that of a machine's node until it has its provider ID.
+ */
 export function isMemberOf({ name, hostName = name, node = hostName, address }: Machine, member: EtcdMember): boolean {
   return member.hostname === node || member.address === address;
 }

@@ -37,7 +37,7 @@ export interface RemainingOptions {
 
 type NodeCheck = (node: NodeView, cluster: ClusterView) => Finding[] | Promise<Finding[]>;
 
-/** They compare each ready node with the configuration that it runs. */
+/** Checks that compare each ready node with the configuration that it runs. */
 export const nodeChecks: readonly NodeCheck[] = [
   ({ object, configuration }, { stack }) => metadataFindings(stack, object, configuration),
   ({ node, plan, configuration, talosctl }, { stack }) =>
@@ -48,14 +48,14 @@ export const nodeChecks: readonly NodeCheck[] = [
   podRangeFindings,
 ];
 
-/** They run once for each cluster. */
+/** Checks that run once for each cluster. */
 export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingOptions) => Promise<Finding[]>)[] = [
   (view, { allowsPluginChange }) => networkPluginFindings(view, allowsPluginChange),
   async (view, { allowsPluginChange }) => (allowsPluginChange ? datapathFindings(view) : []),
   strandedFindings,
 ];
 
-/** They also run while the cluster does not answer. */
+/** Checks of the VMs on their hosts, which also run while the cluster does not answer. */
 export const hostChecks: readonly ((options: RemainingOptions) => Promise<Finding[]>)[] = [vmFindings];
 
 /** Returns whether a step of the program has its own warning about an entry. */

@@ -17,7 +17,10 @@ import { type Finding, grouped, type Remaining } from "./finding.ts";
 
 const nodesAtOnce = 8;
 
-/** Never throws: a check that fails returns the kind `unknown`. */
+/**
+ * Finds a cluster's settings that are deployed, but not in effect.
+ * Never throws: a check that fails returns the kind `unknown`.
+ */
 export async function findRemaining(options: RemainingOptions): Promise<Remaining[]> {
   const { stack, cluster } = options;
   const all = (reason: unknown): Finding[] =>

@@ -39,7 +39,7 @@ export interface Remaining {
   cluster?: string;
 }
 
-/** The same for one node or object. Findings with the same reason and step are listed together. */
+/** A setting that is not in effect on one node or object. Findings with the same reason and step are listed together. */
 export interface Finding extends Pick<Remaining, "kind" | "reason" | "addon"> {
   /** @default it is about `subject` */
   node?: string;

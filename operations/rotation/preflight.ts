@@ -74,6 +74,7 @@ export async function requireLost(cluster: RunningCluster, leftOut: AnyNode[]): 
 }
 
 /**
+ * Checks that a CA rotation can begin.
  * @param known nodes in the state, including those that are left out
  * @param needsHealth whether kubelets and API servers will restart. The Talos API does not depend on Kubernetes.
  * @throws Error if the cluster has other nodes, or cannot tolerate the rotation
