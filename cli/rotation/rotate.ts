@@ -88,7 +88,11 @@ export async function rotate(cluster: string, given: RotateRequest, terminal: Te
   return result ?? notDeployed(cluster);
 }
 
-function consequences({ apis, reboot }: RotateRequest, { cluster }: Options, record?: RotationRecord): string[] {
+function consequences(
+  { apis, reboot }: RotateRequest,
+  { cluster }: Pick<Options, "cluster">,
+  record?: RotationRecord,
+): string[] {
   const files = { talos: "talosconfigs", kubernetes: "kubeconfigs" };
   const lines = [
     `This replaces certificate authorities of cluster ${cluster.name}:`,
@@ -106,7 +110,7 @@ async function prepare(
   stored: StoredRotation,
   request: RotateRequest,
   found: ClusterCommand & { config: ClusterConfig },
-): Promise<Options> {
+): Promise<Omit<Options, "lock">> {
   const {
     cluster: { name, talos },
     config: { rollout },

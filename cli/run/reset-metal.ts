@@ -6,7 +6,7 @@ import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
 import { enforce } from "../../model/verdict.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
-import { gateNodesOf } from "../../operations/nodes/node-operations.ts";
+import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
 import { checkJoiningControlPlanes } from "../../stacks/checks/nodes/joining-control-planes.ts";
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";

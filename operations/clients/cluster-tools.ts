@@ -47,11 +47,14 @@ export interface OperationOptions extends RecoveryOptions {
   log: WarningLog;
   /** Receives a drain, a reboot or a deletion before it happens, for a run without a preview. @default not reported */
   announce?: (step: string) => void;
-  /** Keeps other runs from changing nodes. @default the caller does that */
-  lock?: { hold: () => Promise<void> };
+  /** Keeps other runs from changing nodes. */
+  lock: { hold: () => Promise<void> };
   /** Receives what an operation is doing or waiting for. @default not reported */
   progress?: Progress;
 }
+
+/** For a downstream cluster, which has no lock: no other command changes its nodes. */
+export const withoutLock: OperationOptions["lock"] = { hold: async () => {} };
 
 export interface Tools extends PrivateFolder {
   talosctl: Talosctl;

@@ -196,7 +196,7 @@ export class KubernetesNodes {
   }
 
   /** @param hasRebooted also removes the records of {@link markPending} */
-  async uncordon(node: string, hasRebooted = false): Promise<void> {
+  async uncordon(node: string, { hasRebooted = false } = {}): Promise<void> {
     const marks = [cordonMark, ...(hasRebooted ? [pendingMark("system"), pendingMark("configuration")] : [])];
     await this.run("uncordon", node);
     await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));

@@ -1,7 +1,13 @@
 /** The steps of a rollout inside a downstream cluster, with the operations of all other clusters. */
 import { requireWithin, tryUntil, type Unmet } from "../../machines/wait.ts";
 import { type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import {
+  ClusterTools,
+  type OperationOptions,
+  type RunningCluster,
+  type Tools,
+  withoutLock,
+} from "../clients/cluster-tools.ts";
 import { reporting } from "../clients/progress.ts";
 import type { EtcdMember } from "../clients/talosctl.ts";
 import { readEtcdHealth } from "../health/health.ts";
@@ -70,7 +76,7 @@ export class ControlPlaneSteps {
     const [node] = nodesOf([machine]);
     return this.use(all, ({ talosctl, kubectl }) => {
       const check = async (): Promise<Unmet[]> =>
-        node ? nodeReasons(node, undefined, false, talosctl, await kubectl()) : [`${machine.name} has no address`];
+        node ? nodeReasons(node, talosctl, await kubectl()) : [`${machine.name} has no address`];
       const poll = withCauses(() => diagnoseNodes(nodesOf([machine]), talosctl, talosctlOf(this.name)), check);
       return tryUntil(reporting(`waiting for ${machine.name}`, progress, poll), healthTimeoutSeconds);
     });
@@ -85,7 +91,12 @@ export class ControlPlaneSteps {
     const [node] = nodesOf([machine]);
     if (!node) return;
     const requireReady = this.options.requireReady && !isBroken;
-    const removal = new ControlPlaneRemoval({ ...this.options, requireReady, cluster: this.clusterOf(staying) });
+    const removal = new ControlPlaneRemoval({
+      ...this.options,
+      requireReady,
+      lock: withoutLock,
+      cluster: this.clusterOf(staying),
+    });
     await removal.leave({ ...node, keepsRunning: false });
     await this.removeRemains(machine, staying);
   }

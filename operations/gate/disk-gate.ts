@@ -40,7 +40,7 @@ export class DiskGate extends Operation<DiskGateOptions> {
       await this.tools.use(async ({ talosctl, kubectl }) => {
         const api = await this.apiWithPlugin(kubectl, () => this.tools.notBootstrapped(talosctl));
         if (!api) return;
-        await this.options.lock?.hold();
+        await this.options.lock.hold();
         await this.options.rejoin("machines");
         await this.pass(name, api);
       });

@@ -37,7 +37,9 @@ export async function uncordonAfter(error: unknown, name: string, kubectl: Kuber
     await kubectl.uncordon(name);
     return error;
   } catch {
-    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`${cli("kubectl")} uncordon ${name}\``);
+    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`${cli("kubectl")} uncordon ${name}\``, {
+      cause: error,
+    });
   }
 }
 

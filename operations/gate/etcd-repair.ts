@@ -54,7 +54,7 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
       : [`etcd does not start, see \`${cli("talosctl")} -n ${node.address} logs etcd\``],
   );
   if ((await Promise.all(others.map((other) => isEtcdDown(other, talosctl)))).some(Boolean)) return true;
-  await waitFor(async () => nodeReasons(node, before, true, talosctl, await tools.kubectl()));
+  await waitFor(async () => nodeReasons(node, talosctl, await tools.kubectl(), { before, mustReboot: true }));
   return false;
 }
 

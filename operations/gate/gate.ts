@@ -5,17 +5,31 @@
  */
 
 import { messageOf } from "../../model/message.ts";
-import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, Operation, type Tools } from "../clients/cluster-tools.ts";
 import { describeAbsence, owingReboot } from "../health/absence.ts";
 import { notHealthy, refusal } from "../health/gate-errors.ts";
 import { Leaders, waitForLeaders } from "../health/leader-election.ts";
 import type { Before } from "../health/node-health.ts";
-import { type GateOptions, type NodeUpdate, RolloutState } from "../health/rollout-state.ts";
+import { type GateOptions, type NodeUpdate, RolloutState, type Wait } from "../health/rollout-state.ts";
 import type { ToleranceResult } from "../health/tolerance.ts";
+import { errorBehind, observe } from "../observed/observation.ts";
 import { uncordonAfter } from "./drain.ts";
+import { isHung, isSilent, planEntry } from "./entry-decision.ts";
 import { rebootNode, waitForBoot } from "./reboot-node.ts";
 import { WaveDrain } from "./wave-drain.ts";
+
+export type Outcome = "changed" | "failed";
+
+interface Preparation extends Pick<Wait, "etcd"> {
+  /** Runs when the cluster tolerates the change, before the drain, and can reject it. */
+  trial: (() => Promise<void>) | "none";
+}
+
+interface Restart extends Pick<NodeUpdate, "formerName" | "cutsPower"> {
+  /** Whether the node starts with the same system and configuration. @default false */
+  staysSame?: boolean;
+}
 
 /**
  * Allows changes to one node at a time, or to as many workers as the rollout allows. Each change is between
@@ -26,37 +40,49 @@ export class Gate extends Operation<GateOptions> {
   private readonly drains = new WaveDrain(this.options, this.rollout.inProgress);
 
   /** Waits until the cluster tolerates the absence of a node, and drains the node if it will reboot. */
-  async enter(node: GateNode, tools: Tools, update: NodeUpdate, etcd?: EtcdHealth[]): Promise<void> {
+  async enter(node: GateNode, tools: Tools, update: NodeUpdate, { etcd, trial }: Preparation): Promise<void> {
+    const { cluster, requireReady } = this.options;
+    const check = (wait: Wait): Promise<ToleranceResult> => this.rollout.waitForOthers(node, tools, wait);
     this.rollout.inProgress.set(node.name, update);
     try {
-      let seen = await this.rollout.waitForOthers(node, update.reboot, tools, etcd);
-      // A setting that an interrupted run has left untested on one control plane must not reach a second one.
-      const others = controlPlanesOf(this.options.cluster.nodes).filter(({ name }) => name !== node.name);
-      const isRisky = update.owesReboot && node.role === "controlplane";
-      for (const other of isRisky ? owingReboot(others, seen.nodes ?? []) : []) {
-        await this.finishReboot(other);
-        seen = await this.rollout.waitForOthers(node, true, tools);
+      let seen = await check({ interrupts: update.reboot, etcd });
+      const entry = { node, update, hasTrial: trial !== "none", planned: cluster.nodes, requireReady };
+      const { steps, checksLeaders } = planEntry({ ...entry, seen: seen.nodes });
+      if (checksLeaders) update.leaders = new Leaders();
+      for (const step of steps) {
+        switch (step.action) {
+          case "finish-reboot":
+            await this.finishReboot(step.node);
+            seen = await check({ interrupts: true });
+            break;
+          case "hand-over-leaders":
+            await waitForLeaders(this.options, tools, update.formerName ?? node.name);
+            break;
+          case "try-settings":
+            if (trial !== "none") await trial();
+            break;
+          case "drain":
+            await this.prepareReboot(node, update, seen, tools);
+            break;
+          case "check-again":
+            await check({ interrupts: false });
+        }
       }
-      const isLeading = update.changesLeaders && node.role === "controlplane" && this.options.requireReady;
-      if (isLeading) {
-        if (seen.nodes?.length !== 0) await waitForLeaders(this.options, tools, update.formerName ?? node.name);
-        // No other control plane may run yet.
-        update.leaders = new Leaders();
-      }
-      await update.trial?.();
-      if (update.reboot) {
-        const before = stateBefore(node, seen, tools);
-        update.before = await (update.cutsPower ? before.catch(() => undefined) : before);
-        const isReady = seen.nodes?.some(({ name, ready }) => name === node.name && ready);
-        update.isHung = update.cutsPower && (seen.nodes?.length === 0 || (!update.before && !isReady));
-        this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
-        if (update.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);
-        else await this.drain(node, update, seen, tools);
-      } else if (isLeading || update.trial) await this.rollout.waitForOthers(node, false, tools);
     } catch (error) {
       this.rollout.inProgress.delete(node.name);
       throw refusal(this.options, node.name, error);
     }
+  }
+
+  /** Notes the node's boot, so that {@link leave} can tell that it has rebooted, and drains it. */
+  private async prepareReboot(node: GateNode, update: NodeUpdate, seen: ToleranceResult, tools: Tools): Promise<void> {
+    const before = await observe(() => stateBefore(node, seen, tools));
+    if (before.isKnown) update.before = before.value;
+    else if (!update.cutsPower) throw errorBehind(before);
+    update.isHung = isHung({ node, update, seen: seen.nodes }, { hasTalosAnswered: before.isKnown });
+    this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
+    if (update.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);
+    else await this.drain(node, update, seen, tools);
   }
 
   /** Names the nodes that were seen to be broken, and whose next change can repair them. */
@@ -65,13 +91,14 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /** Like {@link enter}, for a change of the node's VM. @throws Error with only the reason */
-  async enterWithVm(node: GateNode, tools: Tools, isDrained: boolean): Promise<void> {
+  async enterWithVm(node: GateNode, tools: Tools, { isDrained }: { isDrained: boolean }): Promise<void> {
     const update: NodeUpdate = { reboot: false, cordoned: false, change: "has a changed VM" };
     this.rollout.inProgress.set(node.name, update);
     try {
-      const seen = await this.rollout.waitForOthers(node, true, tools);
+      const seen = await this.rollout.waitForOthers(node, tools, { interrupts: true });
+      const before = await observe(() => stateBefore(node, seen, tools));
       // The change can repair a machine that does not answer.
-      update.before = await stateBefore(node, seen, tools).catch(() => undefined);
+      if (before.isKnown) update.before = before.value;
       if (!isDrained) return;
       this.options.announce?.(`${node.name} is drained, and its VM restarts`);
       await this.drain(node, update, seen, tools);
@@ -83,20 +110,20 @@ export class Gate extends Operation<GateOptions> {
 
   /**
    * Runs after a change of a node: waits until it is healthy and uncordons it.
-   * @param rebooted whether an expected reboot must have happened. @default true
+   * @param outcome after a failure, an expected reboot may not have happened
    * @throws Error if it does not become healthy in time; the gate then blocks the next node
    */
-  async leave(name: string, rebooted = true): Promise<void> {
+  async leave(name: string, outcome: Outcome = "changed"): Promise<void> {
     const update = this.rollout.inProgress.get(name);
     if (!update) return;
     const node = nodeOf(this.options.cluster, name);
-    update.reboot &&= rebooted;
+    if (outcome === "failed") update.reboot = false;
     // Until the node is known to be healthy, later changes must not treat it as a node that is still starting.
     this.rollout.unhealthy.set(name, update);
     try {
       await this.tools.use(async (tools) => {
         if (update.reboot && update.owesReboot) {
-          await this.rollout.waitForOthers(node, false, tools).catch((error: unknown) => {
+          await this.rollout.waitForOthers(node, tools, { interrupts: false }).catch((error: unknown) => {
             throw refusal(this.options, name, error, "has its new configuration but was not rebooted");
           });
           await rebootNode(node, tools, { update, progress: this.options.progress });
@@ -112,14 +139,12 @@ export class Gate extends Operation<GateOptions> {
   /**
    * Drains a node, runs work that reboots it, and waits until it is healthy again.
    * @param change description of the work for messages: "was upgraded"
-   * @param isSame whether the node starts with the same system and configuration. @default false
    */
   async restart(
     name: string,
     change: string,
     work: (tools: Tools, node: GateNode, update: NodeUpdate) => Promise<void>,
-    isSame = false,
-    { formerName = name, cutsPower }: Pick<NodeUpdate, "formerName" | "cutsPower"> = {},
+    { staysSame = false, formerName = name, cutsPower }: Restart = {},
   ): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
     await this.tools.use(async (tools) => {
@@ -127,17 +152,17 @@ export class Gate extends Operation<GateOptions> {
         reboot: true,
         cordoned: false,
         change,
-        changesLeaders: !isSame,
+        changesLeaders: !staysSame,
         formerName,
         cutsPower,
       };
-      await this.enter(node, tools, update);
+      await this.enter(node, tools, update, { trial: "none" });
       try {
         await work(tools, node, update);
       } catch (error) {
         // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
-        const left = await this.leave(name, false).then(() => "", messageOf);
-        throw left ? new Error(`${messageOf(error)}; ${left}`) : error;
+        const left = await this.leave(name, "failed").then(() => "", messageOf);
+        throw left ? new Error(`${messageOf(error)}; ${left}`, { cause: error }) : error;
       }
       if (update.hasBooted === undefined)
         await waitForBoot(node, update.before?.bootedAt, tools.talosctl, this.options.progress);
@@ -151,18 +176,20 @@ export class Gate extends Operation<GateOptions> {
       name,
       "was rebooted",
       (tools, node, update) => rebootNode(node, tools, { update, progress: this.options.progress }),
-      true,
+      { staysSame: true },
     );
   }
 
   /**
    * Reboots the nodes whose configuration an interrupted run has applied without the reboot that it needs.
-   * @param beforeRepair runs before each reboot, and can reject it. @default nothing
+   * @param beforeRepair runs before each reboot, and can reject it
    */
-  async finishReboots(beforeRepair?: () => Promise<void>): Promise<void> {
-    const seen = await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()).catch(() => []);
-    for (const node of owingReboot(this.options.cluster.nodes, seen)) {
-      await beforeRepair?.();
+  async finishReboots(beforeRepair: () => Promise<void>): Promise<void> {
+    const seen = await observe(() => this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()));
+    // The marks stay, so the next run finishes the reboots.
+    if (!seen.isKnown) return;
+    for (const node of owingReboot(this.options.cluster.nodes, seen.value)) {
+      await beforeRepair();
       await this.finishReboot(node);
     }
   }
@@ -177,9 +204,8 @@ export class Gate extends Operation<GateOptions> {
     const node = nodeOf(this.options.cluster, names[0] ?? "");
     await this.tools
       .use(async (tools) => {
-        const seen = await this.rollout.waitForOthers(node, true, tools, undefined, names);
-        if (node.role === "controlplane" && seen.nodes?.length !== 0)
-          await waitForLeaders(this.options, tools, node.name);
+        const seen = await this.rollout.waitForOthers(node, tools, { interrupts: true, wave: names });
+        if (node.role === "controlplane" && !isSilent(seen.nodes)) await waitForLeaders(this.options, tools, node.name);
       })
       .catch((error: unknown) => {
         throw refusal(this.options, node.name, error);
@@ -192,21 +218,22 @@ export class Gate extends Operation<GateOptions> {
    */
   async beginHandover(node: GateNode, tools: Tools): Promise<void> {
     if (node.role !== "controlplane" || !this.options.requireReady) return;
-    if (await this.rollout.tolerates(node, tools).catch(() => false))
-      await new Leaders(node.name).reasons(tools).catch(() => []);
+    await observe(async () => {
+      if (await this.rollout.tolerates(node, tools)) await new Leaders(node.name).reasons(tools);
+    });
   }
 
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
   private async drain(node: GateNode, update: NodeUpdate, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
     const { formerName = node.name } = update;
-    if (nodes?.length === 0) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
+    if (isSilent(nodes)) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
     const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
     const api = await tools.kubectl();
     update.cordoned = await this.drains.drain(seen, api);
     try {
       // Replicas are not checked again, because the drain itself has evicted some.
-      const { pods } = await this.rollout.waitForOthers(node, false, tools);
+      const { pods } = await this.rollout.waitForOthers(node, tools, { interrupts: false });
       if (update.before && pods) update.before.containers = pods.map(({ container }) => container);
       if (update.owesReboot) await api.markPending(seen, "configuration", "applied");
     } catch (error) {

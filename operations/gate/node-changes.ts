@@ -30,25 +30,34 @@ import {
   unknownMachineProblem,
 } from "../observed/find-machine.ts";
 import { repairEtcd } from "./etcd-repair.ts";
-import { Gate } from "./gate.ts";
+import { Gate, type Outcome } from "./gate.ts";
 import { UplinkTrial } from "./uplink-trial.ts";
 
 /** Time for a new VM to start from its boot image. */
 const bootSeconds = 180;
 
-export interface NodeChangesOptions extends OperationOptions, GateOptions {
-  /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
-  rejoin?: (change: "machines" | "configurations") => Promise<void>;
+/** What runs before a node passes the gate. Each can reject the change. */
+export interface ChangeGuards {
+  /** Restores absent nodes first, because the cluster may not tolerate another one. */
+  rejoin: (change: "machines" | "configurations") => Promise<void>;
+  /** Ends an alarm of etcd. */
+  endAlarm: () => Promise<void>;
+  /** Upgrades the cluster to the versions of its new configurations, once in a run. */
+  upgrade: () => Promise<void>;
+  /** Runs when a node's next configuration has passed its checks. */
+  prepare: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
+}
+
+const nothing = async (): Promise<void> => {};
+
+/** For a change that repairs and upgrades nothing on its way. The gate then refuses it for an absent node or an alarm. */
+export const gateOnly: ChangeGuards = { rejoin: nothing, endAlarm: nothing, upgrade: nothing, prepare: nothing };
+
+export interface NodeChangesOptions extends OperationOptions, GateOptions, ChangeGuards {
   /** Nodes whose configurations are not in the state. @default none */
   unconfigured?: ReadonlySet<string>;
-  /** Ends an alarm of etcd, or rejects the change. @default the gate rejects it */
-  endAlarm?: () => Promise<void>;
-  /** Upgrades the cluster to the versions of its new configurations, once in a run. @default no upgrade */
-  upgrade?: () => Promise<void>;
   /** True if the last successful `up` had another Kubernetes version. @default false */
   isUpgrade?: boolean;
-  /** Runs when a node's next configuration has passed its checks, and can reject it. @default nothing */
-  prepare?: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
   /** Returns the Talos version of a node after the upgrade. @default that of the cluster */
   talosOf?: (node: GateNode) => string;
 }
@@ -79,41 +88,42 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       const isDown = !etcd.some(({ healthy }) => healthy);
       if (isDown && (await repairEtcd(node, this.options, tools))) return;
       const hadAlarm = alarmTypes(etcd).length > 0;
-      if (hadAlarm)
-        await this.options.endAlarm?.().catch((error) => Promise.reject(refusal(this.options, name, error)));
+      if (hadAlarm) await this.options.endAlarm().catch((error) => Promise.reject(refusal(this.options, name, error)));
       if (await this.isEmpty(etcd, tools)) {
         // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
         const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
-        if (stage === "maintenance" || stage === "installing") await rejoin?.("configurations");
+        if (stage === "maintenance" || stage === "installing") await rejoin("configurations");
         return;
       }
 
-      await lock?.hold();
-      await rejoin?.("configurations");
+      await lock.hold();
+      await rejoin("configurations");
 
       const next = await machineConfiguration(name);
       const trial = new UplinkTrial(node, this.options, tools);
       const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
       refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
-      await this.options.prepare?.(node, running, next, tools);
+      await this.options.prepare(node, running, next, tools);
 
       // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
       // nodes can have the new one, but not the manifests.
       const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
-      if (isUpgrade) await upgrade?.();
+      if (isUpgrade) await upgrade();
       if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
 
       const update = await this.nodeUpdateOf(node, running, next, tools);
-      if (this.options.requireReady && changedUplinkKeys(running, next).length > 0)
-        update.trial = () => trial.run(next, !update.reboot);
-      await this.gate.enter(node, tools, update, isUpgrade || isDown ? undefined : etcd);
+      const needsTrial = this.options.requireReady && changedUplinkKeys(running, next).length > 0;
+      await this.gate.enter(node, tools, update, {
+        etcd: isUpgrade || isDown ? undefined : etcd,
+        trial: needsTrial ? () => trial.run(next, { staysActive: !update.reboot }) : "none",
+      });
     });
   }
 
   /** Runs after a node's configuration or VM has changed, or has failed to: see {@link Gate.leave}. */
-  async after(name: string, rebooted = true): Promise<void> {
+  async after(name: string, outcome: Outcome = "changed"): Promise<void> {
     try {
-      await this.gate.leave(name, rebooted);
+      await this.gate.leave(name, outcome);
     } finally {
       this.nextMachine.get(name)?.();
       this.nextMachine.delete(name);
@@ -122,17 +132,17 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
 
   /**
    * Runs before a change of a node's VM that restarts it or interrupts its network.
-   * @param isDrained whether the pods of the node move elsewhere first
+   * @param options.isDrained whether the pods of the node move elsewhere first
    */
-  async beforeMachine(name: string, isDrained: boolean): Promise<void> {
+  async beforeMachine(name: string, { isDrained }: { isDrained: boolean }): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
     const done = await this.machines.acquire();
     try {
       await this.tools.use(async (tools) => {
         if ((await this.awaitsConfiguration(node, tools)) || !(await this.hasCluster(tools))) return done();
-        await this.options.lock?.hold();
-        await this.options.rejoin?.("machines");
-        await this.gate.enterWithVm(node, tools, isDrained);
+        await this.options.lock.hold();
+        await this.options.rejoin("machines");
+        await this.gate.enterWithVm(node, tools, { isDrained });
         this.nextMachine.set(name, done);
       });
     } catch (error) {
@@ -153,9 +163,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   /** Runs before a node joins with a new Kubernetes version: its kubelet must not be newer than the API server. */
   async beforeJoin(): Promise<void> {
     if (!(await this.tools.use((tools) => this.hasCluster(tools)))) return;
-    await this.options.lock?.hold();
-    await this.options.rejoin?.("configurations");
-    await this.options.upgrade?.();
+    await this.options.lock.hold();
+    await this.options.rejoin("configurations");
+    await this.options.upgrade();
   }
 
   /** An interrupted run can leave a new VM outside the cluster. It cannot become healthy before its configuration follows. */
@@ -184,6 +194,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       if (node.macAddresses && !(await findMachine(node, tools)))
         throw new Error(
           `${await describeMissing(node, tools)}, then run \`up\` again (${messageOf(error)}); ${offlineHint}`,
+          { cause: error },
         );
       throw refusal(this.options, node.name, error);
     });
@@ -228,7 +239,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       reporting("waiting for the cluster", this.options.progress, poll),
       isNew ? 0 : this.options.healthTimeoutSeconds,
     );
-    if (hasAlarm) await this.options.endAlarm?.();
+    if (hasAlarm) await this.options.endAlarm();
     return !empty && !(isNew && reasons.length > 0);
   }
 }

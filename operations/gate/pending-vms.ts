@@ -53,15 +53,14 @@ export function describePending({ node, keys, isRestarted }: PendingVm, stack: s
 
 /**
  * Drains a node, and restarts its VM with the pending changes.
- * @param cutsPower whether a node that hangs loses its power. @default it is refused
+ * @param options.cutsPower whether a node that hangs loses its power, instead of being refused
  */
 export async function restartVm(
   gate: Gate,
   vms: VmControl,
   node: string,
   vm: VmAddress,
-  log?: (message: string) => void,
-  cutsPower = false,
+  { log, cutsPower }: { log?: (message: string) => void; cutsPower: boolean },
 ): Promise<void> {
   const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
   await unlocked();
@@ -75,5 +74,5 @@ export async function restartVm(
     if ((await vms.shutdown(located)) === "lost power") log?.(describePowerLoss([node], shutdownSeconds));
     await vms.start(located);
   };
-  return gate.restart(node, "was restarted", restart, true, { cutsPower });
+  return gate.restart(node, "was restarted", restart, { staysSame: true, cutsPower });
 }

@@ -83,7 +83,7 @@ export class Reboot extends Operation<RebootOptions> {
     const { restarts } = this.options;
     const vm = restarts?.vmOf(name);
     return restarts && vm
-      ? restartVm(this.gate, restarts.vms, name, vm, this.options.progress, true)
+      ? restartVm(this.gate, restarts.vms, name, vm, { log: this.options.progress, cutsPower: true })
       : this.gate.reboot(name);
   }
 }

@@ -52,10 +52,10 @@ export class UplinkTrial {
 
   /**
    * Checks that the node still reaches the servers that it reaches now.
-   * @param staysActive whether working settings remain, because the caller applies `next` immediately
+   * @param options.staysActive whether working settings remain, because the caller applies `next` immediately
    * @throws LastingError if it loses one of them
    */
-  async run(next: string, staysActive: boolean): Promise<void> {
+  async run(next: string, { staysActive }: { staysActive: boolean }): Promise<void> {
     const { node, options } = this;
     const running = await this.tools.talosctl.machineConfiguration(node);
     const keys = changedUplinkKeys(running, next)

@@ -1,24 +1,24 @@
 import { waitUntil } from "../../machines/wait.ts";
+import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { during, reporting } from "../clients/progress.ts";
 import { Lock } from "../guards/lock.ts";
 import { waitsForNetwork } from "../health/health.ts";
-import type { GateOptions } from "../health/rollout-state.ts";
 import { cordonFor } from "./drain.ts";
-import { evictPods } from "./evict-pods.ts";
+import { type DrainOptions, evictPods } from "./evict-pods.ts";
 
 /**
  * Drains the nodes of a rollout. Disruption budgets can allow fewer absent nodes than the rollout: a node that cannot be
  * drained together with others is drained again when they are back.
  */
 export class WaveDrain {
-  private readonly options: GateOptions;
+  private readonly options: DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "progress">;
   private readonly changing: ReadonlyMap<string, unknown>;
   /** Nodes that could not be drained together with others continue one at a time. */
   private readonly blocked = new Lock();
 
   /** @param changing nodes that are changing at any time, by name */
-  constructor(options: GateOptions, changing: ReadonlyMap<string, unknown>) {
+  constructor(options: WaveDrain["options"], changing: ReadonlyMap<string, unknown>) {
     this.options = options;
     this.changing = changing;
   }

@@ -21,7 +21,7 @@ export function refusal(
   result = "was not changed",
 ): Error {
   if (error instanceof LockedError || error instanceof AlarmError || error instanceof LastingError)
-    return new Error(`${name} ${result}: ${error.message}`);
+    return new Error(`${name} ${result}: ${error.message}`, { cause: error });
   const isOnly = controlPlanesOf(cluster.nodes).every((node) => node.name === name);
   const skip =
     error instanceof MissingCopiesError
@@ -30,6 +30,7 @@ export function refusal(
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
       `fix the cause, then run \`${retry}\` again${error instanceof BlockedDrainError ? "" : `; ${skip}`}`,
+    { cause: error },
   );
 }
 

@@ -36,18 +36,22 @@ interface Observation {
   processes?: Record<string, string>;
 }
 
-/**
- * Returns why a node is not healthy; empty if it has been healthy for ten seconds without a restart of any part.
- * @param rebooting whether it must have rebooted since `before`
- */
+/** The change after which a node is checked. */
+interface Since {
+  /** @default unknown */
+  before?: Before;
+  /** Whether it must have rebooted since `before`. @default false */
+  mustReboot?: boolean;
+}
+
+/** Returns why a node is not healthy; empty if it has been healthy for ten seconds without a restart of any part. */
 export async function nodeReasons(
   node: GateNode,
-  before: Before | undefined,
-  rebooting: boolean,
   talosctl: Talosctl,
   kubectl: KubernetesNodes,
+  since: Since = {},
 ): Promise<Unmet[]> {
-  const check = () => observe(node, before, rebooting, talosctl, kubectl);
+  const check = () => observe(node, talosctl, kubectl, since);
   const first = await check();
   if (first.reasons.length > 0) return first.reasons;
   for (const seconds of stablePauses) {
@@ -62,10 +66,9 @@ export async function nodeReasons(
 
 async function observe(
   node: GateNode,
-  before: Before | undefined,
-  rebooting: boolean,
   talosctl: Talosctl,
   kubectl: KubernetesNodes,
+  { before, mustReboot }: Since,
 ): Promise<Observation> {
   const { name } = node;
   const isControlPlane = node.role === "controlplane";
@@ -84,7 +87,7 @@ async function observe(
   try {
     const status = await asked.status;
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
-    if (rebooting && before && !hasRebooted) return because(`${name} has not rebooted yet`);
+    if (mustReboot && before && !hasRebooted) return because(`${name} has not rebooted yet`);
     const etcd = await asked.etcd;
     const alarm = alarmReason([etcd]);
     if (alarm) return because(alarm);

@@ -1,11 +1,11 @@
 import { tryUntil, type Unmet, waitClosely } from "../../machines/wait.ts";
-import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
+import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { reporting, unmetBy } from "../clients/progress.ts";
 import type { Leaders } from "./leader-election.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
 import { MissingCopiesError } from "./recovery-storage.ts";
-import { Tolerance, type ToleranceResult } from "./tolerance.ts";
+import { type Change, Tolerance, type ToleranceResult } from "./tolerance.ts";
 import { ofNodes, waitingFor, withCauses } from "./wait-causes.ts";
 
 export interface GateOptions extends Omit<OperationOptions, "machineConfiguration"> {
@@ -30,12 +30,15 @@ export interface NodeUpdate {
   changesLeaders?: boolean;
   /** Leaders that must work after the change. @default not checked */
   leaders?: Leaders;
-  /** Runs when the cluster tolerates the change, before the drain, and can reject it. @default nothing */
-  trial?: () => Promise<void>;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
   /** Name of the node in Kubernetes before the change. @default its planned name */
   formerName?: string;
+}
+
+export interface Wait extends Pick<Change, "interrupts" | "etcd"> {
+  /** Nodes that are about to change together with it. @default only those that are passing the gate */
+  wave?: string[];
 }
 
 /** The nodes that are passing the gate or have failed to, and the waits for them and for the rest of the cluster. */
@@ -53,20 +56,14 @@ export class RolloutState {
     this.tolerance = new Tolerance(options);
   }
 
-  /**
-   * Waits until the cluster tolerates the absence of a node, and returns what the last check has read.
-   * @param asked recent state of etcd. @default read from the nodes
-   * @param wave nodes that are about to change together with it
-   */
+  /** Waits until the cluster tolerates the absence of a node, and returns what the last check has read. */
   async waitForOthers(
     node: GateNode,
-    interrupts: boolean,
     tools: Tools,
-    asked?: EtcdHealth[],
-    wave: string[] = [],
+    { interrupts, wave = [], ...rest }: Wait,
   ): Promise<ToleranceResult> {
     const { cluster, requireReady, healthTimeoutSeconds, progress } = this.options;
-    let etcd = asked;
+    let { etcd } = rest;
     let verdict: ToleranceResult = { reasons: [] };
     let isOfStorage = false;
     const isRepair = this.broken.has(node.name);
@@ -76,7 +73,7 @@ export class RolloutState {
       const change = { node, interrupts, etcd, changing, cutsPower: this.inProgress.get(node.name)?.cutsPower };
       etcd = undefined;
       isOfStorage = false;
-      await this.options.lock?.hold();
+      await this.options.lock.hold();
       verdict = await this.tolerance.check(change, tools);
       if (verdict.alarm) return [];
       const unhealthy = requireReady ? await this.unhealthyReasons(tools) : [];
@@ -93,7 +90,7 @@ export class RolloutState {
 
   /** Returns whether the other nodes tolerate the absence of a node right now. @throws Error if that is unknown */
   async tolerates(node: GateNode, tools: Tools): Promise<boolean> {
-    await this.options.lock?.hold();
+    await this.options.lock.hold();
     // A separate check, so that the one before the drain reuses none of these answers. Ceph's report takes a minute.
     const tolerance = new Tolerance({ ...this.options, storageChecks: false });
     const { reasons } = await tolerance.check({ node, interrupts: true, changing: new Set([node.name]) }, tools);
@@ -110,10 +107,13 @@ export class RolloutState {
   private async settle(node: GateNode, update: NodeUpdate, tools: Tools): Promise<Unmet[]> {
     try {
       const api = await tools.kubectl();
-      const missing = await nodeReasons(node, update.before, update.reboot, tools.talosctl, api);
+      const missing = await nodeReasons(node, tools.talosctl, api, {
+        before: update.before,
+        mustReboot: update.reboot,
+      });
       if (missing.length === 0 && update.leaders) missing.push(...(await update.leaders.reasons(tools)));
       if (missing.length > 0) return missing;
-      if (update.cordoned) await api.uncordon(node.name, update.reboot);
+      if (update.cordoned) await api.uncordon(node.name, { hasRebooted: update.reboot });
       if (update.before) this.tolerance.recovery.restart();
       this.unhealthy.delete(node.name);
       this.broken.delete(node.name);

@@ -143,7 +143,7 @@ export class HostOperation extends Operation<HostedCluster> {
     await this.tools.use(async ({ talosctl, kubectl }) => {
       const settle = waitingFor(node, talosctl, progress, async () => {
         const api = await kubectl();
-        const reasons = await nodeReasons(node, undefined, false, talosctl, api);
+        const reasons = await nodeReasons(node, talosctl, api);
         if (reasons.length > 0) return reasons;
         const seen = (await api.nodes()).find(({ name }) => name === node.name);
         if (seen?.cordonedByRun) await api.uncordon(node.name);

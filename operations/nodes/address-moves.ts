@@ -59,7 +59,7 @@ export class AddressMoves extends Operation<MoveOptions> {
       if (problem) throw new Error(`${name} was not changed: ${problem}`);
       if (cluster.isNew)
         return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
-      await this.options.lock?.hold();
+      await this.options.lock.hold();
       // The machine at the new address can be empty, as all of them are in another subnet.
       await this.options.rejoin("configurations");
       if (isBehind) {

@@ -31,12 +31,12 @@ export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "clu
   isUpgrade?: boolean;
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
-  /** Receives a node that `up` drains. @default not reported */
-  describeDrains?: (nodes: string[]) => Promise<void>;
-  /** Returns why a node is a control plane that can never reboot. @default none is */
-  pairProblem?: (node: string) => Promise<string | undefined>;
-  /** Reports what Talos does not do for a change, such as the taints of a worker. @default not reported */
-  describeEdit?: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
+  /** Receives a node that `up` drains. */
+  describeDrains: (nodes: string[]) => Promise<void>;
+  /** Returns why a node is a control plane that can never reboot. */
+  pairProblem: (node: string) => Promise<string | undefined>;
+  /** Reports what Talos does not do for a change, such as the taints of a worker. */
+  describeEdit: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
   /** Whether this run gives a deployed node an empty machine. @default false */
   isReplacing?: boolean;
   /** Nodes that an earlier run has configured. @default all */
@@ -108,7 +108,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     // An upgrade can remove a control plane first.
     if (problem || !sameVersions(versionsIn(running), versionsIn(next))) return problem;
     if (!changesBootSettings(running, next, talosOf(node, this.options))) return undefined;
-    return this.options.pairProblem?.(node.name);
+    return this.options.pairProblem(node.name);
   }
 
   private async refusal(what: string, detail: string): Promise<PlannedChange> {
@@ -155,7 +155,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const paths = changedPathsOf(running, next);
       // With DHCP, the address is not in the configuration.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");
-      await this.options.describeEdit?.(node, running, next, tools);
+      await this.options.describeEdit(node, running, next, tools);
       if (paths.length === 0) return { what: "only its format", impact: "none" };
       const what = listed(paths);
       const { values } = this.options;
@@ -167,7 +167,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
         await this.options.describeUpgrade();
         // The node's current Talos version may not support the new configuration.
         const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
-        if (reboot) await this.options.describeDrains?.([node.name]);
+        if (reboot) await this.options.describeDrains([node.name]);
         const settings = patchedSettings(running, next);
         const patched = {
           what: listed(settings.map(({ name }) => name)),
@@ -180,7 +180,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
         dryRun.reboot ||
         node.nextAddress !== undefined ||
         changesBootSettings(running, next, talosOf(node, this.options));
-      if (reboot) await this.options.describeDrains?.([node.name]);
+      if (reboot) await this.options.describeDrains([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
       const later = usedLater().flatMap(([setting, reason]) =>

@@ -16,6 +16,7 @@ import type { PlannedChange } from "../../model/effects.ts";
 import type { UpgradeTimes, Versions } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
+import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { StoreAccess } from "../backup/store.ts";
@@ -43,11 +44,12 @@ import type { PlannedSystems } from "../upgrade/catch-up.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
 import { unknownChange } from "./configuration-preview.ts";
-import { NodeOperations, once, runningCluster } from "./node-operations.ts";
+import { createOperations, type NodeOperations } from "./node-operations.ts";
 import { addNodeGuards } from "./node-preflight.ts";
 import { Repairs } from "./repairs.ts";
 import { type PlannedRepairs, RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
+import { runningCluster } from "./running-cluster.ts";
 import { observeDiskUse } from "./vms/disk-use.ts";
 import { vmHooks } from "./vms/update-hooks.ts";
 
@@ -124,42 +126,41 @@ export class NodeHooks {
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
     const isSavedPlan = savesPlan();
     this.operations = once(
-      AsyncResource.bind(
-        async () =>
-          new NodeOperations({
-            ...{
-              ...args,
-              log,
-              announce,
-              report,
-              progress,
-              lock: this.lock,
-              proxmox: this.proxmox,
-              deployed: await args.state,
-            },
-            cluster: await locateNodes(cluster, await args.state),
-            machineConfiguration: (node) => {
-              const text = configurations.get(node) ?? pulumi.output("");
-              return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
-            },
-            values,
-            reportUpgrade,
-            snapshot: {
-              folder: snapshots.folder,
-              password: () => whenKnown(snapshots.password),
-              store: async () => backupStore && whenKnown(backupStore),
-            },
-            beforeRepair: () => this.repairs.requireUpdate(),
-            measured: (times) => {
-              this.upgradeTimes = { ...this.upgradeTimes, ...times };
-            },
-          }),
+      AsyncResource.bind(async () =>
+        createOperations({
+          ...{
+            ...args,
+            log,
+            announce,
+            report,
+            progress,
+            lock: this.lock,
+            proxmox: this.proxmox,
+            deployed: await args.state,
+          },
+          cluster: await locateNodes(cluster, await args.state),
+          machineConfiguration: (node) => {
+            const text = configurations.get(node) ?? pulumi.output("");
+            return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
+          },
+          values,
+          reportUpgrade,
+          snapshot: {
+            folder: snapshots.folder,
+            password: () => whenKnown(snapshots.password),
+            store: async () => backupStore && whenKnown(backupStore),
+          },
+          beforeRepair: () => this.repairs.requireUpdate(),
+          measured: (times) => {
+            this.upgradeTimes = { ...this.upgradeTimes, ...times };
+          },
+        }),
       ),
     );
     this.machine = this.withPreviewedSteps("machine", this.machineHooks());
     this.configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
-      this.step(async ({ arrival }) => {
+      this.step(async ({ end: { arrival } }) => {
         await arrival.beforeBootstrap();
         this.isBootstrapping = true;
       }),
@@ -192,7 +193,7 @@ export class NodeHooks {
       await changed;
       const { lock, repairs, proxmox, stack, isPreview, isBootstrapping } = this;
       const end = new RolloutEnd({ ...this.args, lock, repairs, proxmox, stack, isPreview, isBootstrapping });
-      const planned = await end.run(await this.operations());
+      const planned = await end.run((await this.operations()).end);
       if (Object.values(planned).flat().length > 0) await this.announceRepairs();
       return planned;
     };
@@ -214,7 +215,7 @@ export class NodeHooks {
 
   /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
   async isUpgraded(): Promise<boolean> {
-    return (await this.operations()).upgrade.isComplete();
+    return (await this.operations()).isUpgraded();
   }
 
   /** Runs a part of a hook that only an update calls. */
@@ -241,15 +242,15 @@ export class NodeHooks {
   private machineHooks(): pulumi.ResourceHookBinding {
     const { facts, shared, image, machineOf } = this.args;
     return vmHooks(this.name, {
-      step: (work) => this.step(work),
+      step: (work) => this.step(({ vms }) => work(vms)),
       end: () => this.lock.end(),
       drainsForDisks: async (node) => {
-        const { diskGate } = await this.operations();
+        const { diskGate } = (await this.operations()).vms;
         return whileAnswering(() => diskGate.mayDrain(node).catch(() => undefined));
       },
-      pairProblem: async (node) => (await this.operations()).pairProblem(node),
+      pairProblem: async (node) => (await this.operations()).previews.pairProblem(node),
       machineOf,
-      describeDrain: async (node) => (await this.operations()).describeDrains([node]),
+      describeDrain: async (node) => (await this.operations()).previews.describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
       recordedDisks: (node) => this.args.deployed?.vmRecords?.vms[node]?.disks,
@@ -271,7 +272,7 @@ export class NodeHooks {
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
     const beforeChanges = once(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
-      this.step(async ({ changes, moves, newEndpoint, repairFirst }) => {
+      this.step(async ({ configurations: { changes, moves, newEndpoint, repairFirst } }) => {
         await beforeChanges();
         await repairFirst.run(node);
         await newEndpoint?.before(node);
@@ -280,12 +281,12 @@ export class NodeHooks {
       }),
     );
     const join = resourceHook(`${name}-join`, ({ name: node }) =>
-      this.step(async ({ changes, isUpgrade }) => {
+      this.step(async ({ configurations: { changes, isUpgrade } }) => {
         if (isUpgrade) await changes.beforeJoin();
         if (metal.has(node)) await changes.beforeInstall(node);
       }),
     );
-    const renaming = async (node: string) => (await this.operations()).renaming(node);
+    const renaming = async (node: string) => (await this.operations()).configurations.renaming(node);
     const rename = isPreview
       ? previewHook(
           `${name}-what-is-renamed`,
@@ -294,13 +295,15 @@ export class NodeHooks {
         )
       : resourceHook(`${name}-rename`, (args) => this.step(async () => (await renaming(args.name))?.run()));
     const after = resourceHook(`${name}-healthy`, ({ name: node }) =>
-      this.step(async ({ changes }) => changes.after(node)),
+      this.step(async ({ configurations: { changes } }) => changes.after(node)),
     );
     // No other hook runs after a failed update.
     const failed = new pulumi.ErrorHook(
       `${name}-not-applied`,
       aboutThisStack(async ({ name: node }) => {
-        await this.step(async ({ changes }) => changes.after(node, false).finally(() => this.lock.end()));
+        await this.step(async ({ configurations: { changes } }) =>
+          changes.after(node, "failed").finally(() => this.lock.end()),
+        );
         return false;
       }),
     );
@@ -323,7 +326,7 @@ export class NodeHooks {
 
   /** Helm waits for DaemonSets, and can run before any node changes. */
   private setAsideBeforeCharts(): void {
-    const hook = resourceHook(`${this.name}-set-aside`, async () => (await this.operations()).setAside.run());
+    const hook = resourceHook(`${this.name}-set-aside`, async () => (await this.operations()).end.setAside.run());
     pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
       if (type !== types.helmRelease) return undefined;
       const { beforeCreate = [], beforeUpdate = [] } = opts.hooks ?? {};
@@ -333,12 +336,12 @@ export class NodeHooks {
   }
 
   private revertHook(): pulumi.ResourceHook {
-    const revert = async ({ changes }: NodeOperations) => {
+    const revert = async ({ configurations: { changes } }: NodeOperations) => {
       await changes.beforeJoin();
       this.revertedUpgrade = undefined;
     };
     const describe = async (): Promise<PlannedChange> => {
-      const { describeUpgrade } = await this.operations();
+      const { describeUpgrade } = (await this.operations()).previews;
       const problem = (await whileAnswering(() => describeUpgrade().then(() => "", messageOf))) ?? "no node answers";
       const effect = this.args.canaries ? "continues with the canaries" : "returns nodes to the previous release";
       return { what: `${effect}${problem ? `; their versions are unknown, because ${problem}` : ""}`, impact: "none" };
@@ -354,7 +357,8 @@ export class NodeHooks {
     const { node: address = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
-    const { removal, options } = await this.operations();
+    const { configurations, options } = await this.operations();
+    const { removal } = configurations;
     if (!this.args.deployedStack.isDestroyed) {
       if (vmId !== undefined && live && !live.isOffline) {
         await requireDeletable(this.proxmox, { vmId, host: live.host }, `${node} was not removed`, options.progress);
@@ -370,7 +374,7 @@ export class NodeHooks {
     const { vmId, live } = (await this.args.state).nodes.get(node) ?? {};
     const hasVm = vmId !== undefined && live && !live.isOffline;
     const problem = hasVm && (await deletionLockProblem(this.proxmox, { vmId, host: live.host }));
-    if (!problem) return (await this.operations()).removal.verdict(node);
+    if (!problem) return (await this.operations()).configurations.removal.verdict(node);
     return refused(`\`up\` will not remove ${node}: ${problem}`, {
       error: `${node} was not removed, because ${problem}`,
     });
@@ -386,14 +390,14 @@ export class NodeHooks {
   }
 
   private async describeChange(node: string): Promise<PlannedChange | undefined> {
-    const { options, isMissing, configurationPreview, quota } = await this.operations();
-    if (isMissing(node)) return undefined;
+    const { options, previews, configurations } = await this.operations();
+    if (previews.isMissing(node)) return undefined;
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
     const given = await Promise.race([known.catch(() => undefined), sleep(knownWithinMs, undefined, { ref: false })]);
     if (!given) return unknownChange("its configuration depends on results of `up`");
-    const change = await configurationPreview.describe(node);
-    if (change?.impact !== "unknown") await quota.preview();
+    const change = await configurations.preview.describe(node);
+    if (change?.impact !== "unknown") await previews.describeAlarm();
     return change;
   }
 
@@ -405,7 +409,7 @@ export class NodeHooks {
         oldInputs?.endpoint !== undefined && !nodes.some(({ addresses }) => addresses[0] === oldInputs.node);
       this.reportDeletion({ what: "leaves the cluster", impact: isReset ? "wipe" : "drain" }, urn);
     }
-    const drains = (await this.operations()).describeDrains([node]);
+    const drains = (await this.operations()).previews.describeDrains([node]);
     const verdict = await whileAnswering(() => this.removalVerdict(node)).finally(() => drains);
     return verdict ?? unknown(`cannot check which volumes ${node} has: the cluster does not answer`);
   }

@@ -120,7 +120,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       const due = await this.findDue(nodes, tools).catch(failed);
       if (due.length === 0) return;
       await beforeRepair();
-      if (!cluster.isNew) await lock?.hold();
+      if (!cluster.isNew) await lock.hold();
       for (const { object, wanted } of due) {
         const change = changeOf(object, wanted);
         if (!cluster.isNew && change.added.taints.some(evicts)) await this.report(object, change, tools).catch(failed);

@@ -32,11 +32,14 @@ export function addNodeGuards(
   withPreflight(hooks.before, async ({ name }) => {
     const [next, stored] = [await texts.get(name), (await state).nodes.get(name)];
     if (!next || stored?.isOff || sha256(next) === stored?.configurationHash) return allowed;
-    const { created, configurationPreview } = await operations();
-    return created.machines.has(name) ? allowed : verdictOn(name, await configurationPreview.check(name));
+    const {
+      created,
+      configurations: { preview },
+    } = await operations();
+    return created.machines.has(name) ? allowed : verdictOn(name, await preview.check(name));
   });
   withPreflight(hooks.rename, async ({ name }) =>
-    verdictOn(name, await (await operations()).renaming(name)?.describe()),
+    verdictOn(name, await (await operations()).configurations.renaming(name)?.describe()),
   );
   preflight.beforeDeletions(async ({ urn, name }) =>
     isPartOf(urn, types.talosCluster, types.configurationApply)

@@ -64,14 +64,13 @@ import { Arrival } from "./wait-for-install.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
-  /** Runs before a node is changed, and can reject that. @default nothing */
-  beforeRepair?: () => Promise<void>;
-  /** Returns whether this run starts the VM of a node. @default it starts none */
-  isStarted?: (node: string) => boolean;
-  /** @default no node is a VM */
-  bootImages?: Pick<BootImages, "findIdle" | "boot">;
-  /** @default no node is cordoned */
-  volumeCordon?: Pick<VolumeCordon, "check">;
+  /** Runs before a node is changed, and can reject that. */
+  beforeRepair: () => Promise<void>;
+  /** Returns whether this run starts the VM of a node. */
+  isStarted: (node: string) => boolean;
+  bootImages: Pick<BootImages, "findIdle" | "boot">;
+  /** Cordons a node whose user volumes are not ready. */
+  volumeCordon: Pick<VolumeCordon, "check">;
 }
 
 const answerSeconds = 30;
@@ -105,7 +104,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (!membership) return;
       this.seen = membership.nodes;
       for (const node of membership.nodes.filter(({ name }) => isInstalling(name)))
-        await this.options.volumeCordon?.check(node, tools);
+        await this.options.volumeCordon.check(node, tools);
       // A new node can have the name of one that was removed.
       await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
@@ -203,9 +202,9 @@ export class Rejoin extends Operation<RejoinOptions> {
       }
       if (remedy === "wipe" || remedy === "wipe-etcd")
         throw new RunError(describeAbsence({ node, remedy }, cluster.name));
-      await this.options.beforeRepair?.();
+      await this.options.beforeRepair();
       // The node can be absent because of another run.
-      await this.options.lock?.hold();
+      await this.options.lock.hold();
       // The lock can take a minute, in which the node can have arrived.
       if (remedy === "reboot" && !(await this.remedy(node, membership, tools, noWait))) continue;
       log(describeAbsence({ node, remedy }, cluster.name));
@@ -215,7 +214,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         // A node that a user has cordoned stays cordoned after its machine was replaced.
         const seen = membership.nodes.find(({ name }) => name === node.name);
         if (!seen?.beforeOffline && (remedy !== "configure" || seen?.cordonedByRun)) await this.uncordon(node, tools);
-        if (remedy === "configure" && seen) await this.options.volumeCordon?.check(seen, tools);
+        if (remedy === "configure" && seen) await this.options.volumeCordon.check(seen, tools);
       } catch (error) {
         throw new RunError(
           `cannot restore ${node.name} in cluster ${cluster.name}: ${messageOf(error)}; ` +
@@ -260,7 +259,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   private async reportBroken(node: GateNode, { nodes }: Membership, tools: Tools): Promise<void> {
     const { cluster, created, isStarted, log } = this.options;
     const { name } = node;
-    if (cluster.isNew || created.configurations.has(name) || isStarted?.(name) || this.reported.has(name)) return;
+    if (cluster.isNew || created.configurations.has(name) || isStarted(name) || this.reported.has(name)) return;
     const isMissing = this.isRecordedMetal(node) && !(await findMachine(node, tools));
     if (isMissing) log(await describeMissing(node, tools));
     const isBroken = !created.machines.has(name) && nodes.some((seen) => seen.name === name && isDown(seen));
@@ -299,7 +298,7 @@ export class Rejoin extends Operation<RejoinOptions> {
           "ensure that the other control plane nodes run, then run `up` again",
       );
     }
-    await this.options.beforeRepair?.();
+    await this.options.beforeRepair();
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
     await this.configureLost(lost, tools);
     // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
@@ -335,7 +334,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */
   private async idleVm(node: GateNode, { talosctl }: Tools, seconds: number) {
     const { bootImages, created } = this.options;
-    if (!bootImages || created.machines.has(node.name) || created.configurations.has(node.name)) return undefined;
+    if (created.machines.has(node.name) || created.configurations.has(node.name)) return undefined;
     // In maintenance mode, Talos can be idle too.
     if (await stageOf(node, talosctl, 0)) return undefined;
     return bootImages.findIdle(node.name, seconds);
@@ -346,14 +345,14 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { bootImages, cluster, healthTimeoutSeconds, log } = this.options;
     const vm = await this.idleVm(node, tools, idleSeconds.update);
     if (!vm) return false;
-    await this.options.beforeRepair?.();
+    await this.options.beforeRepair();
     log(describeAbsence({ node, remedy: "boot" }, cluster.name));
     const failure = (reason: string) =>
       new RunError(
         `cannot restore ${node.name} in cluster ${cluster.name}: ${reason}; ` +
           `check the console of VM ${vm.vmId}, or run ${stackFileCommand(`replace ${hintedStack(cluster.name)} ${node.name}`)}`,
       );
-    await bootImages?.boot(vm).catch((error: unknown) => Promise.reject(failure(messageOf(error))));
+    await bootImages.boot(vm).catch((error: unknown) => Promise.reject(failure(messageOf(error))));
     if (await stageOf(node, tools.talosctl, healthTimeoutSeconds)) return true;
     throw failure("it does not answer after a restart with the boot image");
   }
@@ -401,9 +400,9 @@ export class Rejoin extends Operation<RejoinOptions> {
     const installations = new Installations(options, tools);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {
-      const reasons = await nodeReasons(node, undefined, false, tools.talosctl, await tools.kubectl()).catch(
-        (error: unknown) => [unmetBy(error)],
-      );
+      const reasons = await nodeReasons(node, tools.talosctl, await tools.kubectl()).catch((error: unknown) => [
+        unmetBy(error),
+      ]);
       const [text, summary] = [reasons.map(describeUnmet).join("; "), reasons.map(summarize).join("; ")];
       return reasons.length > 0 ? [{ node, reason: { text, summary, phase: undefined } }] : [];
     });
@@ -432,7 +431,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     await requireWithin(
       healthTimeoutSeconds,
       waitingFor(node, tools.talosctl, progress, async () =>
-        nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
+        nodeReasons(node, tools.talosctl, await tools.kubectl(), { before, mustReboot: true }),
       ),
     );
   }

@@ -52,7 +52,6 @@ export class Renaming extends Operation<RenamingOptions> {
       node.name,
       "was renamed",
       (tools, _, update) => rebootNode(node, tools, { update, configuration: found.next, progress }),
-      false,
       { formerName: former },
     );
   }

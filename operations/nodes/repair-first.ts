@@ -24,7 +24,7 @@ interface Repair {
   next: string;
 }
 
-export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> {
+export class RepairFirst extends Operation<NodeChangesOptions> {
   private started?: Promise<void>;
 
   /**
@@ -77,7 +77,7 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
       return stage === "booting" && unmetConditions.some(({ name }) => name === "time");
     };
     if (changedUplinkKeys(running, next).length === 0 || !(await lacksTime())) return false;
-    await lock?.hold();
+    await lock.hold();
     log(`${node.name} has no time: it gets its new network settings before the other nodes`);
     const poll = waitingFor(node, tools.talosctl, progress, async () =>
       (await lacksTime()) ? [`${node.name} is booting`] : [],
@@ -109,7 +109,9 @@ export class RepairFirst extends Operation<Omit<NodeChangesOptions, "upgrade">> 
         .then(() => (changesBootSettings(next, running, this.options.cluster.talos) ? atBoot : "was undone"))
         .catch(() => apply(node, running, "staged", tools).then(() => atBoot))
         .catch(() => "could not be undone");
-      throw new Error(`the change has not repaired ${node.name}, and ${state}: ${messageOf(error)}; ${offlineHint}`);
+      throw new Error(`the change has not repaired ${node.name}, and ${state}: ${messageOf(error)}; ${offlineHint}`, {
+        cause: error,
+      });
     }
   }
 }

@@ -7,16 +7,27 @@ import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
 import { messageOf } from "../../model/message.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { unknown } from "../../model/verdict.ts";
+import type { OperationOptions } from "../clients/cluster-tools.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { outdatedTaint } from "../clients/kubernetes-nodes.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
+import type { Gate } from "../gate/gate.ts";
 import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
+import type { Created } from "../health/absence.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
+import type { SetAside } from "../offline/isolate.ts";
 import { dueNodes } from "../offline/isolate.ts";
+import type { Readmission } from "../offline/readmission.ts";
+import type { CatchUp } from "../upgrade/catch-up.ts";
 import { requireUntainted } from "../upgrade/outdated-taint.compat.ts";
-import type { NodeOperations } from "./node-operations.ts";
+import type { NewEndpoint } from "./new-endpoint.ts";
+import type { NodeMetadata } from "./node-metadata.ts";
+import type { Rejoin } from "./rejoin.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
+import type { BootImages } from "./vms/boot-images.ts";
+import type { VolumeCordon } from "./volume-cordon.ts";
+import type { Arrival } from "./wait-for-install.ts";
 
 const uncheckedNodes =
   "the nodes did not report in time; `up` checks whether all of them are in the cluster, and can reboot those that are not";
@@ -32,6 +43,24 @@ interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
   lock: RolloutLock;
   repairs: Repairs;
   resourceOf: (node: string) => pulumi.Resource | undefined;
+}
+
+/** The operations that each finish one kind of work. */
+export interface EndOperations {
+  options: OperationOptions;
+  created: Created;
+  arrival: Arrival;
+  rejoin: Rejoin;
+  setAside: SetAside;
+  readmission: Readmission;
+  catchUp: CatchUp;
+  metadata: NodeMetadata;
+  volumeCordon: VolumeCordon;
+  bootImages: BootImages;
+  /** Undefined if the endpoint stays. */
+  newEndpoint?: NewEndpoint;
+  gate: Gate;
+  describeDrains: (nodes: string[]) => Promise<void>;
 }
 
 /** Nodes that `up` will act on although none of their resources changes. */
@@ -51,7 +80,7 @@ export class RolloutEnd {
   }
 
   /** A preview changes nothing, and returns the nodes that `up` would repair. */
-  async run(operations: NodeOperations): Promise<PlannedRepairs> {
+  async run(operations: EndOperations): Promise<PlannedRepairs> {
     if (this.args.awaitsEtcd) return operations.rejoin.prepareRestore().then(() => ({}));
     // New nodes cannot be absent.
     if (operations.options.cluster.nodes.every((node) => operations.created.configurations.has(node.name))) {
@@ -92,7 +121,7 @@ export class RolloutEnd {
   }
 
   /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
-  private newlyConfigured({ created }: NodeOperations): (node: string) => boolean {
+  private newlyConfigured({ created }: EndOperations): (node: string) => boolean {
     const configured = new Set<string>();
     for (const node of created.configurations) {
       (this.args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && configured.add(node));
@@ -100,20 +129,20 @@ export class RolloutEnd {
     return (node) => configured.has(node);
   }
 
-  private async repair(operations: NodeOperations): Promise<void> {
+  private async repair(operations: EndOperations): Promise<void> {
     const { rejoin, gate } = operations;
     await rejoin.run(this.newlyConfigured(operations));
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
   }
 
-  private async catchUp({ catchUp, rejoin }: NodeOperations): Promise<void> {
+  private async catchUp({ catchUp, rejoin }: EndOperations): Promise<void> {
     const behind = await catchUp.find(rejoin.seen);
     if (behind.length === 0) return;
     await this.args.repairs.requireUpdate();
     await catchUp.run(behind);
   }
 
-  private async readmit({ readmission, rejoin }: NodeOperations): Promise<void> {
+  private async readmit({ readmission, rejoin }: EndOperations): Promise<void> {
     for (const node of readmission.find(rejoin.seen)) {
       await this.args.repairs.requireUpdate();
       await readmission.run(node);
@@ -121,7 +150,7 @@ export class RolloutEnd {
   }
 
   /** Uncordons the nodes whose user volumes have become ready, and returns them. A preview only reports them. */
-  private async endVolumeCordons({ volumeCordon, rejoin, options: { log } }: NodeOperations): Promise<string[]> {
+  private async endVolumeCordons({ volumeCordon, rejoin, options: { log } }: EndOperations): Promise<string[]> {
     const ready = await volumeCordon.findReady(rejoin.seen);
     for (const node of ready) {
       if (this.args.isPreview) log(`the user volumes of ${node} are ready: \`up\` uncordons it`);
@@ -131,7 +160,7 @@ export class RolloutEnd {
   }
 
   /** Reports and returns the nodes that become offline in Kubernetes, or return. */
-  private describeOffline({ readmission, rejoin, options: { cluster, log } }: NodeOperations): string[] {
+  private describeOffline({ readmission, rejoin, options: { cluster, log } }: EndOperations): string[] {
     const [leaving, returning] = [dueNodes(cluster, rejoin.seen), readmission.find(rejoin.seen)];
     for (const { name } of leaving) log(`${name} is offline: \`up\` cordons it, and leaves its machine unchanged`);
     for (const { name, beforeOffline } of returning) {
@@ -142,7 +171,7 @@ export class RolloutEnd {
   }
 
   /** Reports and returns the nodes that are absent, or behind the release. */
-  private async describeNodes(operations: NodeOperations): Promise<string[]> {
+  private async describeNodes(operations: EndOperations): Promise<string[]> {
     const { catchUp, rejoin, describeDrains } = operations;
     const absent = await this.describeAbsent(operations);
     const behind = (await catchUp.find(rejoin.seen)).map(({ name }) => name);
@@ -151,7 +180,7 @@ export class RolloutEnd {
   }
 
   /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */
-  private async finishVms({ gate, options, describeDrains }: NodeOperations): Promise<string[]> {
+  private async finishVms({ gate, options, describeDrains }: EndOperations): Promise<string[]> {
     const vms = new VmControl(this.args.proxmox);
     const { facts, deployed } = this.args;
     const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed?.nodes.get(name)?.live);
@@ -163,14 +192,14 @@ export class RolloutEnd {
         describePending(vm, this.args.stack),
         vm.isRestarted ? { effects: ["drain", "reboot"], nodes: [vm.node] } : { reason: "postponed" },
       );
-      if (isDue) await restartVm(gate, vms, vm.node, vm, options.progress);
+      if (isDue) await restartVm(gate, vms, vm.node, vm, { log: options.progress, cutsPower: false });
       else if (vm.isRestarted) await describeDrains([vm.node]);
     }
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
   }
 
   /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
-  private async finishMoves({ options }: NodeOperations): Promise<string[]> {
+  private async finishMoves({ options }: EndOperations): Promise<string[]> {
     const { name, nodes } = this.args.facts;
     const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];
     if (members.length === 0 || !(await rule.isSuspended())) return [];
@@ -184,7 +213,7 @@ export class RolloutEnd {
   }
 
   /** Removes the mark of `shutdown` from running VMs, and returns their nodes. A preview only reports them. */
-  private async removeOldMarks({ options }: NodeOperations): Promise<string[]> {
+  private async removeOldMarks({ options }: EndOperations): Promise<string[]> {
     const { deployed, isPreview, repairs, lock, proxmox } = this.args;
     const vms = vmsWithOldMarks(deployed?.nodes);
     if (vms.length === 0) return [];
@@ -204,7 +233,7 @@ export class RolloutEnd {
   }
 
   /** Removes the taint that an upgrade by Orrery 1.3 has left, and returns its nodes. A preview only reports them. */
-  private async removeTaints({ rejoin, options: { cluster, log } }: NodeOperations): Promise<string[]> {
+  private async removeTaints({ rejoin, options: { cluster, log } }: EndOperations): Promise<string[]> {
     const names = rejoin.seen.flatMap(({ name, hasOutdatedTaint }) => (hasOutdatedTaint ? name : []));
     if (names.length === 0) return [];
     if (this.args.isPreview) {
@@ -217,14 +246,14 @@ export class RolloutEnd {
     return names;
   }
 
-  private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {
+  private async emptyDrives({ bootImages }: EndOperations): Promise<void> {
     const vms = await bootImages.findNeedless();
     if (vms.length > 0) await this.args.repairs.requireUpdate();
     await bootImages.eject(vms);
   }
 
   /** Reports the drives that `up` empties, and returns their nodes. */
-  private async describeDrives({ bootImages, options }: NodeOperations): Promise<string[]> {
+  private async describeDrives({ bootImages, options }: EndOperations): Promise<string[]> {
     const vms = await whileAnswering(async () => bootImages.findNeedless());
     const names = vms?.map(({ node }) => node) ?? [];
     if (names.length > 0)
@@ -232,7 +261,7 @@ export class RolloutEnd {
     return names;
   }
 
-  private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {
+  private async describeAbsent({ rejoin, options }: EndOperations): Promise<string[]> {
     const absent = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
     if (!absent)
       options.log(uncheckedNodes, {

@@ -1,13 +1,27 @@
 import { messageOf } from "../../model/message.ts";
 
 /** The answer of a running system, or why it is unknown. "Unknown" never permits a destructive step. */
-export type Observation<T> = { isKnown: true; value: T } | { isKnown: false; reason: string };
+export type Observation<T> = { isKnown: true; value: T } | Unknown;
+
+/** A request that has failed. */
+export interface Unknown {
+  isKnown: false;
+  reason: string;
+  /** The error of the request. As in an `Error`, it is not enumerable, so a tool's output never ends up in JSON. */
+  cause?: unknown;
+}
 
 /** Asks a running system. A failed request means "unknown", never "absent". */
 export async function observe<T>(ask: () => Promise<T>): Promise<Observation<T>> {
   try {
     return { isKnown: true, value: await ask() };
   } catch (error) {
-    return { isKnown: false, reason: messageOf(error) };
+    const unknown: Unknown = { isKnown: false, reason: messageOf(error) };
+    return Object.defineProperty(unknown, "cause", { value: error });
   }
+}
+
+/** Returns the error to throw if a decision needs an answer that is missing. */
+export function errorBehind({ cause, reason }: Unknown): unknown {
+  return cause ?? new Error(reason);
 }

@@ -27,11 +27,11 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
     const { cluster, lock, healthTimeoutSeconds, progress } = this.options;
     const node = nodeOf(cluster, seen.name);
     try {
-      await lock?.hold();
+      await lock.hold();
       await this.tools.use(async (tools) => {
         await this.complete(node, tools);
         const api = await tools.kubectl();
-        const health = () => nodeReasons(node, undefined, false, tools.talosctl, api);
+        const health = () => nodeReasons(node, tools.talosctl, api);
         await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
         await api.unmarkOffline(seen);
       });

@@ -7,7 +7,7 @@
 import { requireWithin } from "../../machines/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
-import { NodeChanges } from "../gate/node-changes.ts";
+import { gateOnly, NodeChanges } from "../gate/node-changes.ts";
 import { Reboot } from "../gate/reboot.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
 import { type Credentials, credentialsIn, pemOf } from "./certificates.ts";
@@ -63,6 +63,7 @@ export class KubernetesSteps implements Steps {
       await this.use(async ({ talosctl }) => {
         const changes = new NodeChanges({
           ...this.options,
+          ...gateOnly,
           retry,
           machineConfiguration: async () => configurationAfter(step, await talosctl.machineConfiguration(node), change),
         });

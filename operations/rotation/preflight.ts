@@ -105,7 +105,7 @@ export async function requireStartable(
     const api = await kubectl();
     const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);
     const reasons = await Promise.all(
-      checked.map((node) => waitUntil(() => nodeReasons(node, undefined, false, talosctl, api), healthySeconds)),
+      checked.map((node) => waitUntil(() => nodeReasons(node, talosctl, api), healthySeconds)),
     );
     if (reasons.flat().length > 0) throw new Error(`not all nodes are healthy: ${reasons.flat().join("; ")}`);
   });

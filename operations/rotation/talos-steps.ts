@@ -36,7 +36,7 @@ export class TalosSteps implements Steps {
     // A worker gets its certificate and the accepted authorities from a control plane when its own configuration changes.
     for (const node of new Set([...controlPlanesOf(cluster.nodes), ...cluster.nodes])) {
       progress?.(node.name);
-      await this.options.lock?.hold();
+      await this.options.lock.hold();
       // A node can close the connection of a request that changes its certificates.
       await requireWithin(healthTimeoutSeconds, async () => {
         await this.use(step === "accept" ? old : both, (talosctl) => applyStep(step, node, change, talosctl));

@@ -1,6 +1,6 @@
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import { NodeChanges } from "../gate/node-changes.ts";
+import { gateOnly, NodeChanges } from "../gate/node-changes.ts";
 
 export interface PendingConfiguration {
   node: GateNode;
@@ -18,7 +18,7 @@ export async function applyThroughGate(
   const changes = new NodeChanges({
     ...options,
     // The caller does the upgrade.
-    upgrade: undefined,
+    ...gateOnly,
     machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
   });
   for (const { node, configuration, reason } of pending) {

@@ -31,10 +31,10 @@ interface CatchUpOptions extends OperationOptions {
   systems?: PlannedSystems;
   stack: string;
   /** Upgrades only these nodes. */
-  upgrade: (nodes: GateNode[], skipsKubernetes: boolean) => Promise<void>;
+  upgrade: (nodes: GateNode[], options: { skipsKubernetes: boolean }) => Promise<void>;
   report: (message: string) => void;
-  /** Returns whether a preview already lists a node in the upgrade of its cluster, or as a new machine. @default false */
-  isCovered?: (node: string) => boolean;
+  /** Returns whether a preview already lists a node in the upgrade of its cluster, or as a new machine. */
+  isCovered: (node: string) => boolean;
 }
 
 const keptUntilUpgrade = "to keep that after the next upgrade, set it in the stack files";
@@ -53,7 +53,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
    */
   async find(seen: readonly KubernetesNode[]): Promise<GateNode[]> {
     const { cluster, systems, isCovered, log } = this.options;
-    const suspects = cluster.nodes.filter((node) => !isCovered?.(node.name) && this.isSuspect(node, seen));
+    const suspects = cluster.nodes.filter((node) => !isCovered(node.name) && this.isSuspect(node, seen));
     if (suspects.length === 0) return [];
     const [answers, etcd] = await this.tools.use(({ talosctl }) =>
       Promise.all([observeRunning(suspects, talosctl), readEtcdHealth(suspects, talosctl)]),
@@ -99,10 +99,10 @@ export class CatchUp extends Operation<CatchUpOptions> {
   async run(nodes: GateNode[]): Promise<void> {
     const { lock, upgrade, machineConfiguration, report } = this.options;
     try {
-      await lock?.hold();
+      await lock.hold();
       // After the upgrade, a kubelet no longer shows that its node has an old configuration.
       await this.mark(nodes, true);
-      await upgrade(nodes, !this.upgradesKubernetes);
+      await upgrade(nodes, { skipsKubernetes: !this.upgradesKubernetes });
       const reason = "applying its configuration again";
       const pending = await Promise.all(
         nodes.map(async (node) => ({ node, reason, configuration: await machineConfiguration(node.name) })),

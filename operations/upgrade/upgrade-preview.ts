@@ -21,8 +21,8 @@ export interface UpgradePreviewOptions extends SurveyOptions {
   times?: UpgradeTimes;
   /** Returns the values of a node that can be printed. @default none */
   publicOf?: (node: string) => PublicValues;
-  /** Receives the nodes that the upgrade drains. @default not reported */
-  describeDrains?: (nodes: string[]) => Promise<void>;
+  /** Receives the nodes that the upgrade drains. */
+  describeDrains: (nodes: string[]) => Promise<void>;
 }
 
 /** Returns undefined if there is nothing to do. */
@@ -31,7 +31,7 @@ export async function planUpgrade(options: UpgradePreviewOptions, tools: Tools):
   const found = await survey(options, tools, 0);
   const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
   const rebooted = waves.flat().map(({ node }) => node.name);
-  await options.describeDrains?.(rebooted);
+  await options.describeDrains(rebooted);
   const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
   const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].join(", ");
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));

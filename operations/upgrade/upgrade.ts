@@ -38,8 +38,8 @@ export interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions 
   gate: TalosUpgradeOptions["gate"];
   /** Whether the nodes get their Kubernetes version from their configurations afterwards. @default false */
   skipsKubernetes?: boolean;
-  /** Receives what nodes lose. @default not reported */
-  warn?: (message: string) => void;
+  /** Receives what nodes lose. */
+  warn: (message: string) => void;
   /** Receives the durations of this upgrade when it has succeeded. */
   measured: (times: UpgradeTimes) => void;
 }
@@ -71,7 +71,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
     if (found.waves.length === 0 && this.hasKubernetes(found)) return this.requireReadyCanaries(found, tools);
 
-    for (const loss of lossesOf(found, this.options)) this.options.warn?.(`the upgrade removes ${loss}`);
+    for (const loss of lossesOf(found, this.options)) this.options.warn(`the upgrade removes ${loss}`);
     // Leaving nodes are drained first, and nothing would replace their pods during a handover.
     await this.pullInstallers(found, steps[0] === "talos" && broken?.length === 0 && leaving.length === 0, tools);
     await this.saveSnapshot(found, tools);
@@ -173,7 +173,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const controlPlanes = controlPlanesOf(existingNodes(this.options));
     if (controlPlanes.length === 0 || this.hasKubernetes(found)) return 0;
     this.options.log(`Kubernetes ${otherKubernetes.join(", ") || to.kubernetes} -> ${to.kubernetes}`);
-    await this.options.lock?.hold();
+    await this.options.lock.hold();
     await supplyManifests(controlPlanes, this.options, tools);
     await upgradeKubernetes(tools.talosctl, { ...this.options, version: to.kubernetes, controlPlanes, endpoint });
     // talosctl changes all control planes, and only waits until their pods are ready.

@@ -20,7 +20,7 @@ import type { ClusterFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
-import { runningCluster } from "../../operations/nodes/node-operations.ts";
+import { runningCluster } from "../../operations/nodes/running-cluster.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { chartRecords } from "../charts/changed-releases.ts";
 import { startedCharts } from "../charts/chart-steps.ts";

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { requireKnown } from "../../operations/hooks/after-up.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
-import { runningCluster } from "../../operations/nodes/node-operations.ts";
+import { runningCluster } from "../../operations/nodes/running-cluster.ts";
 import { isSilent } from "../../operations/pending-settings/find-pending.ts";
 import { describeRemaining } from "../../operations/pending-settings/finding.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";

@@ -5,7 +5,7 @@ import { refusedIf, type Verdict } from "../../../model/verdict.ts";
 import { backupsIn, isPlaceOf, itemId } from "../../../operations/backup/data/record.ts";
 import type { StoreAccess } from "../../../operations/backup/store.ts";
 import { returnProblem } from "../../../operations/nodes/metal-replacement.ts";
-import { gateNodesOf } from "../../../operations/nodes/node-operations.ts";
+import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { keptProblem } from "../../../operations/observed/hardware-requirements.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import type { StoredCluster } from "../../../operations/observed/stored-state.ts";

@@ -6,6 +6,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import { enforceGuard } from "../../../model/guards.ts";
 import { messageOf } from "../../../model/message.ts";
+import { once } from "../../../model/once.ts";
 import { Backup } from "../../../operations/backup/backup.ts";
 import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
 import { isRehearsal } from "../../../operations/backup/rehearsal.ts";
@@ -16,7 +17,7 @@ import {
   requireBegunDeletion,
   requireDeletableVms,
 } from "../../../operations/nodes/delete-machines.ts";
-import { gateNodesOf, once } from "../../../operations/nodes/node-operations.ts";
+import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { nodeClaims } from "../../../operations/observed/vm-claims.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { backUp } from "../../backup/commands.ts";

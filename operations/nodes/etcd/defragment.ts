@@ -70,9 +70,11 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     const { talosctl } = tools;
     // Without writes, no node can become ready, and no lost member can be replaced.
     if (!isOnlyFull(state)) {
-      await this.rollout.waitForOthers(node, false, tools, undefined, [node.name]).catch((error: unknown) => {
-        throw refusal(this.gateOptions, node.name, error, "was not defragmented");
-      });
+      await this.rollout
+        .waitForOthers(node, tools, { interrupts: false, wave: [node.name] })
+        .catch((error: unknown) => {
+          throw refusal(this.gateOptions, node.name, error, "was not defragmented");
+        });
     }
     progress?.(`defragmenting etcd on ${node.name}`);
     // This only shortens the pause, and fails if Talos chooses a member that is down.

@@ -119,7 +119,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const alarm = alarmIn(await disarmNoSpace(cluster, tools.talosctl), cluster.name);
     if (alarm) return log(`the control plane nodes have the larger quota, but ${alarm.message}`);
     for (const { node } of members) {
-      await this.waitFor(node, async () => nodeReasons(node, undefined, false, tools.talosctl, await tools.kubectl()));
+      await this.waitFor(node, async () => nodeReasons(node, tools.talosctl, await tools.kubectl()));
     }
   }
 
@@ -130,7 +130,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const stays = async (each: GateNode): Promise<boolean> =>
       (await statusOf(each, talosctl))?.votes === true &&
       ["running", "booting"].includes((await talosctl.machineStatus(each)).stage);
-    await lock?.hold();
+    await lock.hold();
     await this.waitFor(node, async () => {
       const states = controlPlanesOf(cluster.nodes).map(async (each) => ({ node: each, healthy: await stays(each) }));
       return quorumReasons([...(await Promise.all(states)), ...offlineMembers(cluster)], node, talosctl);

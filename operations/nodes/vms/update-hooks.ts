@@ -33,19 +33,30 @@ import { decided } from "../../../model/guards.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import type { RecordedDisk } from "../../../model/vm-record.ts";
+import type { Progress } from "../../clients/progress.ts";
+import type { DiskGate } from "../../gate/disk-gate.ts";
+import type { NodeChanges } from "../../gate/node-changes.ts";
 import { Lock } from "../../guards/lock.ts";
 import { type Step, verdictLog, withPreflight } from "../../hooks/guard-hooks.ts";
 import { hookLog, previewHook, resourceHook, valuesLog } from "../../hooks/hooks.ts";
 import { observeConfig } from "../../observed/vm-devices.ts";
-import type { NodeOperations } from "../node-operations.ts";
 import { deleteDetached, detachedVolumes } from "./detached-disks.ts";
 import type { DiskRemoval, DiskUse } from "./disk-use.ts";
 import { lostDeviceWarnings } from "./removed-devices.ts";
 import { findObstacle, type Rejection, type VmUpdate } from "./update-blockers.ts";
 
+/** What the hooks of VMs do to a running node. */
+export interface VmOperations {
+  diskGate: DiskGate;
+  changes: Pick<NodeChanges, "beforeMachine" | "after">;
+  /** Removes a node from the cluster and stops it, before its VM loses its system disk. False for any other node. */
+  empty: (node: string, vmId: number) => Promise<boolean>;
+  progress: Progress | undefined;
+}
+
 export interface VmGates {
   /** Runs a part of a hook. */
-  step: (work: (operations: NodeOperations) => Promise<void>) => Promise<void>;
+  step: (work: (operations: VmOperations) => Promise<void>) => Promise<void>;
   /** Must be called after a failure of the provider. */
   end: () => Promise<void>;
   /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
@@ -93,10 +104,10 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     for (const exit of exits.reverse()) await exit().catch((error: unknown) => errors.push(error));
     if (errors.length > 0) throw errors[0];
   };
-  const enter = async (args: pulumi.ResourceHookArgs, operations: NodeOperations) => {
+  const enter = async (args: pulumi.ResourceHookArgs, operations: VmOperations) => {
     const { name: node, newInputs = {}, oldInputs, oldOutputs } = args;
     const refusal = `${node} was not ${isEmptied(newInputs) ? "replaced" : "changed"}`;
-    const unlocked = () => requireUnlocked(gates.api, addressOf(oldOutputs), refusal, operations.options.progress);
+    const unlocked = () => requireUnlocked(gates.api, addressOf(oldOutputs), refusal, operations.progress);
     await unlocked();
     const update = await updateOf(args, gates);
     const { old, next } = update;
@@ -127,8 +138,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         exits.push(() => operations.diskGate.after(node));
       }
       if (effect) {
-        const isDrained = effect === "restarts";
-        await operations.changes.beforeMachine(node, isDrained);
+        await operations.changes.beforeMachine(node, { isDrained: effect === "restarts" });
         exits.push(() => operations.changes.after(node));
       }
       if (exits.length > 0) await unlocked();

@@ -1,7 +1,7 @@
 import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { previewInstallation } from "../../../operations/configuration/first-configuration.ts";
-import { gateNodesOf } from "../../../operations/nodes/node-operations.ts";
+import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 
 /** Returns why new bare-metal machines must not be installed. Those that do not answer yet are checked at their step. */

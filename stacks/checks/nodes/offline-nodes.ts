@@ -8,7 +8,7 @@ import type { Located } from "../../../model/observed.ts";
 import { offlineNames, splitOffline } from "../../../model/offline.ts";
 import { refused, unknown } from "../../../model/verdict.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import { createdIn, gateNodesOf } from "../../../operations/nodes/node-operations.ts";
+import { createdIn, gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { reportingNodes } from "../../../operations/offline/isolate.ts";
 import { type ReturnObstacle, returnObstacle } from "../../../operations/offline/rejoin-check.ts";

@@ -29,6 +29,7 @@ import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
+import { alone } from "../../support/plain-operations.ts";
 import { vmGates } from "../../support/vm-gates.ts";
 import { check, deploy } from "../stacks/plan/images/site.ts";
 import { managementSite } from "./management-site.ts";
@@ -119,8 +120,8 @@ describe("the guards of single steps", () => {
         configurations: new Map([["xcp01", pulumi.output(next)]]),
         deployedStack: { preflight },
       };
-      const configurationPreview = new ConfigurationPreview({ cluster, machineConfiguration: async () => next });
-      const operations = async () => ({ created: { machines: new Set() }, configurationPreview });
+      const preview = new ConfigurationPreview({ ...alone, cluster, machineConfiguration: async () => next });
+      const operations = async () => ({ created: { machines: new Set() }, configurations: { preview } });
       addNodeGuards(hooks, nodes, operations, (node) => new Removal({ cluster }).verdict(node));
       return { change: preflightGuardsOf([hooks.before])[0], remove: ofDeletions[0] };
     }

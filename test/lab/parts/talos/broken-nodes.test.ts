@@ -140,8 +140,8 @@ describe("nodes that are broken before a run", () => {
   it("changes the VM of the only control plane while its API server is down, but not that of a worker", async () => {
     await stopOnlyApiServer();
     const changes = new NodeChanges(rig.options);
-    await assert.rejects(changes.beforeMachine("node21", true), /cannot lose it now/);
-    await changes.beforeMachine("node11", true);
+    await assert.rejects(changes.beforeMachine("node21", { isDrained: true }), /cannot lose it now/);
+    await changes.beforeMachine("node11", { isDrained: true });
     rig.lab.talos.api.machines.reboot(rig.machineOf("node11"), "more memory");
     await changes.after("node11");
     assert.deepEqual(rig.logged, ["node11 is not drained, because Kubernetes does not answer"]);

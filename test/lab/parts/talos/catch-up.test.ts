@@ -102,7 +102,7 @@ describe("a control plane that was rolled back", () => {
       ...options,
       systems: { nodes, isRefreshed },
       stack: "luna",
-      upgrade: (_, skipsKubernetes) => new Upgrade({ ...options, isNew, skipsKubernetes }).run().then(afterUpgrade),
+      upgrade: (_, { skipsKubernetes }) => new Upgrade({ ...options, isNew, skipsKubernetes }).run().then(afterUpgrade),
       report: () => {},
     });
     const seen = await new ClusterTools(options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());

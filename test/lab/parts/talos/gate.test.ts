@@ -83,7 +83,7 @@ describe("the gate on nodes of the lab", () => {
     for (const [what, run] of Object.entries({
       "a reboot": () => new Gate(rig.options).reboot("node12"),
       "a configuration": () => rig.change("node12", { machine }),
-      "a change of the VM": () => new NodeChanges(rig.options).beforeMachine("node12", true),
+      "a change of the VM": () => new NodeChanges(rig.options).beforeMachine("node12", { isDrained: true }),
       "an upgrade": () => rig.upgrade({ installer: installerOf("v1.13.10"), to: "v1.13.10" }).run(),
       "a removal": remove,
     })) {
@@ -186,7 +186,7 @@ describe("the gate on nodes of the lab", () => {
       const options = rig.optionsWith({ machine });
       await new NodeChanges(options).before("node21");
       await rig.lab.talos.api.apply(rig.machineOf("node21"), await options.machineConfiguration("node21"));
-      for (let run = 0; run < 2; run += 1) await new Gate(options).finishReboots();
+      for (let run = 0; run < 2; run += 1) await new Gate(options).finishReboots(async () => {});
       assert.deepEqual(rig.events("node.reboot", "node.uncordon"), ["node.reboot node21", "node.uncordon node21"]);
     });
   });

@@ -19,7 +19,7 @@ describe("a power cycle", () => {
   function cycle(name: string): Promise<void> {
     const start = async (): Promise<void> => rig.lab.talos.power.powerOn(rig.machineOf(name).hardware);
     const gate = new Gate({ ...rig.options, healthTimeoutSeconds: 300 });
-    return gate.restart(name, "was restarted", start, true, { cutsPower: true });
+    return gate.restart(name, "was restarted", start, { staysSame: true, cutsPower: true });
   }
 
   it("helps one of two control planes that hangs, and leaves the other one running", async () => {

@@ -69,7 +69,7 @@ describe("a worker that was edited", () => {
   ) {
     const node = { ...worker, name, address: address(Number(name.slice(4))) };
     return new NodeMetadata({
-      ...{ log: rig.options.log, isRefreshed, beforeRepair: async () => {} },
+      ...{ ...rig.options, isRefreshed },
       cluster: { ...rig.options.cluster, nodes: [...rig.options.cluster.nodes, node] },
       planned: [{ ...node, settings: file }],
     });

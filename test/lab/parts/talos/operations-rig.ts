@@ -9,6 +9,7 @@ import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Gate } from "../../../../operations/gate/gate.ts";
 import { NodeChanges, type NodeChangesOptions } from "../../../../operations/gate/node-changes.ts";
 import { Upgrade, type UpgradeOptions } from "../../../../operations/upgrade/upgrade.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { addNode, address, cluster, configuration, openTestLab, testSecrets } from "./helpers.ts";
 
@@ -66,6 +67,7 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
     configuration(lab, Number(name.slice(4)), nodes.find((node) => node.name === name)?.role ?? "worker", text);
   const logged: string[] = [];
   const options: NodeChangesOptions = {
+    ...alone,
     cluster: { name: "luna", talos, nodes, talosconfig: async () => talosconfig },
     machineConfiguration: (name) => configurationOf(name, patch),
     healthTimeoutSeconds: 60,

@@ -75,7 +75,7 @@ describe("reboots of nodes with replicas", () => {
     await changes().before("node21");
     await gate({ storageChecks: false }).reboot("node21");
     rig.lab.talos.power.powerOff(rig.machineOf("node22").hardware.key);
-    await changes().beforeMachine("node22", false);
+    await changes().beforeMachine("node22", { isDrained: false });
   });
 
   it("applies the checks of the user", async () => {
@@ -115,7 +115,7 @@ describe("reboots of nodes with replicas", () => {
   it("orders requested reboots, and refuses them beside another run or an interrupted upgrade", async () => {
     const reboot = new Reboot({ ...rig.options, endpoint: "https://[fd00:102::10]:6443", retry: "reboot" });
     assert.deepEqual(await reboot.order(["node21", "node11", "node13"]), ["node13", "node11", "node21"]);
-    await changes().beforeMachine("node22", true);
+    await changes().beforeMachine("node22", { isDrained: true });
     assert.deepEqual(await reboot.order(["node11", "node22"]), ["node22", "node11"]);
     await assert.rejects(reboot.order(["node11"]), /another run has cordoned node22/);
     await reboot.run("node22");

@@ -10,6 +10,7 @@ import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { vipHolder } from "../../../../operations/health/vip.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import {
   addNode,
   address,
@@ -65,6 +66,7 @@ describe("nodes that come back into a cluster of the lab", () => {
   async function options(plan: GateNode[]) {
     const talosconfig = talosconfigOf("luna", (await testSecrets(lab)).clientConfiguration, []);
     return {
+      ...alone,
       cluster: { name: "luna", talos: "v1.11.5", nodes: plan, talosconfig: async () => talosconfig },
       machineConfiguration: async (name: string) =>
         (await configuration(lab, Number(name.slice(4)), "controlplane")).replaceAll(":v1.31.4", `:v${kubernetes}`),

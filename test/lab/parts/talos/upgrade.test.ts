@@ -15,6 +15,7 @@ import { Gate } from "../../../../operations/gate/gate.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { decryptLikeOpenssl } from "../../../support/openssl-format.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { lastProcess, processOf, replaceTools } from "../../../support/processes.ts";
 import { fewestApiServers, fewestMembers } from "../../support/judge.ts";
 import { addNode, address, cluster, configuration, openTestLab, type TestLab, testSecrets } from "./helpers.ts";
@@ -105,6 +106,7 @@ describe("an upgrade that fails", () => {
   async function createUpgrade(talos = "v1.12.0", kubernetes = "1.32.10"): Promise<Upgrade> {
     const talosconfig = talosconfigOf("luna", (await testSecrets(lab)).clientConfiguration, []);
     const options = {
+      ...alone,
       cluster: { name: "luna", talos, nodes, talosconfig: async () => talosconfig },
       machineConfiguration: async (name: string) => {
         const node = nodes.find((each) => each.name === name) ?? assert.fail();

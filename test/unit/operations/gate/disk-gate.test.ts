@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { DiskGate } from "../../../../operations/gate/disk-gate.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, prepareEtcd } from "../fake-tools.ts";
 
 const nodes: GateNode[] = [
@@ -35,6 +36,7 @@ describe("gate for disk changes", () => {
 
   const gate = () =>
     new DiskGate({
+      ...alone,
       cluster: { name: "sol", talos: "v1.11.5", nodes, talosconfig: async () => "talosconfig-secret" },
       healthTimeoutSeconds: 15,
       drainTimeoutSeconds: 60,

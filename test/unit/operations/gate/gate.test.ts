@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
 import { NodeChanges, type NodeChangesOptions } from "../../../../operations/gate/node-changes.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
 
 const nodes: GateNode[] = [
@@ -61,6 +62,7 @@ describe("gate for changes to running nodes", () => {
 
   function gate(changed: Partial<NodeChangesOptions> = {}): NodeChanges {
     return new NodeChanges({
+      ...alone,
       cluster,
       machineConfiguration: async (node) => `configuration-secret of ${node}`,
       healthTimeoutSeconds: 15,
@@ -266,14 +268,17 @@ describe("gate for changes to running nodes", () => {
 
   it("allows a change of the machine whose node is not ready, because it can repair the node", async () => {
     kubernetes({ solwk01: { ready: false, message: "kubelet stopped posting node status" } });
-    await gate().beforeMachine("solwk01", false);
-    await assert.rejects(gate().beforeMachine("solwk02", false), /solwk01 is not ready: kubelet stopped/);
+    await gate().beforeMachine("solwk01", { isDrained: false });
+    await assert.rejects(
+      gate().beforeMachine("solwk02", { isDrained: false }),
+      /solwk01 is not ready: kubelet stopped/,
+    );
   });
 
   it("does not wait for the pods of a node that is not ready, because they never end", async () => {
     kubernetes({ solwk01: { ready: false, message: "kubelet stopped posting node status" } });
     tools.answer("cluster", drain("solwk01"), fails("global timeout reached"));
-    await gate().beforeMachine("solwk01", true);
+    await gate().beforeMachine("solwk01", { isDrained: true });
     assert.deepEqual(tools.calls(changes), ["kubectl cluster cordon solwk01"]);
     assert.deepEqual(logged, ["solwk01 is not ready, so Kubernetes must move its pods"]);
   });
@@ -435,16 +440,19 @@ describe("gate for changes to running nodes", () => {
       dryRun("10.0.0.11", "solcp01", "with");
       const through = gate({ cluster: single, requireReady: false });
       await through.before("solcp01");
-      await gate({ cluster: single, requireReady: false }).beforeMachine("solcp01", true);
+      await gate({ cluster: single, requireReady: false }).beforeMachine("solcp01", { isDrained: true });
       assert.deepEqual(tools.calls(/cordon|drain/), [], "its pods cannot be moved");
     });
 
     it("refuses all others", async () => {
-      await assert.rejects(gate({ cluster: single }).beforeMachine("solcp01", true), /`rollout.requireReady: false`/);
+      await assert.rejects(
+        gate({ cluster: single }).beforeMachine("solcp01", { isDrained: true }),
+        /`rollout.requireReady: false`/,
+      );
       const reason = /no control plane has a healthy etcd member/;
       await assert.rejects(gate({ cluster: single, requireReady: false }).before("solwk01"), reason);
       for (const { address } of controlPlanes) tools.answer(address, "etcd status", fails("rpc error"));
-      await assert.rejects(gate({ requireReady: false }).beforeMachine("solcp01", true), reason);
+      await assert.rejects(gate({ requireReady: false }).beforeMachine("solcp01", { isDrained: true }), reason);
     });
   });
 
@@ -514,9 +522,11 @@ describe("gate for changes to running nodes", () => {
 
   it("interrupts the network of one node at a time, and stops if it does not return", async () => {
     const through = gate();
-    await through.beforeMachine("solwk01", false);
+    await through.beforeMachine("solwk01", { isDrained: false });
     const order: string[] = [];
-    const next = through.beforeMachine("solcp01", false).catch((error: Error) => order.push(error.message));
+    const next = through
+      .beforeMachine("solcp01", { isDrained: false })
+      .catch((error: Error) => order.push(error.message));
     kubernetes({ solwk01: { ready: false, message: "kubelet stopped posting node status" } });
     await assert.rejects(
       through.after("solwk01").finally(() => order.push("after solwk01")),
@@ -541,7 +551,7 @@ describe("gate for changes to running nodes", () => {
     }
     const through = gate();
     for (const { name } of controlPlanes) {
-      await through.beforeMachine(name, false);
+      await through.beforeMachine(name, { isDrained: false });
       await through.after(name);
     }
   });
@@ -553,8 +563,8 @@ describe("gate for changes to running nodes", () => {
         tools.answer(address, verb, fails("no route to host"));
       }
     }
-    await gate({ cluster: { ...cluster, isNew: true } }).beforeMachine("solcp01", false);
-    await assert.rejects(gate().beforeMachine("solcp01", false), /solcp01 was not changed/);
+    await gate({ cluster: { ...cluster, isNew: true } }).beforeMachine("solcp01", { isDrained: false });
+    await assert.rejects(gate().beforeMachine("solcp01", { isDrained: false }), /solcp01 was not changed/);
   });
 
   it("sends no request twice before the drain, or after it", async () => {

@@ -33,7 +33,7 @@ describe("the checks tell normal phases from faults:", () => {
       const client = Object.fromEntries(all.map(([method, answer]) => [method, async () => answer]));
       const node = { name: "a", address: "192.0.2.1", role: "controlplane" };
       assert.deepEqual(
-        (await nodeReasons(node, undefined, false, client, client)).map((unmet) => unmet.phase),
+        (await nodeReasons(node, client, client)).map((unmet) => unmet.phase),
         [phase],
       );
     });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { changedPathsOf } from "../../../../machines/config/configuration-diff.ts";
 import { describeChange } from "../../../../model/effects.ts";
 import { ConfigurationPreview } from "../../../../operations/nodes/configuration-preview.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
 describe("paths of differences between machine configurations", () => {
@@ -72,6 +73,7 @@ describe("the effect of a changed machine configuration", () => {
 
   function preview(moved: object = {}, configuration = next, isNew = false): ConfigurationPreview {
     return new ConfigurationPreview({
+      ...alone,
       cluster: {
         name: "sol",
         isNew,

@@ -4,6 +4,7 @@ import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import type { Created } from "../../../../operations/health/absence.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, noResponse, prepareEtcd } from "../fake-tools.ts";
 
 const plane: GateNode = { name: "solcp01", role: "controlplane", address: "10.0.0.11" };
@@ -34,6 +35,7 @@ describe("nodes outside their cluster", () => {
   function rejoin(created: Partial<Created> = {}, isNew = false, nodes = [plane, worker], more = {}): Rejoin {
     const talosconfig = async () => "talosconfig-secret";
     return new Rejoin({
+      ...alone,
       cluster: { name: "sol", talos: "v1.11.5", nodes, isNew, talosconfig },
       machineConfiguration: async (node) => `configuration-secret of ${node}`,
       healthTimeoutSeconds: 15,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
 import { testGuard } from "../../../support/guards.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 
 const staying: GateNode[] = [
@@ -47,6 +48,7 @@ describe("removal of nodes", () => {
 
   function removal(changed: Partial<RemovalOptions> = {}): Removal {
     return new Removal({
+      ...alone,
       cluster: { name: "sol", talos: "v1.11.5", nodes: staying, talosconfig: async () => "talosconfig-secret" },
       healthTimeoutSeconds: 15,
       drainTimeoutSeconds: 60,

@@ -4,6 +4,7 @@ import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { alone } from "../../../support/plain-operations.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
 const plane: GateNode = { name: "solcp01", role: "controlplane", address: "10.0.0.11" };
@@ -32,6 +33,7 @@ describe("an upgrade that has no changed resource", () => {
   function upgrade(): Upgrade {
     const unused = () => assert.fail("changes nothing");
     return new Upgrade({
+      ...alone,
       cluster: { name: "sol", talos: "v1.13.9", nodes: [plane, worker], talosconfig: async () => "talosconfig" },
       release: { name: "stable", kubernetes: "1.36.3", cilium: "1.20.2" },
       machineConfiguration: async () => configuration("1.36.3"),

@@ -1,0 +1,95 @@
+/**
+ * Decides whether etcd keeps its quorum without a node. Pure functions, which return their reasons; none means yes.
+ * Source: etcd.io/docs: more than half of the voting members must be healthy. A learner does not vote.
+ */
+
+import { waitReasons } from "../../model/guards.ts";
+import { shortName } from "../../model/node-names.ts";
+import type { EtcdHealth } from "../clients/cluster-nodes.ts";
+import { alarmReason } from "../clients/etcd-status.ts";
+
+export interface Member {
+  id: string;
+  /** Name of its node; empty if it has never started. */
+  name: string;
+  /** False if it does not answer. Learners are not asked. */
+  healthy: boolean;
+  learner: boolean;
+}
+
+/** What was seen of etcd. */
+export interface Etcd {
+  /** The control plane nodes in the stack file. */
+  planned: EtcdHealth[];
+  /** The list of a healthy member, which still has the nodes that have left the stack file. Empty if none is healthy. */
+  members: Member[];
+}
+
+/** How a node goes away. */
+export interface Absence {
+  node: string;
+  /** Whether its member stops for certain. */
+  interrupts: boolean;
+}
+
+/** Returns why etcd would lose its quorum while a node is down. A single member has none to lose. */
+export function reasonsAgainstAbsence(etcd: Etcd, absence: Absence): string[] {
+  return waitReasons("quorum", absenceProblems(etcd, absence));
+}
+
+function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absence): string[] {
+  if (!planned.some(({ healthy }) => healthy))
+    return [alarmReason(planned) ?? "no control plane has a healthy etcd member"];
+  const voters = members.filter(({ learner }) => !learner);
+  const others = voters.filter(({ name }) => shortName(name) !== shortName(node));
+  // Once the learners vote, the cluster survives the absence of its first member.
+  if (voters.length === 1) {
+    const awaited = others.length === 0 ? members.filter(({ learner }) => learner) : [];
+    return awaited.map(({ name, id }) => `${name || id} is still an etcd learner`);
+  }
+  const needed = quorumOf(voters);
+  const remaining = others.length - unhealthyIn(others).length;
+  if (remaining >= needed) return [];
+  const unhealthy = unhealthyIn(voters);
+  // Two members need each other, so such a cluster could otherwise never change.
+  const isHealthyPair = members.length === 2 && unhealthy.length === 0;
+  if (isHealthyPair && !interrupts) return [];
+  return [
+    `etcd has ${voters.length} members and needs ${needed}; without ${node} only ${remaining} would be healthy` +
+      (unhealthy.length > 0 ? ` (not healthy: ${unhealthy.join(", ")})` : "") +
+      hintFor({ planned, members: voters }, { isHealthyPair }),
+  ];
+}
+
+/** Existing nodes change before new ones join and old ones leave, so a change of the members cannot help in this run. */
+function hintFor({ planned, members }: Etcd, { isHealthyPair }: { isHealthyPair: boolean }): string {
+  const isAsPlanned =
+    planned.length === members.length && members.every(({ name }) => planned.some(({ node }) => node.name === name));
+  if (!isAsPlanned)
+    return "; to add and remove control plane nodes first, restore the previous settings of all others and run `up`";
+  return isHealthyPair ? "; revert this change, and first add or remove a control plane" : "";
+}
+
+/** Returns why etcd would have no quorum after a member has left it. Other nodes that will be removed still count. */
+export function reasonsAgainstLeaving(leaving: Pick<Member, "name" | "learner">, others: Member[]): string[] {
+  return waitReasons("removal-quorum", leaving.learner ? [] : leavingProblems(leaving.name, others));
+}
+
+function leavingProblems(name: string, others: Member[]): string[] {
+  const staying = others.filter(({ learner }) => !learner);
+  if (staying.length === 0) return [`${name} is the only etcd member`];
+  const [unhealthy, needed] = [unhealthyIn(staying), quorumOf(staying)];
+  if (staying.length - unhealthy.length >= needed) return [];
+  return [
+    `etcd would have ${staying.length} ${staying.length === 1 ? "member" : "members"} without ${name} ` +
+      `and needs ${needed} healthy ones (unhealthy: ${unhealthy.sort().join(", ")})`,
+  ];
+}
+
+function quorumOf(voters: Member[]): number {
+  return Math.floor(voters.length / 2) + 1;
+}
+
+function unhealthyIn(members: Member[]): string[] {
+  return members.filter(({ healthy }) => !healthy).map(({ name }) => name);
+}
