@@ -163,8 +163,16 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   actsOutside?: (values: Values) => string | undefined;
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
   retired?: string;
-  /** Returns warnings about settings that are valid, but probably do not work. @default none */
-  warnings?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => string[];
+  /**
+   * Returns warnings about settings that are valid, but probably do not work. `planned` includes the values and manifests
+   * of the stack file. @default none
+   */
+  warnings?: (
+    facts: ClusterFacts,
+    settings: z.output<Settings>,
+    platform?: Platform,
+    planned?: Pick<AddonTemplate, "values" | "objects">,
+  ) => string[];
   /**
    * Like `check`, for values that a deployed cluster can already have. It then gets a warning instead of a refusal. The
    * `value` of each problem is searched for in its chart values. @default none
@@ -333,8 +341,8 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   warnings?: string[];
   /** True if backups of databases depend on the Barman that is built into CloudNativePG. @default false */
   usesBuiltInBarman?: true;
-  /** The warning that it keeps its deployed annotation prefix, which `render` prints too. @default it has the usual one */
-  keptPrefixWarning?: string;
+  /** Those of `warnings` that compare it with its deployment, which `render` prints too. @default none */
+  keptWarnings?: string[];
   /** With paths below `orrery:cluster`. @default none */
   hazards?: Problem[];
   /** Whether dependent add-ons wait until it is ready. */

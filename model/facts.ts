@@ -44,6 +44,8 @@ export interface AddressPlan {
   dnsServiceAddresses: string[];
   /** In CIDR notation, or as `first-last`. */
   loadBalancerRanges: string[];
+  /** The real ones, if `loadBalancerRanges` has the placeholder of a template. @default it has none */
+  ownLoadBalancerRanges?: string[];
   /** Empty in mode `external`. */
   loopbackRanges: string[];
   /** Bridge for the VMs: the name of the VNet in mode `sdn`. */

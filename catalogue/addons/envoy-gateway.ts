@@ -1,7 +1,8 @@
 import { z } from "zod";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
-import { certificateName, objectName } from "../../config/values.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { certificateName, ipAddress, nodeAddresses, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
 import {
   type ClusterFacts,
@@ -12,6 +13,9 @@ import {
   type Values,
 } from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
+import { addressAnnotation } from "../fixed-addresses.ts";
+import { addressProblems, addressWarnings, furtherGatewayWarnings } from "../gateway-addresses.ts";
+import { listenerNameProblems, withNames } from "../gateway-listeners.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
 import { namedVersion } from "../versions/named-version.ts";
@@ -31,10 +35,19 @@ const settings = replicaSettings.extend({
     .strictObject({
       /** Name of the Gateway. @default public */
       name: objectName.default("public"),
+      /** Fixed address from the load-balancer ranges, or a list with one for each address family. @default any free address */
+      address: z
+        .union([ipAddress, nodeAddresses], { error: "an IP address, or a list with one per family" })
+        .optional(),
       /** Host names that the gateway serves with TLS. @default `*.<domain of the cluster>` */
       hostnames: hostnames.optional(),
       /** Host names whose TLS connections a TLSRoute forwards unchanged, also on port 443. It needs Cilium 1.20. @default none */
       passthrough: hostnames.optional(),
+      /**
+       * Names of listeners by host name, for the `sectionName` of routes. @default the deployed name, or `https`, `https-2`
+       * and so on by position, and `tls` for `passthrough`
+       */
+      listenerNames: z.record(z.string(), objectName).default({}),
       /** ClusterIssuer that signs the gateway's certificates. @default cluster-ca */
       issuer: z.string().min(1).default("cluster-ca"),
       /**
@@ -94,12 +107,17 @@ export default defineAddon({
     compareVersions(from, "1.9.0") === 0 && compareVersions(to, from) > 0
       ? `after the upgrade from ${from}, running proxies fail all TLS handshakes until their pods are replaced; restart their Deployments as soon as \`up\` has finished`
       : undefined,
-  warnings: (facts) =>
-    hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)
-      ? []
-      : [
-          `Envoy Gateway ${chartVersionOf("envoy-gateway", chart, facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,
-        ],
+  warnings: (facts, { gateway: wanted }, platform, planned) => {
+    const further = (planned?.objects ?? []).filter(
+      ({ kind, metadata, spec }) =>
+        kind === "Gateway" && metadata.name !== wanted?.name && valueAt(spec, ["gatewayClassName"]) === className,
+    );
+    return [
+      ...versionWarnings(facts),
+      ...(wanted ? addressWarnings(facts, wanted, platform?.settings) : []),
+      ...furtherGatewayWarnings(facts, further, platform?.settings),
+    ];
+  },
   // The chart contains definitions of the experimental channel. Helm keeps existing ones, but engines replace them.
   undeliverable: ({ release: { cilium } }) =>
     minorNumber(cilium) < 20
@@ -117,6 +135,10 @@ export default defineAddon({
       ? acmeProblems(hostnamesOf(facts, wanted), others?.["cert-manager"], "gateway.hostnames")
       : []),
     ...(wanted?.passthrough ? passthroughProblems(facts, wanted.passthrough, hostnamesOf(facts, wanted)) : []),
+    ...(wanted?.address ? addressProblems(facts, [wanted.address].flat(), others) : []),
+    ...(wanted
+      ? listenerNameProblems(wanted.listenerNames, [...hostnamesOf(facts, wanted), ...(wanted.passthrough ?? [])])
+      : []),
   ],
   values: (facts, { replicas }) => ({
     // The add-on `gateway-api` owns this admission policy.
@@ -133,11 +155,16 @@ export default defineAddon({
     // The proxies' default is `Local`.
     const service = trafficPolicy(facts, platform) === "Cluster" ? { externalTrafficPolicy: "Cluster" } : undefined;
     const { gateway: wanted } = chosen;
+    // `spec.addresses` of the Gateway would become external IPs, which Cilium neither assigns nor announces.
+    const fixed = wanted?.address && { annotations: { [addressAnnotation]: [wanted.address].flat().join() } };
     return [
       proxySettings(facts, chosen, className, service),
       gatewayClass,
       ...(wanted
-        ? [proxySettings(facts, chosen, wanted.name, { ...service, name: wanted.name }), gateway(facts, wanted)]
+        ? [
+            proxySettings(facts, chosen, wanted.name, { ...service, name: wanted.name, ...fixed }),
+            gateway(facts, wanted),
+          ]
         : []),
     ];
   },
@@ -159,6 +186,13 @@ export default defineAddon({
     },
   },
 });
+
+function versionWarnings(facts: ClusterFacts): string[] {
+  if (hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)) return [];
+  return [
+    `Envoy Gateway ${chartVersionOf("envoy-gateway", chart, facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,
+  ];
+}
 
 function passthroughProblems(facts: ClusterFacts, names: string[], terminated: string[]): Problem[] {
   const path = "gateway.passthrough";
@@ -234,7 +268,7 @@ function withoutWildcardRecords(facts: ClusterFacts, { gateway: wanted }: Settin
 /** Gateway with HTTP for redirects and challenges, and HTTPS with a separate certificate for each host name. */
 function gateway(
   facts: ClusterFacts,
-  { name, issuer, annotations, passthrough = [], ...wanted }: NonNullable<Settings["gateway"]>,
+  { name, issuer, annotations, passthrough = [], listenerNames, ...wanted }: NonNullable<Settings["gateway"]>,
 ): KubernetesObject {
   const hosts = hostnamesOf(facts, wanted);
   const allowedRoutes = { namespaces: { from: "All" } };
@@ -245,26 +279,29 @@ function gateway(
     spec: {
       gatewayClassName: className,
       infrastructure: { parametersRef: { group: "gateway.envoyproxy.io", kind: "EnvoyProxy", name } },
-      listeners: [
-        { name: "http", protocol: "HTTP", port: 80, allowedRoutes },
-        ...hosts.map((hostname, index) => ({
-          // Routes refer to the name of a listener, so it must stay the same with more host names.
-          name: index === 0 ? "https" : `https-${index + 1}`,
-          protocol: "HTTPS",
-          port: 443,
-          hostname,
-          tls: { mode: "Terminate", certificateRefs: [{ kind: "Secret", name: `${name}-${secretNameOf(hostname)}` }] },
-          allowedRoutes,
-        })),
-        ...passthrough.map((hostname, index) => ({
-          name: index === 0 ? "tls" : `tls-${index + 1}`,
-          protocol: "TLS",
-          port: 443,
-          hostname,
-          tls: { mode: "Passthrough" },
-          allowedRoutes,
-        })),
-      ],
+      listeners: withNames(
+        [
+          { protocol: "HTTP", port: 80, allowedRoutes },
+          ...hosts.map((hostname) => ({
+            protocol: "HTTPS",
+            port: 443,
+            hostname,
+            tls: {
+              mode: "Terminate",
+              certificateRefs: [{ kind: "Secret", name: `${name}-${secretNameOf(hostname)}` }],
+            },
+            allowedRoutes,
+          })),
+          ...passthrough.map((hostname) => ({
+            protocol: "TLS",
+            port: 443,
+            hostname,
+            tls: { mode: "Passthrough" },
+            allowedRoutes,
+          })),
+        ],
+        listenerNames,
+      ),
     },
   };
 }

@@ -40,6 +40,7 @@ export function downstreamFacts(facts: ClusterFacts, hasTenants = false): Cluste
     addresses: {
       ...addresses,
       clusterId: placeholders.id,
+      ownLoadBalancerRanges: addresses.loadBalancerRanges,
       ...(hasTenants ? { dnsServiceAddresses: [placeholders.dns] } : {}),
       // Other forms need other objects, so the cluster does not share them.
       ...(/[-,]/.test(addresses.loadBalancerRanges.join()) ? {} : { loadBalancerRanges: [placeholders.loadBalancers] }),

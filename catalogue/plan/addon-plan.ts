@@ -233,7 +233,10 @@ function planAddon(
 ): AddonPlan {
   const ofDatabases = databaseSecrets([...content.objectsBefore, ...content.objects], platform.settings);
   const chart = effectiveChart(addon, facts);
-  const warnings = [...(addon.retired ? [addon.retired] : []), ...(addon.warnings?.(facts, settings, platform) ?? [])];
+  const warnings = [
+    ...(addon.retired ? [addon.retired] : []),
+    ...(addon.warnings?.(facts, settings, platform, content) ?? []),
+  ];
   const hazards = inSettings(addon, addon.hazards?.(facts, settings));
   return {
     ...(hazards.length > 0 ? { hazards } : {}),

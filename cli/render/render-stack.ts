@@ -17,9 +17,10 @@ import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { disabledAddonWarnings } from "../../stacks/checks/downstream/disabled-addons.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
-import { type Delivered, keptPrefixWarnings } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+import type { Delivered } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { firstLine, type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
+import { keptWarningsOf } from "../../stacks/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import { withoutPlan } from "../cluster-state/program-clusters.ts";
@@ -175,7 +176,8 @@ function planRender(
     manifestsOf({ ...noLongerRendered(folder, part), ...renderedAgain(folder, part) }, part);
   const first = planWith(shared).part;
   const texts = Object.values(renderedAgain(folder, first));
-  const delivered = () => Object.values(manifestsFor(first)).flatMap(objectsIn);
+  const generated = generatedChartsIn({ ...noLongerRendered(folder, first), ...renderedAgain(folder, first) });
+  const delivered = () => [...Object.values(manifestsFor(first)).flatMap(objectsIn), ...generated];
   const earlier = texts.join();
   // `up --push --lab` has rendered digests that only the lab's own `vendor/` has.
   const ofLab = lab ? pinnedImages(join(foldersOf(project, true).work, imagesFolder)) : [];
@@ -188,7 +190,7 @@ function planRender(
     ...plan,
     part: withEarlierRecord(plan.part, manifests),
     earlier: manifests,
-    generated: generatedChartsIn({ ...noLongerRendered(folder, first), ...renderedAgain(folder, first) }),
+    generated,
   };
 }
 
@@ -222,8 +224,8 @@ export function renderStack(
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");
   const charts = plannedCharts(plan);
-  const prefixes = keptPrefixWarnings(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
-  const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...prefixes];
+  const ofDeployed = keptWarningsOf(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
+  const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...ofDeployed];
   warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
   warnings.push(...announcedInFiles(plan, applied(plan.earlier, plan)).map(({ text }) => text));
   if (downstream?.delivery === "git")

@@ -77,6 +77,16 @@ export const defaultChanges = {
     addons: ["talos-backup"],
     text: "etcd snapshots no longer expire if you have renamed them, or while another site's cluster of the same name writes to their folder",
   },
+  announcingControlPlanes: {
+    since: "next",
+    addons: ["cilium"],
+    text: "control plane nodes that run pods answer ARP for load-balancer addresses, even if the cluster has workers",
+  },
+  ciliumMasquerade: {
+    since: "next",
+    addons: ["cilium"],
+    text: "Cilium's agents restart once, and get bpf.masquerade: false, which is no longer the default from Cilium 1.21 on",
+  },
 } satisfies Record<string, DefaultChange>;
 
 export function hasChange(facts: DefaultsFacts, name: keyof typeof defaultChanges): boolean {

@@ -10,6 +10,7 @@ import { registryPatches } from "../../machines/config/patches/patches.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
 import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
 import { type DataBackups, withRcloneImage } from "../../operations/backup/data/record.ts";
+import { finishedCharts } from "../charts/stored-charts.ts";
 import { contractProblems } from "../checks/downstream/cluster-api-versions.ts";
 import { downstreamDataProblems, downstreamDatapathProblems } from "../checks/downstream/fixed-settings.ts";
 import { datapathProblems } from "../checks/network/cilium-datapath.ts";
@@ -24,6 +25,8 @@ import { capacityWarnings } from "./downstream/capacity.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { deployedForms } from "./downstream/talos-form.compat.ts";
 import type { Draft } from "./draft.ts";
+import { withCiliumDefaults } from "./kept/cilium-defaults.ts";
+import { withDeployedListeners } from "./kept/listeners.ts";
 import { withNetbootMachines } from "./netboot.ts";
 
 interface Platform {
@@ -59,18 +62,22 @@ export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
 
 /**
  * Adds the values that depend on the finished nodes or on what is deployed: the prefix of annotations for DNS, the
- * mirrors of Spegel, and the machines that Tinkerbell boots.
+ * names of listeners, the defaults of Cilium, the mirrors of Spegel, and the machines that Tinkerbell boots.
  * @param planOther plans another stack, whose machines can boot from this cluster
  */
 export function completeAddons(
-  { stack, site, config, delivered }: Draft,
+  { stack, site, config, delivered, existing: { deployed } }: Draft,
   context: PatchContext,
   addons: AddonPlan[],
   planOther: Parameters<typeof withNetbootMachines>[3],
 ): AddonPlan[] {
   const { facts } = context;
   const prefixed = withDeployedPrefix(addons, config, delivered);
-  const mirrored = withSpegelMirrors(prefixed, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
+  const named = withDeployedListeners(prefixed, config, delivered, { cluster: facts.name });
+  const kept = withCiliumDefaults(named, delivered, {
+    finished: deployed && finishedCharts(deployed)({ addon: "cilium" }),
+  });
+  const mirrored = withSpegelMirrors(kept, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
   return withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planOther);
 }
 

@@ -4,8 +4,9 @@
  * l2-announcements.rst.
  */
 import { z } from "zod";
-import { otherSubnetsOf } from "../../../model/addressing.ts";
+import { labels } from "../../../config/values.ts";
 import type { ClusterFacts, KubernetesObject, Platform } from "../../addon.ts";
+import { announcingNodes } from "./announcing-nodes.ts";
 
 export const announcementSettings = z.strictObject({
   /** Announces pod ranges over BGP in addition to load-balancer addresses. @default true */
@@ -14,6 +15,10 @@ export const announcementSettings = z.strictObject({
    * Answers ARP and NDP for load-balancer addresses. @default true in VLAN mode and if no BGP speaker announces them
    */
   l2Announcements: z.boolean().optional(),
+  /**
+   * Labels of the nodes that can answer ARP and NDP; `{}` selects all nodes. @default the workers, or all nodes if there are none
+   */
+  l2NodeSelector: labels.optional(),
   /** Router that Cilium peers with. @default the BGP speaker on the same node, if there is one */
   router: z
     .strictObject({
@@ -32,7 +37,7 @@ export function announcements(facts: ClusterFacts, chosen: Announcements): Kuber
   return [
     ...loadBalancerPool(facts),
     ...(speaksBgp(facts, chosen) ? bgpObjects(facts, chosen) : []),
-    ...(announcesOnLink(facts, chosen) ? [l2Policy(facts)] : []),
+    ...(announcesOnLink(facts, chosen) ? [l2Policy(facts, chosen)] : []),
   ];
 }
 
@@ -123,14 +128,7 @@ function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Annou
   ];
 }
 
-function l2Policy({ nodes, addresses }: ClusterFacts): KubernetesObject {
-  // Requests for an address do not cross a router.
-  const remote = nodes.filter((node) => otherSubnetsOf(addresses, node).length > 0).map(({ name }) => name);
-  const hasWorkers = nodes.some(({ name, role }) => role === "worker" && !remote.includes(name));
-  const matchExpressions = [
-    ...(hasWorkers ? [{ key: "node-role.kubernetes.io/control-plane", operator: "DoesNotExist" }] : []),
-    ...(remote.length > 0 ? [{ key: "kubernetes.io/hostname", operator: "NotIn", values: remote }] : []),
-  ];
+function l2Policy(facts: ClusterFacts, { l2NodeSelector }: Announcements): KubernetesObject {
   return {
     apiVersion: "cilium.io/v2alpha1",
     kind: "CiliumL2AnnouncementPolicy",
@@ -138,7 +136,7 @@ function l2Policy({ nodes, addresses }: ClusterFacts): KubernetesObject {
     spec: {
       loadBalancerIPs: true,
       externalIPs: false,
-      nodeSelector: matchExpressions.length > 0 ? { matchExpressions } : {},
+      nodeSelector: announcingNodes(facts, l2NodeSelector),
     },
   };
 }

@@ -7,6 +7,7 @@ import { type ClusterFacts, defineAddon, deployments, type Values } from "../../
 import { controlPlaneToleration, uninitializedToleration } from "../../placement.ts";
 import { gatewayApiNeed } from "../../routes.ts";
 import { announcementSettings, announcements, announcesOnLink, speaksBgp } from "./announcements.ts";
+import { announcingNodeWarnings, unannouncedWarnings } from "./announcing-nodes.ts";
 
 const settings = announcementSettings.extend({
   /** Enables the Gateway API in Cilium. @default true */
@@ -40,6 +41,10 @@ export default defineAddon({
       message: `Cilium ${facts.release.cilium} cannot announce the cluster's addresses`,
       allowed: "a release with Cilium 1.18 or later",
     }),
+  warnings: (facts, chosen, _, planned) => [
+    ...(announcesOnLink(facts, chosen) ? announcingNodeWarnings(facts, chosen.l2NodeSelector) : []),
+    ...unannouncedWarnings(facts, planned?.values ?? values(facts, chosen)),
+  ],
   values,
   fixedValues: ["ipam.mode", "kubeProxyReplacement"],
   objects: announcements,
@@ -105,7 +110,8 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>, override
     ipv4NativeRoutingCIDR: podRange(false),
     ipv6NativeRoutingCIDR: podRange(true),
     MTU: addresses.mtu,
-    // `bpf.masquerade` stays disabled: it breaks cluster DNS if Talos forwards it to the host.
+    // Together with BPF host routing, BPF masquerading breaks cluster DNS if Talos forwards it to the host.
+    ...(hasChange(facts, "ciliumMasquerade") ? { bpf: { masquerade: false } } : {}),
     kubeProxyReplacement: true,
     // KubePrism: an API endpoint on every node that works before the network is up and without the VIP.
     k8sServiceHost: "localhost",

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { type Problem, problemIf } from "../../../config/problems.ts";
+import type { Problem } from "../../../config/problems.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
-import { parseRange } from "../../../model/ranges.ts";
 import { defineAddon, type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../addon.ts";
 import { databaseClaimCheck } from "../../claim-checks.ts";
 import { addressNeed, storageNeed } from "../../common-needs.ts";
+import { addressAnnotation, unassignableProblems } from "../../fixed-addresses.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf, serviceFamilies } from "../../placement.ts";
 import { postgresCluster } from "../../postgres.ts";
 import { nameserverOf, powerdnsNames, powerdnsServer } from "./server.ts";
@@ -88,25 +88,11 @@ const apiKey: ExpectedSecret = {
   keys: { key: secretPlaceholder },
 };
 
-function addressProblems({ addresses }: ClusterFacts, { address, loadBalancer }: z.output<typeof settings>): Problem[] {
+function addressProblems(facts: ClusterFacts, { address, loadBalancer }: z.output<typeof settings>): Problem[] {
   if (address === undefined) return [];
   const at = { path: "address", value: address };
   if (!loadBalancer) return [{ ...at, message: "needs a load balancer", hint: "remove it, or remove loadBalancer" }];
-  const ranges = addresses.loadBalancerRanges.filter((range) => !range.includes(":"));
-  const { first: number } = parseRange(address);
-  const isAssigned = ranges.some((range) => {
-    const { first, last } = parseRange(range);
-    // Cilium does not assign the first and the last address of a network with more than two.
-    const reserved = range.includes("/") && last - first > 1n ? 1n : 0n;
-    return first + reserved <= number && number <= last - reserved;
-  });
-  return problemIf(!isAssigned, {
-    ...at,
-    message: "is not a load-balancer address of the cluster",
-    ...(ranges.length > 0
-      ? { allowed: `a host address in ${ranges.join(" or ")}` }
-      : { hint: "add an IPv4 range to network.loadBalancerRanges" }),
-  });
+  return unassignableProblems(facts, at.path, address);
 }
 
 /** The database password and the API key are environment variables. */
@@ -147,7 +133,7 @@ function services({ addresses }: ClusterFacts, chosen: z.output<typeof settings>
   // external-dns creates their address records.
   const named: Record<string, string> =
     loadBalancer && nameservers ? { "external-dns.alpha.kubernetes.io/hostname": nameservers } : {};
-  const fixed: Record<string, string> = address ? { "lbipam.cilium.io/ips": address } : {};
+  const fixed: Record<string, string> = address ? { [addressAnnotation]: address } : {};
   return [
     {
       apiVersion: "v1",

@@ -14,6 +14,7 @@ import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
 import { objectsOfAddon } from "../../charts/delivered-addons.ts";
+import { type DownstreamPlace, withKeptWarnings } from "../kept/warnings.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
 
@@ -31,31 +32,27 @@ export function deliveredIn(deployed: Deployed | undefined): Delivered {
   ];
 }
 
-/**
- * Keeps the prefix of such a deployed add-on, until the stack file names one.
- * @param downstream the cluster's name, and the paths of its add-ons in the stack file
- */
+/** Keeps the prefix of such a deployed add-on, until the stack file names one. */
 export function withDeployedPrefix(
   addons: AddonPlan[],
   config: ClusterConfig,
   delivered: Delivered,
-  downstream?: { name: string; pathOfAddon: (addon: string) => string },
+  downstream?: DownstreamPlace,
 ): AddonPlan[] {
   const unnamed = addons.filter(
     ({ name, values }) =>
       values.annotationPrefix === usualPrefix &&
       !["settings", "values"].some((key) => valueAt(config.addons, [name, key, "annotationPrefix"])),
   );
-  return unnamed.reduce((all, { name, values: planned, warnings = [] }) => {
+  return unnamed.reduce((all, { name, values: planned }) => {
     // The flag overrides the variable, and external-dns exits if it gets the flag twice.
     if (/annotation[-_]prefix/i.test(JSON.stringify([planned.extraArgs, planned.env])))
       return withContent(all, name, ({ values: { annotationPrefix: _, ...values } }) => ({ values }));
     if (!hasNewPrefix(delivered(), name, downstream?.name)) return all;
     const setting = `${downstream?.pathOfAddon(name) ?? `addons.${name}`}.settings.annotationPrefix`;
     const warning = `keeps the annotation prefix ${newPrefix}, so it ignores the host names of the other add-ons; add your annotations with the prefix ${usualPrefix}, then set ${setting} to it`;
-    return withContent(all, name, ({ values }) => ({ values: { ...values, annotationPrefix: newPrefix } })).map(
-      (each) => (each.name === name ? { ...each, warnings: [...warnings, warning], keptPrefixWarning: warning } : each),
-    );
+    const prefixed = withContent(all, name, ({ values }) => ({ values: { ...values, annotationPrefix: newPrefix } }));
+    return withKeptWarnings(prefixed, name, [warning]);
   }, addons);
 }
 
@@ -68,17 +65,5 @@ function hasNewPrefix(objects: ReturnType<Delivered>, addon: string, cluster?: s
   // With this flag, the newer chart has never started.
   return (
     compareVersions(own.map(chartVersionIn).find(Boolean) ?? "", "1.22") >= 0 && !text.includes("pihole-api-version")
-  );
-}
-
-/** For `render`, which prints no other warnings of add-ons. */
-export function keptPrefixWarnings(
-  addons: readonly AddonPlan[],
-  downstream: Readonly<Record<string, readonly AddonPlan[]>> = {},
-): string[] {
-  return [[undefined, addons] as const, ...Object.entries(downstream)].flatMap(([cluster, all]) =>
-    all.flatMap(({ name, keptPrefixWarning: text }) =>
-      text ? `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}` : [],
-    ),
   );
 }

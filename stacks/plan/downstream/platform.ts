@@ -41,6 +41,8 @@ import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, ignoredKeyWarnings, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
+import { withCiliumDefaults } from "../kept/cilium-defaults.ts";
+import { withDeployedListeners } from "../kept/listeners.ts";
 import { unusedAddresses } from "../network/downstream.ts";
 import { addonPaths, orderProblems, ownNameProblems } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
@@ -117,8 +119,11 @@ export function planPlatform(
     warnings.push(...ignoredKeyWarnings(target.name, ownConfig, saved.backups));
     warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
     const alerted = withAllDownstreamAlerts(saved, ownConfig, facts);
-    const prefixed = withDeployedPrefix(alerted, ownConfig, delivered, { name: target.name, pathOfAddon });
-    const addons = withSpegelMirrors(withServices(prefixed, facts, site), facts, () =>
+    const place = { name: target.name, pathOfAddon };
+    const prefixed = withDeployedPrefix(alerted, ownConfig, delivered, place);
+    const named = withDeployedListeners(prefixed, ownConfig, delivered, { cluster: target.name, downstream: place });
+    const kept = withCiliumDefaults(named, delivered, { downstream: place });
+    const addons = withSpegelMirrors(withServices(kept, facts, site), facts, () =>
       patchesByGroup(target.config).map((patches) => [
         { ...registriesPatch(target.registryMirrors) },
         ...patches.flat(),

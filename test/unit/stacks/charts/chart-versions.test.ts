@@ -34,8 +34,8 @@ import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/cha
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
 import { isSameRelease } from "../../../../stacks/checks/staging/release-record.ts";
 import { versionProblems } from "../../../../stacks/checks/upgrades/version-changes.ts";
-import { keptPrefixWarnings } from "../../../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { keptWarningsOf } from "../../../../stacks/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../../../stacks/plan/release-charts.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
@@ -436,7 +436,7 @@ describe("external-dns", () => {
       const kept = planAfter(cluster, withoutPrefix(cluster));
       assert.equal(prefixIn(kept), newer);
       assert.ok(JSON.stringify(filesOf(kept)).includes(newer));
-      assert.match(keptPrefixWarnings(kept.addons, kept.downstream?.addons).join(), /then set \S*addons\.external-dns/);
+      assert.match(keptWarningsOf(kept.addons, kept.downstream?.addons).join(), /then set \S*addons\.external-dns/);
       const plans = [
         planAfter(cluster, objectsOf(kept)),
         planAfter(cluster, objectsOf(planOf(cluster))),

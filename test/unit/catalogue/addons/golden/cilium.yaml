@@ -156,3 +156,8 @@ home:
   objects/0/spec/blocks/1: null
 sol with v1.7:
   values/envoy/rollOutPods: true
+sol with next:
+  values/bpf:
+    masquerade: false
+home with next:
+  objects/1/spec/nodeSelector/matchExpressions: null

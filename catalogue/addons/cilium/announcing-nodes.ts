@@ -1,0 +1,95 @@
+/**
+ * Selects the nodes that answer ARP and NDP, and finds settings with which none does. Cilium ignores taints when it
+ * elects a node. Source: github.com/cilium/cilium, v1.20.5: pkg/l2announcer/l2announcer.go.
+ */
+import { compareVersions } from "../../../config/compatibility.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { otherSubnetsOf } from "../../../model/addressing.ts";
+import { hasChange } from "../../../model/defaults/changes.ts";
+import { acceptsPods } from "../../../model/scheduling.ts";
+import type { ClusterFacts, NodePlan, Values } from "../../addon.ts";
+
+type Labels = Readonly<Record<string, string>>;
+
+const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
+const hostnameLabel = "kubernetes.io/hostname";
+
+/** Requests for an address do not cross a router. */
+function localNodes({ nodes, addresses }: ClusterFacts): NodePlan[] {
+  return nodes.filter((node) => otherSubnetsOf(addresses, node).length === 0);
+}
+
+function excludesControlPlanes(facts: ClusterFacts): boolean {
+  const hasWorkers = localNodes(facts).some(({ role }) => role === "worker");
+  return hasWorkers && !(facts.podsOnControlPlanes && hasChange(facts, "announcingControlPlanes"));
+}
+
+/** Returns the label selector of the announcement policy. @param chosen `l2NodeSelector` */
+export function announcingNodes(facts: ClusterFacts, chosen: Labels | undefined): object {
+  const local = localNodes(facts);
+  const remote = facts.nodes.filter((node) => !local.includes(node)).map(({ name }) => name);
+  const matchExpressions = [
+    ...(!chosen && excludesControlPlanes(facts) ? [{ key: controlPlaneLabel, operator: "DoesNotExist" }] : []),
+    ...(remote.length > 0 ? [{ key: hostnameLabel, operator: "NotIn", values: remote }] : []),
+  ];
+  return {
+    ...(chosen && Object.keys(chosen).length > 0 && { matchLabels: chosen }),
+    ...(matchExpressions.length > 0 && { matchExpressions }),
+  };
+}
+
+/** Warns if the addresses depend on nodes that do not exist, or that are less reliable than those of the pods. */
+export function announcingNodeWarnings(facts: ClusterFacts, chosen: Labels | undefined): string[] {
+  const online = localNodes(facts).filter(({ isOffline }) => !isOffline);
+  if (chosen) {
+    return online.some((node) => canMatch(node, chosen))
+      ? []
+      : [
+          "l2NodeSelector matches no node that can answer ARP, so no load-balancer address is announced unless another tool sets these labels",
+        ];
+  }
+  if (!facts.podsOnControlPlanes || !excludesControlPlanes(facts)) return [];
+  // Two ordinary workers can stand in for each other.
+  if (online.filter((node) => node.role === "worker" && acceptsPods(facts, node)).length > 1) return [];
+  const workers = localNodes(facts).flatMap(({ name, role }) => (role === "worker" ? name : []));
+  return [
+    `only ${workers.join(" and ")} can announce load-balancer addresses with ARP, although the control plane nodes run pods too; to include them, set addons.cilium.settings.l2NodeSelector to {}`,
+  ];
+}
+
+/** Kubernetes and Orrery set more labels in the domain `kubernetes.io`, such as the zone. They count as matching. */
+function canMatch({ name, role, settings }: NodePlan, selector: Labels): boolean {
+  const labels: Record<string, string | undefined> = {
+    [controlPlaneLabel]: role === "controlplane" ? "" : undefined,
+    [hostnameLabel]: name,
+    ...settings.labels,
+  };
+  return Object.entries(selector).every(([key, value]) =>
+    key in labels ? labels[key] === value : /^(topology\.)?kubernetes\.io\//.test(key),
+  );
+}
+
+/** Warns about chart values with which no node announces an address. */
+export function unannouncedWarnings({ release, addresses }: ClusterFacts, values: Values): string[] {
+  const isOn = (...path: string[]): boolean => valueAt(values, [...path, "enabled"]) === true;
+  if (!isOn("l2announcements")) {
+    return isOn("bgpControlPlane") || (addresses.ownLoadBalancerRanges ?? addresses.loadBalancerRanges).length === 0
+      ? []
+      : [
+          "no node announces load-balancer addresses, so they are only reachable through static routes; enable l2Announcements, or set router",
+        ];
+  }
+  // These versions only elect nodes with a pod of the Service, and Cilium's proxy has none (cilium/cilium#48799).
+  // 1.20.6 still has the fault, and 1.21.0-pre.5 has the fix.
+  if (compareVersions(release.cilium, "1.20.2") < 0 || compareVersions(release.cilium, "1.21.0") >= 0) return [];
+  const proxies = [
+    { part: "gatewayAPI", path: ["externalTrafficPolicy"], served: "gateways" },
+    { part: "ingressController", path: ["service", "externalTrafficPolicy"], served: "Ingresses" },
+  ];
+  return proxies
+    .filter(({ part, path }) => isOn(part) && !isOn(part, "hostNetwork") && valueAt(values[part], path) === "Local")
+    .map(
+      ({ part, path, served }) =>
+        `with ${[part, ...path].join(".")}: Local, no node of Cilium ${release.cilium} announces its ${served} with ARP; remove that value, because Cilium's proxy sees the addresses of clients without it`,
+    );
+}

@@ -1,0 +1,43 @@
+/**
+ * Load-balancer addresses that a Service requests from Cilium.
+ * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go.
+ */
+import { type Problem, problemIf } from "../config/problems.ts";
+import { familyOf, parseRange } from "../model/ranges.ts";
+import type { ClusterFacts } from "./addon.ts";
+
+/** Annotation of a Service, with addresses that commas separate. The Service gets no others. */
+export const addressAnnotation = "lbipam.cilium.io/ips";
+
+export const familyNames = { ipv4: "IPv4", ipv6: "IPv6" } as const;
+
+/** Returns the addresses that annotations request, also with the older name. */
+export function requestedAddresses(annotations: Readonly<Record<string, unknown>> = {}): string[] {
+  const text = annotations[addressAnnotation] ?? annotations["io.cilium/lb-ipam-ips"] ?? "";
+  return String(text).match(/[^,\s]+/g) ?? [];
+}
+
+/** Returns the cluster's ranges of one family, never the placeholder of a template. */
+export function rangesOfFamily({ addresses }: ClusterFacts, family: keyof typeof familyNames): string[] {
+  return (addresses.ownLoadBalancerRanges ?? addresses.loadBalancerRanges).filter((each) => familyOf(each) === family);
+}
+
+/** Reports an address that Cilium cannot assign. */
+export function unassignableProblems(facts: ClusterFacts, path: string, value: string): Problem[] {
+  const { family, first: number } = parseRange(value);
+  const ranges = rangesOfFamily(facts, family);
+  const isAssigned = ranges.some((range) => {
+    const { first, last } = parseRange(range);
+    // Cilium does not assign the first and the last address of a network with more than two.
+    const reserved = range.includes("/") && last - first > 1n ? 1n : 0n;
+    return first + reserved <= number && number <= last - reserved;
+  });
+  return problemIf(!isAssigned, {
+    path,
+    value,
+    message: "is not a load-balancer address of the cluster",
+    ...(ranges.length > 0
+      ? { allowed: `a host address in ${ranges.join(" or ")}` }
+      : { hint: `add an ${familyNames[family]} range to network.loadBalancerRanges` }),
+  });
+}

@@ -1,0 +1,102 @@
+/** Keeps the names of the deployed listeners of envoy-gateway when hostnames are added, removed or reordered. */
+import { parseAllDocuments } from "yaml";
+import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
+import {
+  covers,
+  isSameListener,
+  type Listener,
+  type ListenerNames,
+  withNames,
+} from "../../../catalogue/gateway-listeners.ts";
+import { withContent } from "../../../catalogue/plan/addon-content.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { deliveredAddons, type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
+import type { Delivered } from "../dns/annotation-prefix.compat.ts";
+import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
+
+const addon = "envoy-gateway";
+
+/** @param cluster its name */
+export function withDeployedListeners(
+  addons: AddonPlan[],
+  config: Pick<ClusterConfig, "addons">,
+  delivered: Delivered,
+  { cluster, downstream }: { cluster: string; downstream?: DownstreamPlace },
+): AddonPlan[] {
+  const settings = valueAt(config.addons, [addon, "settings", "gateway"]);
+  // Gateways in the add-on's manifests come after its own.
+  const gateway = addons.find(({ name }) => name === addon)?.objects.find(isGateway);
+  if (!settings || !gateway) return addons;
+  const { name, namespace } = gateway.metadata;
+  const isSame = (object: Objects[number]): boolean =>
+    isGateway(object) && object.metadata?.name === name && object.metadata?.namespace === namespace;
+  const [planned, deployed] = [gateway, deployedObjects(delivered(), cluster, downstream).find(isSame)].map(
+    listenersOf,
+  );
+  if (!planned || !deployed?.length) return addons;
+
+  const named = withNames(planned, (valueAt(settings, ["listenerNames"]) ?? {}) as ListenerNames, deployed);
+  // A template has placeholders in its hostnames, but the same order.
+  const renamed = (object: KubernetesObject): KubernetesObject => {
+    const listeners = listenersOf(object).map((each, index) => ({ ...each, name: named[index]?.name }));
+    return { ...object, spec: { ...(object.spec as object), listeners } };
+  };
+  const path = `${downstream?.pathOfAddon(addon) ?? `addons.${addon}`}.settings.gateway.listenerNames`;
+  return withKeptWarnings(
+    withContent(addons, addon, ({ objects }) => ({
+      objects: objects.map((each) => (isSame(each) ? renamed(each) : each)),
+    })),
+    addon,
+    [...differenceWarnings(planned, named, path), ...hiddenRouteWarnings(named, deployed)],
+  );
+}
+
+function isGateway({ kind, apiVersion }: Objects[number]): boolean {
+  return kind === "Gateway" && apiVersion?.startsWith("gateway.networking.k8s.io/") === true;
+}
+
+function listenersOf(gateway: Objects[number] | undefined): Listener[] {
+  return (valueAt(gateway?.spec, ["listeners"]) ?? []) as Listener[];
+}
+
+/** Returns the objects of a cluster, including those in the add-on's template for Sveltos or Argo CD. */
+function deployedObjects(all: Objects, cluster: string, downstream: DownstreamPlace | undefined): Objects {
+  // A shared template says nothing about a cluster that it does not select yet.
+  const showsClusters = all.some(({ kind }) => kind === "Cluster" || kind === "TenantCluster");
+  if (downstream && showsClusters && !deliveredAddons(cluster, all).includes(addon)) return [];
+  const templates = objectsOfAddon(all, { addon, cluster: downstream?.name }, "-objects").flatMap(({ data }) =>
+    Object.values(data ?? {}),
+  );
+  const inTemplates = templates.flatMap((text) => {
+    const filled = String(text)
+      .replace(/^\{\{- \$.*-\}\}\n/gm, "")
+      .replace(/\{\{ (\$|\.Values\.)name \}\}/g, cluster);
+    return parseAllDocuments(filled, { logLevel: "silent" }).map((document) => document.toJS() ?? {});
+  });
+  return downstream ? inTemplates : [...all, ...inTemplates];
+}
+
+/** The routes in a backup or in Git would not find their listeners in a cluster that is built from the stack file alone. */
+function differenceWarnings(planned: readonly Listener[], named: readonly Listener[], path: string): string[] {
+  if (named.every(({ name }, index) => name === planned[index]?.name)) return [];
+  const entries = named.flatMap(({ hostname, name }) => (hostname ? `"${hostname}": ${name}` : []));
+  return [
+    `its listeners keep their deployed names, which a rebuilt cluster or another delivery would not get; set ${path} to { ${entries.join(", ")} }`,
+  ];
+}
+
+/** The most specific listener gets a request. Routes of the wildcard stay accepted, but no longer serve that hostname. */
+function hiddenRouteWarnings(named: readonly Listener[], deployed: readonly Listener[]): string[] {
+  const isNew = (listener: Listener): boolean => !deployed.some((old) => isSameListener(old, listener));
+  return named
+    .filter(isNew)
+    .flatMap((added) =>
+      named
+        .filter((wide) => !isNew(wide) && covers(wide, added))
+        .map(
+          (wide) =>
+            `the new listener ${added.name} takes the requests for ${added.hostname} from the listener ${wide.name}; in routes for that hostname, change sectionName to ${added.name}`,
+        ),
+    );
+}
