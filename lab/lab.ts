@@ -1,6 +1,6 @@
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { pauses } from "../machines/wait.ts";
+import { pauses } from "../machines/clock.ts";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
 import { keepSchematics } from "./charts/image-factory.ts";
 import { publishNamedVersions } from "./charts/other-versions.ts";
@@ -162,6 +162,7 @@ function runWithPauses(clock: Clock, speed: number): () => void {
   const activity = new Activity();
   pauses.nowMs = () => clock.nowMs;
   pauses.sleep = (ms) => clock.sleep(ms);
+  pauses.after = (ms, action) => clock.after(ms, action);
   if (Number.isFinite(speed)) clock.runAt(speed);
   else clock.runWhile(() => activity.isIdle());
   return () => {

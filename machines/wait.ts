@@ -1,4 +1,5 @@
 import { messageOf } from "../model/message.ts";
+import { pauses } from "./clock.ts";
 import { throwIfStopped } from "./tools/run-tool.ts";
 
 /** Seconds between the first polls. Most of what is polled is ready soon. */
@@ -12,12 +13,6 @@ function fixedIntervalMs(): number | undefined {
   const value = Number(process.env.ORRERY_POLL_INTERVAL_MS);
   return Number.isFinite(value) && value > 0 ? value : undefined;
 }
-
-/** The clock of all pauses. For a benchmark, the lab sets its own. */
-export const pauses = {
-  nowMs: (): number => Date.now(),
-  sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),
-};
 
 /** Waits between two polls. */
 export function pause(seconds: number): Promise<void> {

@@ -58,10 +58,18 @@ export class Clock {
 
   /** Waits for `forMs` of virtual time, in which all scheduled events run. */
   sleep(forMs: number): Promise<void> {
-    return new Promise((wake) => {
-      this.sleepers.push({ atMs: this.state.nowMs + forMs, wake });
-      this.arm();
-    });
+    return new Promise((wake) => this.after(forMs, wake));
+  }
+
+  /** Calls `wake` after `forMs` of virtual time. Returns a function that cancels that. */
+  after(forMs: number, wake: () => void): () => void {
+    const sleeper = { atMs: this.state.nowMs + forMs, wake };
+    this.sleepers.push(sleeper);
+    this.arm();
+    return () => {
+      const index = this.sleepers.indexOf(sleeper);
+      if (index >= 0) this.sleepers.splice(index, 1);
+    };
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Limits the programs that start together. Each needs the processor for its start, and would miss its timeout otherwise. */
 import { availableParallelism } from "node:os";
+import { pauses } from "../clock.ts";
 
 export const mostAtOnce = Math.max(8, 2 * availableParallelism());
 
@@ -14,9 +15,9 @@ export async function inTurn<T>(start: () => Promise<T>): Promise<T> {
   if (starting < mostAtOnce) starting += 1;
   else await new Promise<void>((resolve) => waiting.push(resolve));
   const { promise: started, resolve: makeRoom } = Promise.withResolvers<void>();
-  const timer = setTimeout(makeRoom, startMs);
+  const cancel = pauses.after(startMs, makeRoom);
   void started.then(() => {
-    clearTimeout(timer);
+    cancel();
     const next = waiting.shift();
     if (next) next();
     else starting -= 1;

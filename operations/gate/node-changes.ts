@@ -21,6 +21,7 @@ import { readEtcdHealth } from "../health/health.ts";
 import { changesLeaders } from "../health/leader-election.ts";
 import type { GateOptions, NodeUpdate } from "../health/rollout-state.ts";
 import { ofNodes, withCauses } from "../health/wait-causes.ts";
+import { WaveRequest } from "../health/wave-request.ts";
 import { sameVersions, versionsIn } from "../observed/configured-versions.ts";
 import {
   describeMissing,
@@ -65,6 +66,7 @@ export interface NodeChangesOptions extends OperationOptions, GateOptions, Chang
 export class NodeChanges extends Operation<NodeChangesOptions> {
   /** Shares the tools, so that it checks a node with the same kubeconfig before and after a change. */
   readonly gate: Gate = new Gate(this.options, this.tools);
+  private readonly etcdHealth = new WaveRequest<EtcdHealth[]>();
   /** Machines always change one at a time. */
   private readonly machines = new Lock();
   /** Starts the next change of a machine, by the node whose machine is changing. */
@@ -84,7 +86,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
 
     await this.tools.use(async (tools) => {
       refuseIf(name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
-      const etcd = await readEtcdHealth(cluster.nodes, tools.talosctl);
+      const etcd = await this.etcdHealth.ask(node, () => readEtcdHealth(cluster.nodes, tools.talosctl));
       const isDown = !etcd.some(({ healthy }) => healthy);
       if (isDown && (await repairEtcd(node, this.options, tools))) return;
       const hadAlarm = alarmTypes(etcd).length > 0;

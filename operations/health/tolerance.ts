@@ -11,6 +11,7 @@ import { observeEtcd, readEtcdHealth } from "./health.ts";
 import { type Facts, type KubernetesState, mayGoDown, type Request, type SlowFacts } from "./may-go-down.ts";
 import { kubeletReason } from "./node-health.ts";
 import { Recovery } from "./recovery.ts";
+import { WaveRequest } from "./wave-request.ts";
 
 /** Time for which Kubernetes must not answer before a node reboots without a drain. */
 const silentSeconds = 30;
@@ -38,6 +39,8 @@ export class Tolerance {
   readonly recovery: Recovery;
   /** Nodes whose kubelet was queried in this run. */
   private readonly asked = new Set<string>();
+  private readonly etcdHealth = new WaveRequest<EtcdHealth[]>();
+  private readonly kubernetes = new WaveRequest<KubernetesState>();
 
   constructor(options: Tolerance["options"]) {
     this.options = options;
@@ -49,10 +52,14 @@ export class Tolerance {
     const { cluster, requireReady } = this.options;
     const { nodes: planned, hasNewEndpoint = false } = cluster;
     const request: Request = { ...change, cutsPower, planned, requireReady, hasNewEndpoint };
-    const etcd = Promise.resolve(recent ?? readEtcdHealth(planned, tools.talosctl));
+    const etcd = Promise.resolve(recent ?? this.readEtcdHealth(change.node, tools));
     const result = await this.decide(request, await this.observe(request, etcd, tools), tools);
     const alarm = alarmTypes(await etcd).length > 0 && (await readAlarm(cluster, tools.talosctl));
     return alarm ? { reasons: [alarm.message], alarm } : result;
+  }
+
+  private readEtcdHealth(node: GateNode, { talosctl }: Tools): Promise<EtcdHealth[]> {
+    return this.etcdHealth.ask(node, () => readEtcdHealth(this.options.cluster.nodes, talosctl));
   }
 
   private async decide(request: Request, facts: Facts, tools: Tools): Promise<ToleranceResult> {
@@ -76,14 +83,15 @@ export class Tolerance {
   private async observe(request: Request, health: Promise<EtcdHealth[]>, tools: Tools): Promise<Facts> {
     const { node, interrupts, changing, planned, requireReady } = request;
     const { talosctl, kubectl } = tools;
-    const members = observe(async () =>
-      observeEtcd([...(await health), ...offlineMembers(this.options.cluster)], node, talosctl),
-    );
+    const members = observe(async () => {
+      const states = [...(await health), ...offlineMembers(this.options.cluster)];
+      return observeEtcd(states, node, talosctl);
+    });
     if (!requireReady) return { etcd: await members, crashingKubelets: [] };
     const others = planned.filter(({ name }) => !changing.has(name));
     const [etcd, kubernetes, crashingKubelets, replicas] = await Promise.all([
       members,
-      observe(() => readKubernetes(node, tools)),
+      observe(() => this.kubernetes.ask(node, () => readKubernetes(node, tools))),
       this.crashingKubelets(others, talosctl),
       interrupts ? observe(async () => this.recovery.check((await kubectl()).kubectl)) : undefined,
     ]);

@@ -12,6 +12,41 @@ export const minimumScore = 70;
 
 export const groups: Group[] = [
   {
+    name: "whether a node may go down",
+    sources: ["operations/health/may-go-down.ts", "operations/health/quorum.ts", "operations/health/wave-request.ts"],
+    tests: [
+      "test/unit/operations/health/may-go-down.test.ts",
+      "test/unit/operations/health/quorum.test.ts",
+      "test/unit/operations/health/wave-request.test.ts",
+    ],
+  },
+  {
+    name: "the steps of the gate and of a removal",
+    sources: ["operations/gate/entry-decision.ts", "operations/nodes/leaving/decide.ts"],
+    tests: ["test/unit/operations/gate/entry-decision.test.ts", "test/unit/operations/nodes/leaving.test.ts"],
+  },
+  {
+    name: "what the gate observes and does",
+    sources: ["operations/health/tolerance.ts", "operations/health/health.ts", "operations/gate/gate.ts"],
+    tests: [
+      "test/unit/guards/health.test.ts",
+      "test/unit/operations/gate/gate.test.ts",
+      "test/lab/parts/talos/hung-nodes.test.ts",
+      "test/lab/parts/talos/gate.test.ts",
+      "test/lab/parts/talos/broken-nodes.test.ts",
+    ],
+  },
+  {
+    name: "what a removal observes and does",
+    sources: [
+      "operations/nodes/removal.ts",
+      "operations/nodes/leaving/membership.ts",
+      "operations/nodes/leaving/data.ts",
+      "operations/nodes/leaving/steps.ts",
+    ],
+    tests: ["test/unit/operations/nodes/removal.test.ts"],
+  },
+  {
     name: "whose VM it is",
     sources: [
       "machines/proxmox/vms/vm-ownership.ts",

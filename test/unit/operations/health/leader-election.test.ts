@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { pauses } from "../../../../machines/wait.ts";
+import { pauses } from "../../../../machines/clock.ts";
 import { Leaders } from "../../../../operations/health/leader-election.ts";
 
 describe("the check of the leaders", () => {

@@ -3,7 +3,7 @@ import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { engineReports, expectedAddon } from "../../../../../catalogue/delivery/expected-addons.ts";
 import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
-import { pauses } from "../../../../../machines/wait.ts";
+import { pauses } from "../../../../../machines/clock.ts";
 import { lastingFailures } from "../../../../../operations/addons/changed-addons.ts";
 import { WaitCauses } from "../../../../../operations/addons/wait-causes.ts";
 import { causeLine } from "../../../../../operations/observed/platform/causes.ts";

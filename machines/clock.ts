@@ -1,0 +1,10 @@
+/** The clock of all pauses. For a benchmark, the lab sets its own. */
+export const pauses = {
+  nowMs: (): number => Date.now(),
+  sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),
+  /** Runs `action` after a time. Returns a function that cancels it. */
+  after: (ms: number, action: () => void): (() => void) => {
+    const timer = setTimeout(action, ms);
+    return () => clearTimeout(timer);
+  },
+};
