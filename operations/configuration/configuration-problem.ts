@@ -1,5 +1,6 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
+import { systemMountProblem } from "../../machines/config/checks/system-mounts.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { documentId, listAt, settingAt } from "../../machines/config/patches/stack-patches.ts";
@@ -31,6 +32,7 @@ export async function configurationProblem(
     userVolumeProblem(running, next, node.address) ??
     systemDiskProblem(running, next) ??
     partitionProblem(running, next) ??
+    systemMountProblem(mainDocumentOf(running), mainDocumentOf(next), node.role) ??
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await growthProblem(node, running, next, talosctl)) ??

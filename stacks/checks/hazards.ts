@@ -12,6 +12,7 @@ import { keysIn } from "../../config/public-keys.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { tokenIdProblems } from "../../config/token-id.ts";
 import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
+import { systemMountEntries } from "../../machines/config/checks/system-mounts.ts";
 import { stackPatches } from "../../machines/config/patches/stack-patches.ts";
 import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
@@ -78,7 +79,7 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
     ...backupKeyHazards(plan, deployed),
     ...balancerEdgeHazards(plan.facts, deployed),
     ...threadHazards(plan, stored),
-    ...vlanHazards(plan, deployed),
+    ...patchHazards(plan, deployed),
     ...volumeOwnerHazards(plan, deployed),
   ];
 }
@@ -154,10 +155,13 @@ function canHaveExampleKey({ resources }: MaybeObserved): boolean {
 }
 
 /** Only for patches of new nodes. The gate compares the others with what their nodes run. */
-function vlanHazards({ facts, config }: Planned, deployed?: MaybeObserved): Hazard[] {
+function patchHazards({ facts, config }: Planned, deployed?: MaybeObserved): Hazard[] {
   if (!deployed) return [];
-  const entriesOf = (nodes: ClusterFacts["nodes"]) =>
-    new Map(nodes.flatMap((node) => stackingEntries(stackPatches(config, node))).map((each) => [each.path, each]));
+  const harmful = (node: ClusterFacts["nodes"][number]): Problem[] => {
+    const patches = stackPatches(config, node);
+    return [...stackingEntries(patches), ...systemMountEntries(patches, node.role)];
+  };
+  const entriesOf = (nodes: ClusterFacts["nodes"]) => new Map(nodes.flatMap(harmful).map((each) => [each.path, each]));
   const known = entriesOf(facts.nodes.filter(({ name, isKept }) => isKept || deployed.nodes.get(name)?.address));
   return [...entriesOf(facts.nodes)].flatMap(([path, problem]) => (known.has(path) ? [] : { problem, isNew: true }));
 }

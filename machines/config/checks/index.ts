@@ -30,13 +30,14 @@ import { nodeLink } from "./links.ts";
 import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
 import { proxiedCluster } from "./proxy.ts";
 import type { Check, MachineConfigProblem, Subject } from "./subject.ts";
+import { systemMounts } from "./system-mounts.ts";
 import { droppedProvisioning, partitionedDisks, systemDiskVolumes, unencryptedPartitions } from "./volumes.ts";
 
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
-  droppedProvisioning,
+  ...[droppedProvisioning, systemMounts],
 ];
 
 /** Start of the warning for a missing `talosctl`. */
