@@ -13,6 +13,7 @@ import { findPendingVms } from "../gate/pending-vms.ts";
 import { datapathFindings } from "./cilium-datapath.ts";
 import type { AddonCheck, AddonView, ClusterView, NodeView, PlannedNode } from "./cluster-view.ts";
 import type { Finding, Remaining } from "./finding.ts";
+import { configurationFindings } from "./machine-configuration.ts";
 import { metadataFindings } from "./metadata.ts";
 import { nameServerFindings } from "./name-servers.ts";
 import { kubeProxyFindings, networkPluginFindings, podRangeFindings } from "./network-plugin.ts";
@@ -22,6 +23,8 @@ import { diskFindings } from "./volumes.ts";
 export interface RemainingOptions {
   /** Has the records of the VMs. @default they are identified by their MAC addresses */
   deployed?: Deployed;
+  /** Has the configurations that the nodes were given. @default these are not compared */
+  state?: Deployed;
   /** `sol/media` for a downstream cluster. */
   stack: string;
   cluster: RunningCluster;
@@ -35,13 +38,14 @@ export interface RemainingOptions {
   addons?: readonly (AddonView & { checks: readonly AddonCheck[] })[];
 }
 
-type NodeCheck = (node: NodeView, cluster: ClusterView) => Finding[] | Promise<Finding[]>;
+type NodeCheck = (node: NodeView, cluster: ClusterView, options: RemainingOptions) => Finding[] | Promise<Finding[]>;
 
 /** Checks that compare each ready node with the configuration that it runs. */
 export const nodeChecks: readonly NodeCheck[] = [
   ({ object, configuration }, { stack }) => metadataFindings(stack, object, configuration),
   ({ node, plan, configuration, talosctl }, { stack }) =>
     diskFindings(stack, { ...node, hasInstallDisk: Boolean(plan?.metal && !plan.isKept) }, configuration, talosctl),
+  (node, { stack }, { state }) => (state ? configurationFindings(stack, node, state) : []),
   hostNameFindings,
   nameServerFindings,
   kubeProxyFindings,

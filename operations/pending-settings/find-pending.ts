@@ -75,11 +75,8 @@ async function viewOf({ stack, cluster }: RemainingOptions, tools: Tools): Promi
   };
 }
 
-async function askNodes(
-  { stack, cluster, planned }: RemainingOptions,
-  view: ClusterView,
-  { talosctl }: Tools,
-): Promise<Finding[]> {
+async function askNodes(options: RemainingOptions, view: ClusterView, { talosctl }: Tools): Promise<Finding[]> {
+  const { stack, cluster, planned } = options;
   const found = await mapConcurrently(cluster.nodes, nodesAtOnce, async (node) => {
     const object = view.nodes.find(({ metadata }) => metadata.name === node.name);
     if (!object) return [];
@@ -87,7 +84,8 @@ async function askNodes(
     try {
       const configuration = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       const plan = planned?.find(({ name }) => name === node.name);
-      for (const check of nodeChecks) own.push(...(await check({ node, object, configuration, plan, talosctl }, view)));
+      for (const check of nodeChecks)
+        own.push(...(await check({ node, object, configuration, plan, talosctl }, view, options)));
     } catch (error) {
       const command = `${toolFor("talosctl", stack)} -n ${node.address} get machinestatus`;
       own.push({ node: node.name, ...unread(error, command) });

@@ -12,6 +12,7 @@ type KnownKind =
   | "vm"
   | "name-servers"
   | "host-name"
+  | "machine-configuration"
   | "network-plugin"
   | "reclaim-policy"
   | "replicas"

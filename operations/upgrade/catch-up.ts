@@ -38,7 +38,10 @@ interface CatchUpOptions extends OperationOptions {
 }
 
 const keptUntilUpgrade = "to keep that after the next upgrade, set it in the stack files";
-const unfinished = { text: "has not finished its upgrade", isBehind: true };
+const unfinished = {
+  text: `has not finished its upgrade, or you have annotated it with ${catchUpMark}`,
+  isBehind: true,
+};
 
 export class CatchUp extends Operation<CatchUpOptions> {
   /**

@@ -10,7 +10,7 @@ import type { Remaining } from "../../operations/pending-settings/finding.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { expectedPlatform } from "./expected-platform.ts";
 
-export interface RemainingRequest extends Pick<RemainingOptions, "stack" | "cluster" | "vms"> {
+export interface RemainingRequest extends Pick<RemainingOptions, "stack" | "cluster" | "vms" | "state"> {
   /** @default the stack has no valid stack file */
   plan?: ClusterPlan;
   /** @default an `up` has just deployed `plan` */

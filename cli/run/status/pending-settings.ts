@@ -8,12 +8,13 @@ import { readyAmong } from "./platform.ts";
 
 /**
  * Sets `summary.remaining`, and warns of its entries. They do not count for the health of the cluster.
- * @param deployed @default `up` has just deployed the plan
+ * @param state after an `up`, as that has left it
  */
 export async function addRemaining(
   { stack, plan, outcome, fleet }: StackRun,
   running: RemainingOptions["cluster"],
-  deployed?: Deployed,
+  state: Deployed,
+  { isAfterUp = false } = {},
 ): Promise<void> {
   const { summary, warnings } = outcome;
   if (summary?.kind !== "cluster" || !summary.nodes.some(({ name }) => readyAmong(summary.nodes)(name))) return;
@@ -28,7 +29,8 @@ export async function addRemaining(
   const name = plan?.facts.name ?? running.name;
   // `up` reads the state without its secrets.
   const cluster = { ...running, name, talosconfig: () => readFile(summary.talosconfig, "utf8") };
-  const remaining = await readRemaining({ stack, cluster, plan, deployed, vms: api && new VmControl(api) });
+  const deployed = isAfterUp ? undefined : state;
+  const remaining = await readRemaining({ stack, cluster, plan, deployed, state, vms: api && new VmControl(api) });
   if (remaining.length > 0) summary.remaining = remaining;
   const hasRun = fleet.request.verb === "up" && !outcome.upToDate;
   warnings.push(...remaining.filter((each) => !hasRun || !isWarnedByProgram(each)).map(describeRemaining));

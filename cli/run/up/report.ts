@@ -36,7 +36,10 @@ async function reportCluster(run: StackRun, stack: EngineStack): Promise<void> {
   const { engine, request } = run.fleet;
   const state = run.touched ? await engine.readState(run.stack) : undefined;
   const deployed = state ? deployedOf(state) : stack.deployed;
-  await Promise.all([addPlatform(run, stack, deployed), addRemaining(run, clusterInState(deployed))]);
+  await Promise.all([
+    addPlatform(run, stack, deployed),
+    addRemaining(run, clusterInState(deployed), deployed, { isAfterUp: true }),
+  ]);
   if (!request.push) await reportGit(run);
 }
 

@@ -163,4 +163,21 @@ describe("nodes that run something else than the state has stored", () => {
     assert.deepEqual(await subjects("node.upgrade", async () => assert.equal(await plainUp(), "")), ["lunawk01"]);
     assert.equal(await drift(), "");
   });
+
+  it("reports a configuration that was rolled back, and applies it again as the hint says", async () => {
+    const rollBack = snapshot();
+    set({ workers: { wk: { count: 1, sysctls: { "vm.max_map_count": "262144" } } } });
+    const warnings = async (line: string) => (await site.succeed(line)).luna?.warnings.join("\n") ?? "";
+    const differs = /not in effect on lunawk01: the machine configuration differs/;
+    assert.doesNotMatch(await warnings("up luna --only"), /machine configuration differs/);
+    rollBack();
+    const status = await warnings("status luna");
+    assert.match(status, /lunawk01: the machine configuration differs from the deployed one in .*max_map_count/);
+    assert.match(await warnings("up luna --only --refresh"), differs);
+    assert.match(await warnings("status luna"), differs);
+    const [annotate = ""] = status.match(/annotate node [^`]+/) ?? [];
+    await byHand(site, "luna", ({ shell }) => shell(`kubectl ${annotate}`));
+    assert.doesNotMatch(await warnings("up luna --only --refresh"), differs);
+    assert.doesNotMatch(await warnings("status luna"), differs);
+  });
 });
