@@ -4,31 +4,18 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cliWithoutStack, correctionHint, settingsPlace } from "../../../config/command-name.ts";
+import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutThisStack } from "../../../config/hint-context.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import type { HaMembership } from "../../../machines/proxmox/ha/membership.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
-import {
-  devicesDiffer,
-  disksGrow,
-  driveMoveProblem,
-  hardwareDiffers,
-  hardwareIsOutdated,
-  isEmptied,
-  isPodVolume,
-  migrationProblem,
-  tpmProblem,
-  wasOnlyRead,
-} from "../../../machines/proxmox/vms/vm-changes.ts";
+import { devicesDiffer, isEmptied, wasOnlyRead } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { isBootImage, noImage, type VmDrives } from "../../../machines/proxmox/vms/vm-drive.ts";
-import { obstacleOf } from "../../../machines/proxmox/vms/vm-holds.ts";
 import { requireUnlocked } from "../../../machines/proxmox/vms/vm-lock.ts";
-import { restartingInputs } from "../../../machines/proxmox/vms/vm-restarts.ts";
 import { changedVmValues, otherChangedVmValues } from "../../../machines/proxmox/vms/vm-values.ts";
-import { addressOf, movedVolumes } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import { addressOf, type VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import { decided } from "../../../model/guards.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../../model/verdict.ts";
@@ -44,6 +31,14 @@ import { deleteDetached, detachedVolumes } from "./detached-disks.ts";
 import type { DiskRemoval, DiskUse } from "./disk-use.ts";
 import { lostDeviceWarnings } from "./removed-devices.ts";
 import { findObstacle, type Rejection, type VmUpdate } from "./update-blockers.ts";
+import {
+  changeRejection,
+  describeWithoutRestart,
+  effectOf,
+  removedDataDisks,
+  type Site,
+  stateRejection,
+} from "./update-decisions.ts";
 
 /** What the hooks of VMs do to a running node. */
 export interface VmOperations {
@@ -78,7 +73,7 @@ export interface VmGates {
   diskUse: (removal: DiskRemoval) => Promise<DiskUse[]>;
   /** Returns whether two hosts have different endpoints. */
   areSeparate: (hosts: string[]) => boolean;
-  site: Parameters<typeof migrationProblem>[2];
+  site: Site;
   drives: VmDrives;
   apartRule: Pick<ApartRule, "allowMove">;
   haMembership: Pick<HaMembership, "keep">;
@@ -120,11 +115,11 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     const exits: (() => Promise<void>)[] = [];
     entered.set(node, exits);
     const allowMove = async () => {
-      if (old?.nodeName === next?.nodeName) return;
-      await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
-      exits.push(await gates.haMembership.keep(Number(old?.vmId), String(old?.nodeName)));
+      if (old.nodeName === next.nodeName) return;
+      await gates.apartRule.allowMove(Number(old.vmId), String(next.nodeName));
+      exits.push(await gates.haMembership.keep(Number(old.vmId), String(old.nodeName)));
     };
-    if (await operations.empty(node, Number(old?.vmId))) return allowMove();
+    if (await operations.empty(node, Number(old.vmId))) return allowMove();
     try {
       const effect = effectOf(oldInputs, update);
       if (effect) {
@@ -133,7 +128,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         exits.push(async () => release());
         await unlocked();
       }
-      if (devicesDiffer(old?.disks, next?.disks)) {
+      if (devicesDiffer(old.disks, next.disks)) {
         await operations.diskGate.before(node);
         exits.push(() => operations.diskGate.after(node));
       }
@@ -209,37 +204,17 @@ async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGat
   };
 }
 
-/** Returns whether an update changes hardware that needs a restart. */
-function changesHardware(inputs: unknown, { old, next, config, isImported }: VmUpdate): boolean {
-  // The inputs of an import lack the provider's defaults, and most of its hardware is ignored.
-  if (isImported && next.rebootAfterUpdate !== true) return hardwareIsOutdated(old, next);
-  const actual = config.isKnown && devicesDiffer(old.disks, next.disks) ? config.value : undefined;
-  return hardwareDiffers(inputs, next) || restartingInputs(old, next, actual).length > 0;
-}
-
 /**
  * Returns what the drive of a VM contains, which the state does not know, and what an update needs instead: the boot image
  * for an empty system disk, and none for the migration of an installed node. Undefined if the drive does not matter.
  */
-async function driveFor(node: string, old: Machine, next: Machine, { drives, bootImageOn, deployedNode }: VmGates) {
+async function driveFor(node: string, old: VmValues, next: VmValues, { drives, bootImageOn, deployedNode }: VmGates) {
   const vm = addressOf(old);
-  if (isEmptied(old ?? {}) && next?.started !== false) return { vm, needed: bootImageOn(vm.host) };
-  if (old?.nodeName === next?.nodeName) return undefined;
+  if (isEmptied(old) && next.started !== false) return { vm, needed: bootImageOn(vm.host) };
+  if (old.nodeName === next.nodeName) return undefined;
   const found = await drives.read(vm).catch(() => undefined);
   const isNeedless = isBootImage(found) && deployedNode(node)?.address !== undefined;
   return { vm, found, needed: isNeedless ? noImage : undefined };
-}
-
-/**
- * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
- * guest can crash when it moves to a host with another CPU.
- */
-function effectOf(inputs: unknown, update: VmUpdate): "restarts" | "loses its network" | "moves" | undefined {
-  const { old, next } = update;
-  if (old.started === false) return undefined;
-  if (next.rebootAfterUpdate === true && changesHardware(inputs, update)) return "restarts";
-  if (devicesDiffer(old?.networkDevices, next?.networkDevices)) return "loses its network";
-  return old?.nodeName === next?.nodeName ? undefined : "moves";
 }
 
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
@@ -249,43 +224,25 @@ async function rejectionOf(
   update: VmUpdate,
   gates: VmGates,
 ): Promise<Rejection | undefined> {
-  const { old, next, isImported } = update;
-  const { site, deployedNode } = gates;
-  // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
-  if (gates.areSeparate([String(old?.nodeName), String(next?.nodeName)])) {
-    const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; ${correctionHint(site.stack)}`;
-    return { part: "VM", reason };
-  }
-  const obstacle = obstacleOf(deployedNode(node), site.stack);
-  if (obstacle) return { part: "VM", reason: obstacle };
-  // A failed move stores its planned values with the previous inputs. The gate would wait for the node that is off.
-  const isLeftOff = old.started !== false && deployedNode(node)?.live?.isRunning === false;
-  if (isLeftOff && !isImported && movedVolumes(inputs, old).length > 0) {
-    const reason = `its VM is off after an unfinished move to another storage; run \`${cliWithoutStack("pulumi")} refresh -s ${site.stack}\` first`;
-    return { part: "storage", reason };
-  }
+  const { old, next } = update;
+  const isAtOtherEndpoint = gates.areSeparate([String(old.nodeName), String(next.nodeName)]);
+  const ofState = stateRejection(inputs, update, { deployed: gates.deployedNode(node), isAtOtherEndpoint });
+  if (ofState) return ofState;
   const drive = await driveFor(node, old, next, gates);
-  const fileId = drive?.needed ?? drive?.found;
-  const known = [
-    { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
-    { part: "storage", reason: isImported ? undefined : driveMoveProblem(node, old, next, site.stack) },
-    { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
-  ].find((each): each is Rejection => Boolean(each.reason));
-  const obstacleInProxmox = known ?? (await findObstacle(gates.api, update)) ?? (await usedDisk(node, update, gates));
-  if (obstacleInProxmox || isEmptied(next) || !effectOf(inputs, update)) return obstacleInProxmox;
+  const obstacle =
+    changeRejection(node, update, drive?.needed ?? drive?.found, gates.site) ??
+    (await findObstacle(gates.api, update)) ??
+    (await usedDisk(node, update, gates));
+  if (obstacle || isEmptied(next) || !effectOf(inputs, update)) return obstacle;
   const reason = await gates.pairProblem(node);
   return reason ? { part: "VM", reason } : undefined;
 }
 
 /** An update with `--target` passes the guard of the plan, which has the same check. */
 async function usedDisk(node: string, update: VmUpdate, gates: VmGates): Promise<Rejection | undefined> {
-  const { old, next, config, isImported } = update;
-  // After a refresh, the outputs also have the volumes of pods. The system disk only goes when its node is replaced.
-  const interfaces = removedDisks(old, next)
-    .filter((disk) => disk.interface !== "scsi0" && !isPodVolume(disk.pathInDatastore))
-    .map((disk) => disk.interface);
-  if (isImported || interfaces.length === 0) return undefined;
-  const uses = await gates.diskUse({ node, interfaces, config });
+  const interfaces = removedDataDisks(update);
+  if (interfaces.length === 0) return undefined;
+  const uses = await gates.diskUse({ node, interfaces, config: update.config });
   const reason = uses.flatMap(({ refusal }) => refusal ?? []).join("\n");
   return reason ? { part: "disks", reason } : undefined;
 }
@@ -313,26 +270,11 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
         return { what: "hardware", impact: "restart" };
       }
       const effect = describeWithoutRestart(oldInputs, update);
-      const mayDrain = devicesDiffer(old?.disks, next?.disks) && (await gates.drainsForDisks(node)) !== false;
+      const mayDrain = devicesDiffer(old.disks, next.disks) && (await gates.drainsForDisks(node)) !== false;
       if (!mayDrain) return effect === undefined ? undefined : { what: effect, impact: "none" };
       await gates.describeDrain(node);
       return { what: effect ?? "disks", impact: "drain-for-volumes" };
     },
     gates.machineOf,
   );
-}
-
-function describeWithoutRestart(inputs: unknown, update: VmUpdate): string | undefined {
-  const { old, next, isImported } = update;
-  const effect = effectOf(inputs, update);
-  if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
-  if (effect) return "NIC, with a few seconds without network";
-  // A VM that is off starts with its new hardware.
-  if (old?.started !== false && changesHardware(inputs, update)) {
-    const reason = isImported ? "is imported" : "has no guest agent that could shut it down";
-    return `hardware, from the next power cycle on, because the VM ${reason}`;
-  }
-  // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions
-  // that are in use do not grow.
-  return disksGrow(old?.disks, next?.disks) ? "a larger disk, which Talos uses after its next reboot" : undefined;
 }
