@@ -60,10 +60,11 @@ export const groups: Group[] = [
     tests: [
       "test/unit/machines/proxmox/vms/vm-ownership.test.ts",
       "test/unit/machines/proxmox/vms/planned-identity.test.ts",
+      "test/unit/operations/nodes/vms/ownership-verdict.test.ts",
+      "test/unit/operations/observed/vm-claims.test.ts",
+      "test/unit/machines/proxmox/vms/identify-vms.test.ts",
       "test/unit/machines/proxmox/groups.test.ts",
       "test/unit/guards/own-vms.test.ts",
-      "test/unit/cli/recover/guards.test.ts",
-      "test/unit/cli/recover/take-down.test.ts",
     ],
   },
   {
@@ -78,8 +79,8 @@ export const groups: Group[] = [
       "test/unit/machines/proxmox/vms/disk-ownership.test.ts",
       "test/unit/operations/nodes/vms/detached-disks.test.ts",
       "test/unit/operations/nodes/vms/update-blockers.test.ts",
+      "test/unit/stacks/checks/storage/disks-deleted-with-vm.test.ts",
       "test/unit/guards/own-vms.test.ts",
-      "test/unit/guards/plan.test.ts",
     ],
   },
   {
@@ -119,11 +120,15 @@ export const groups: Group[] = [
   },
   {
     name: "the update of a VM",
-    sources: ["operations/nodes/vms/update-hooks.ts", "operations/nodes/vms/update-blockers.ts"],
+    sources: [
+      "operations/nodes/vms/update-hooks.ts",
+      "operations/nodes/vms/update-decisions.ts",
+      "operations/nodes/vms/update-blockers.ts",
+    ],
     tests: [
       "test/unit/operations/nodes/vms/update-blockers.test.ts",
+      "test/unit/operations/nodes/vms/update-hooks.test.ts",
       "test/unit/operations/nodes/vms/disk-use.test.ts",
-      "test/unit/guards/steps.test.ts",
     ],
   },
   {
@@ -138,7 +143,7 @@ export const groups: Group[] = [
   {
     name: "the destroy of a cluster",
     sources: ["stacks/cluster/protection.ts", "operations/guards/replacement-hooks.ts"],
-    tests: ["test/unit/guards/steps.test.ts", "test/unit/stacks/own-mistakes.test.ts"],
+    tests: ["test/unit/stacks/protection.test.ts", "test/unit/guards/steps.test.ts"],
   },
   {
     name: "the archiving of a database",

@@ -4,7 +4,7 @@ import { deployedOf } from "../../../cli/state/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
-import { recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
+import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
 import { apiWith, testGuard, withHooks } from "../../support/guards.ts";
 
 const uuid = "7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
@@ -15,7 +15,7 @@ const urn = (type: string, name = "xwk01") => urnOf({ project: "p", stack: "x" }
 const vm = { vmId: 100, nodeName: "pve" };
 const records = (revision: number, each: object) => ({ vmRecords: { revision, vms: { xwk01: each } } });
 
-function deployedWith(early: object = records(1, record), late: object = {}) {
+function deployedWith(early: object = records(1, record), late: object = {}, others: object[] = []) {
   const component = (type: string, outputs: object) => ({
     urn: urnOf({ project: "p", stack: "x" }, [type], "x"),
     type,
@@ -25,25 +25,40 @@ function deployedWith(early: object = records(1, record), late: object = {}) {
     component(types.deletionGuard, late),
     component(types.talosCluster, early),
     { urn: urn(types.vm), type: types.vm, outputs: vm },
+    ...others,
   ];
   return deployedOf({ deployment: { resources } });
 }
 
+/** @param configs by VM ID */
+function proxmoxWith(configs: object, replies: object = {}) {
+  const resources = Object.keys(configs).map((id) => ({ type: "qemu", vmid: Number(id), node: "pve" }));
+  const ofVms = Object.entries(configs).map(([id, config]) => [`/${id}/config`, config]);
+  return apiWith({ resources, ...Object.fromEntries(ofVms), ...replies });
+}
+
+/** Registers a resource, and calls its hooks for an event. */
+function callHooks(
+  ownVms: OwnVms,
+  event: string,
+  { type = types.vm, name = "xwk01", ...more }: Record<string, unknown>,
+) {
+  const step = { urn: urn(type, name), type, name, newInputs: vm, ...more };
+  const program = (watch: () => void) => {
+    ownVms.registerHooks();
+    watch();
+    new CustomResource(type, name, step.newInputs);
+  };
+  return withHooks(program, event, step);
+}
+
 describe("the guards of each step on a VM ID", () => {
-  /** @param configs by VM ID */
   function run(type: string, event: string, configs: object, replies: object = {}, name = "xwk01"): Promise<void> {
-    const resources = Object.keys(configs).map((id) => ({ type: "qemu", vmid: Number(id), node: "pve" }));
-    const ofVms = Object.entries(configs).map(([id, config]) => [`/${id}/config`, config]);
-    const ownVms = new OwnVms(apiWith({ resources, ...Object.fromEntries(ofVms), ...replies }), deployedWith(), []);
+    const ownVms = new OwnVms(proxmoxWith(configs, replies), deployedWith(), []);
     const values = type === types.haResource ? { resourceId: "vm:100" } : vm;
     const step = { urn: urn(type, name), name, type, oldOutputs: values, newInputs: values };
     if (type === types.vm && event === "beforeDelete") return ownVms.requireDeletable(step);
-    const program = (watch: () => void) => {
-      ownVms.registerHooks();
-      watch();
-      new CustomResource(type, name, values);
-    };
-    return withHooks(program, event, step);
+    return callHooks(ownVms, event, step);
   }
 
   for (const type of [types.vm, types.firewallRules, types.firewallOptions, types.haResource]) {
@@ -71,6 +86,59 @@ describe("the guards of each step on a VM ID", () => {
     await assert.rejects(remove("mine"), /cannot be identified: no route/);
   });
 
+  it("takes that comment as no proof for another guest, or for the VM itself", async () => {
+    const replies = { "vm:100": { comment: "cluster x, managed by Orrery" } };
+    await assert.rejects(run(types.haResource, "beforeDelete", { 100: nas }, replies), /is used by the VM "nas"/);
+    await assert.rejects(
+      run(types.vm, "beforeDelete", { 100: new Error("no route") }, replies),
+      /cannot be identified/,
+    );
+  });
+
+  it("leaves the user's own VMs and HA rules alone", async () => {
+    const ownVms = new OwnVms(
+      proxmoxWith({ 100: nas, 200: nas }, { "rules/xwk01": { resources: "vm:200" } }),
+      deployedWith(),
+      [],
+    );
+    for (const type of [types.vm, types.haRule]) {
+      const step = { type, urn: urnOf({ project: "p", stack: "x" }, [type], "xwk01"), oldOutputs: vm };
+      await callHooks(ownVms, "beforeUpdate", step);
+    }
+  });
+
+  it("checks a VM that migrates where it is now, and a firewall at its new ID", async () => {
+    const ownVms = () => new OwnVms(proxmoxWith({ 100: ours, 200: nas }), deployedWith(), []);
+    const step = { oldOutputs: vm, newInputs: { ...vm, vmId: 200 } };
+    await callHooks(ownVms(), "beforeUpdate", step);
+    await assert.rejects(callHooks(ownVms(), "beforeUpdate", { ...step, type: types.firewallRules }), /ID 200 is used/);
+  });
+
+  it("creates only the VM of a new node while Proxmox VE lists no guests", async () => {
+    const wanted = [{ name: "xwk02", vmId: 101, macAddress: "bc:24:11:05:00:22" }];
+    const create = (name: string, vmId: number) =>
+      callHooks(new OwnVms(proxmoxWith({}, { resources: new Error("down") }), deployedWith(), wanted), "beforeCreate", {
+        name,
+        newInputs: { vmId },
+      });
+    await create("xwk02", 101);
+    await assert.rejects(create("xwk01", 100), /cannot be identified: down/);
+  });
+
+  it("recognizes a VM without a record by the MAC address of the stack file, or else of the program", async () => {
+    const [planned, transformed] = ["02:00:00:00:00:01", "02:00:00:00:00:02"];
+    const change = (actual: string, wanted: object[]) => {
+      const ownVms = new OwnVms(proxmoxWith({ 100: { net0: `virtio=${actual}` } }), deployedWith({}), wanted);
+      return callHooks(ownVms, "beforeUpdate", {
+        oldOutputs: vm,
+        newInputs: { ...vm, networkDevices: [{ macAddress: transformed }] },
+      });
+    };
+    await change(planned, [{ name: "xwk01", vmId: 100, macAddress: planned }]);
+    await change(transformed, []);
+    await assert.rejects(change(planned, []), /its ID 100 is used/);
+  });
+
   it("creates no VM while one with the node's name, which can be its backup, cannot be read", async () => {
     const resources = [{ type: "qemu", vmid: 777, node: "pve", name: "xwk01" }];
     await assert.rejects(run(types.vm, "beforeCreate", { 777: new Error("busy") }, { resources }), /can be its backup/);
@@ -92,7 +160,120 @@ describe("the guards of each step on a VM ID", () => {
   }
 });
 
+describe("the destroy of a stack", () => {
+  const lent = { ...nas, scsi1: "lvm:vm-100-disk-3,size=1G" };
+  const rule = (resources: string) => ({ "rules/rule": { resources } });
+  const rows: [situation: string, configs: object, replies: object, problem?: RegExp][] = [
+    ["its VM is ours", { 100: ours, 200: nas }, rule("vm:100")],
+    ["a new node's ID is in use", { 100: ours, 101: nas }, rule("vm:100")],
+    [
+      "another VM has its ID",
+      { 100: nas },
+      rule("vm:100"),
+      /^the VM of xwk01 was not deleted, because its ID 100 is used[^\n]*$/,
+    ],
+    ["another VM uses one of its volumes", { 100: ours, 200: lent }, rule("vm:100"), /would delete lvm:vm-100-disk-3/],
+    ["another VM is in its HA rule", { 100: ours, 200: nas }, rule("vm:100,vm:200"), /also applies to vm:200/],
+    [
+      "Proxmox VE does not answer, which the hooks handle",
+      {},
+      { resources: new Error("down"), rule: new Error("down") },
+    ],
+  ];
+  for (const [situation, configs, replies, problem] of rows) {
+    it(`is ${problem ? "refused" : "allowed"} before the first step if ${situation}`, async () => {
+      const deployed = deployedWith(undefined, {}, [
+        { urn: urn(types.haRule, "rule"), type: types.haRule, outputs: {} },
+      ]);
+      const wanted = [{ name: "xwk02", vmId: 101, macAddress: "bc:24:11:05:00:22" }];
+      const ownVms = new OwnVms(proxmoxWith(configs, replies), deployed, wanted);
+      assert.equal(await ownVms.destroyProblem(), undefined);
+      ownVms.begin(deployed.vmRecords, new Map());
+      const found = await ownVms.destroyProblem();
+      if (problem) assert.match(found, problem);
+      else assert.equal(found, undefined);
+    });
+  }
+});
+
+describe("the record of a VM after its step", () => {
+  const system = { interface: "scsi0", storage: "lvm", sizeGiB: 40, volume: "lvm:vm-100-disk-0" };
+  const data = { interface: "scsi1", storage: "lvm", sizeGiB: 9, volume: "lvm:vm-100-disk-1" };
+  const config = { ...ours, scsi0: `${system.volume},size=40G`, scsi1: `${data.volume},size=9G` };
+  const before = { ...record, disks: [data] };
+  const values = { ...vm, disks: [{ interface: "scsi0", datastoreId: "lvm", size: 40 }] };
+  const unread = new Error("no route");
+
+  const rows: [situation: string, event: string, config: object, expected: object | undefined, more?: object][] = [
+    ["keeps our disks after an update", "afterUpdate", config, { ...record, disks: [system, data] }],
+    ["stays if the VM cannot be read after an update", "afterUpdate", unread, before],
+    ["only has the planned disks of a new VM", "afterCreate", config, { ...record, disks: [system] }],
+    ["is dropped if a new VM cannot be read", "afterCreate", unread, undefined],
+    ["gains no disk of an imported VM", "afterUpdate", config, before, { isImported: true }],
+    [
+      "stays after the step of a user's VM",
+      "afterCreate",
+      config,
+      before,
+      { urn: "urn:pulumi:x::p::my:app:Nas::xwk01" },
+    ],
+  ];
+  for (const [situation, event, found, expected, { isImported, ...more } = {}] of rows) {
+    it(situation, async () => {
+      const vmRecords = { revision: 2, vms: { xwk01: before, xwk02: record } };
+      const ownVms = new OwnVms(proxmoxWith({ 100: found }), deployedWith(), []);
+      ownVms.begin(vmRecords, new Map(isImported ? [["xwk01", { isImported }]] : []));
+      const oldOutputs = event === "afterCreate" ? {} : vm;
+      await callHooks(ownVms, event, { oldOutputs, newInputs: values, newOutputs: values, ...more });
+      const vms = { xwk02: record, ...(expected && { xwk01: expected }) };
+      assert.deepEqual(await ownVms.recordsAtEnd(), { revision: 2, vms });
+    });
+  }
+
+  it("is only stored by a stack that has or had VMs", async () => {
+    const recordsOf = async (revision: number, type: string) => {
+      const ownVms = new OwnVms(proxmoxWith({}), deployedWith({}), []);
+      ownVms.begin({ revision, vms: {} }, new Map());
+      await callHooks(ownVms, "none", { type });
+      return (await ownVms.recordsAtEnd())?.revision;
+    };
+    const found = [
+      await recordsOf(0, types.firewallRules),
+      await recordsOf(0, types.vm),
+      await recordsOf(1, types.firewallRules),
+    ];
+    assert.deepEqual(found, [undefined, 0, 1]);
+  });
+});
+
 describe("the records of a stack's VMs", () => {
+  it("get the verdicts of the plan, which are unknown without a list of guests", async () => {
+    const ownVms = new OwnVms(proxmoxWith({ 100: ours }), deployedWith(), []);
+    const kindsIn = async (inventory: object) =>
+      (await ownVms.observe(inventory)).owned.map(({ ownership }) => ownership.kind);
+    const value = { hosts: [], guests: [{ vmId: 100, host: "pve", isVm: true }] };
+    assert.deepEqual(
+      [await kindsIn({ isKnown: true, value }), await kindsIn({ isKnown: false })],
+      [["own"], ["unknown"]],
+    );
+  });
+
+  it("give way to the disks in the state for a template that has none", () => {
+    const of = (type: string, name: string, size: number) => ({
+      type,
+      name,
+      outputs: { disks: [{ interface: "scsi0", size }] },
+    });
+    const resources = () => [
+      of(types.firewallRules, "template", 1),
+      of(types.vm, "other", 2),
+      of(types.vm, "template", 3),
+    ];
+    const sizesOf = (name: string) =>
+      ownDisksOf({ nodes: new Map(), resources, vmRecords: { vms: {} } }, name).map(({ sizeGiB }) => sizeGiB);
+    assert.deepEqual([sizesOf("template"), sizesOf("new")], [[3], []]);
+  });
+
   it("are those of the end of a run, unless a later run has failed", () => {
     const uuidOf = (revision: number) =>
       deployedWith(records(revision, { uuid: "early" }), records(1, { uuid: "late" })).vmRecords.vms.xwk01.uuid;
@@ -107,15 +288,36 @@ describe("the records of a stack's VMs", () => {
     assert.deepEqual([recordAfter(record).vms.xwk01, recordAfter(replaced).vms.xwk01], [record, replaced]);
   });
 
+  it("have the VM that is ours, while a firewall is still at the ID of a lost one", () => {
+    const claim = { name: "xwk01", record: { ...record, vmId: 99 }, isStored: true };
+    const owned = [
+      { claim, ownership: own },
+      { claim, ownership: { kind: "lost" } },
+    ];
+    assert.deepEqual(recordsAtStart(deployedWith(), owned, new Map()).vms.xwk01, record);
+  });
+
+  it("announce a disk that the run is about to create", () => {
+    const disks = [{ interface: "scsi1", storage: "lvm", sizeGiB: 9 }];
+    const owned = [{ claim: { name: "xwk01", record, isStored: true }, ownership: own }];
+    assert.deepEqual(recordsAtStart(deployedWith(), owned, new Map([["xwk01", { disks }]])).vms.xwk01.disks, disks);
+  });
+
+  it("are not marked after the first run", () => {
+    for (const stored of [undefined, { vms: {} }])
+      assert.deepEqual(recordsAfterSuccess(records(1, replaced).vmRecords, stored).vms.xwk01, record);
+  });
+
   for (const [situation, before, ownership, isStored, plan, expected] of [
     ["its VM is unchanged", record, own, true, {}, record],
     ["its VM is proven for the first time", undefined, own, true, {}, record],
     ["its VM cannot be read", record, { kind: "unknown" }, true, {}, record],
-    ["its VM only resembles it", undefined, { kind: "unproven" }, true, {}, undefined],
+    ["its VM only resembles it", undefined, { ...own, kind: "unproven" }, true, {}, undefined],
     ["its VM is lost, and a refresh in this run can find that", record, { kind: "lost" }, true, {}, replaced],
     ["its VM is lost, and the node is removed", record, { kind: "lost" }, true, undefined, record],
     ["its VM has left the state", record, own, false, {}, replaced],
     ["it is a template that moves to another host", record, own, true, { fixedHost: "other" }, replaced],
+    ["it is a template that stays on its host", record, own, true, { fixedHost: "pve" }, record],
     ["a failed run had marked it", replaced, own, true, {}, record],
   ] as const) {
     it(`${before === expected ? "stay" : "change"} if ${situation}`, () => {

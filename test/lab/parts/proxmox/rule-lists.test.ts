@@ -64,6 +64,13 @@ describe("Orrery's rules among those of an administrator", () => {
     assert.deepEqual((await planRules(list)).changes, []);
   });
 
+  it("are not written to another group if theirs was deleted", async () => {
+    const { list, state } = await groupWith([first]);
+    state.securityGroups = { other: state.securityGroups["cluster-50"] };
+    await assert.rejects(planRules(list), /the security group cluster-50 does not exist/);
+    assert.equal(await updateProblem(list, []), undefined);
+  });
+
   it("are finished by the next run after an interruption", async () => {
     const fault: FaultRule = { operation: "PUT /cluster/firewall/groups/{group}/{pos}", kind: "error", times: 1 };
     const { list, comments } = await groupWith([first, office, ping], [fault]);

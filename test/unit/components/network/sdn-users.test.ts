@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import type { SdnObject } from "../../../../components/network/sdn-objects.ts";
-import { leavingHostsProblem, usedVnetsProblem, usedZoneProblem } from "../../../../components/network/sdn-users.ts";
+import {
+  leavingHostsProblem,
+  storedGuestIds,
+  usedVnetsProblem,
+  usedZoneProblem,
+} from "../../../../components/network/sdn-users.ts";
 import { mediaIn } from "../../../../machines/proxmox/guest-references.ts";
+import { types } from "../../../../model/resource-types.ts";
 
 const office: SdnObject = { kind: "vnet", id: "office", values: { zone: "evpn", tag: "200" } };
 const zone: SdnObject = { kind: "zone", id: "evpn", values: { controller: "ctl", "vrf-vxlan": "4096" } };
@@ -47,6 +53,18 @@ describe("the deletion of a VNet", () => {
   const cases: Record<string, [Record<string, unknown>, string?]> = {
     "guests on other bridges": [{}],
     "a VM": [{ [config]: connected }, used('VM 200 "nas"')],
+    "a VM's eleventh NIC": [
+      { [config]: { net0: "virtio=BC:24:11:00:00:01", net10: "bridge=office" } },
+      used('VM 200 "nas"'),
+    ],
+    "a VM that fails to show its current NICs": [
+      { [`${config}?current=1`]: new Error("timeout") },
+      unread.replace("its host pve01 is offline", "timeout"),
+    ],
+    "a guest on an offline host of another zone": [
+      { ...offline, "/cluster/sdn/zones": [{ zone: "lab", nodes: "pve02" }] },
+      unread,
+    ],
     "a stopped template": [
       { [guests]: [{ ...nas, template: 1, status: "stopped" }], [config]: connected },
       used('template 200 "nas"'),
@@ -86,6 +104,22 @@ describe("the deletion of a VNet", () => {
     });
   }
 
+  it("only takes a subnet as Orrery's in the VNet in which it was created", async () => {
+    const elsewhere = { vnet: "lab", cidr: "a" };
+    assert.match(await usedVnetsProblem(apiWith({}), [office], { subnets: [elsewhere] }), /did not create \(a\)/);
+    assert.equal(await usedVnetsProblem(apiWith({}), [office], { subnets: [elsewhere, ...stored.subnets] }), undefined);
+  });
+
+  it("takes the VMs and containers of a state as those that its destroy deletes", () => {
+    const state = {
+      node: { type: types.vm, outputs: { vmId: 1 } },
+      container: { type: types.vm.replace(/\w+$/, "ContainerLegacy"), outputs: { vmId: 2 } },
+      firewall: { type: types.firewallRules, outputs: { vmId: 3 } },
+      otherCloud: { type: "cloud:index/vm:Vm", outputs: { vmId: 4 } },
+    };
+    assert.deepEqual([storedGuestIds(state), storedGuestIds(state, (urn) => urn === "node")], [[1, 2], [1]]);
+  });
+
   it("does not wait for the guests that the same run deletes", async () => {
     const api = apiWith({ ...offline, [config]: connected });
     assert.equal(await usedVnetsProblem(api, [office], stored, ({ vmId }) => vmId === 200), undefined);
@@ -102,6 +136,30 @@ describe("the zone", () => {
     );
   });
 
+  it("stays while it has a VNet of another stack, unless it is not Orrery's zone", async () => {
+    const vnets = [
+      { vnet: "office", zone: "evpn", tag: 200 },
+      { vnet: "dmz", zone: "evpn" },
+      { vnet: "far", zone: "lab" },
+    ];
+    const problem = (replies: object, known = {}) =>
+      usedZoneProblem(apiWith({ "/cluster/sdn/vnets": vnets, ...replies }), { ...stored, ...known });
+    assert.match(await problem({}), /VNets that this stack did not create \(dmz\)/);
+    assert.match(await problem({}, { vnets: new Map() }), /did not create \(office, dmz\)/);
+    assert.deepEqual(
+      [await problem({ "/cluster/sdn/zones": [] }), await problem({}, { zone: undefined })],
+      [undefined, undefined],
+    );
+  });
+
+  it("is deleted beside a zone with another controller", async () => {
+    const zones = [
+      { zone: "evpn", controller: "ctl", "vrf-vxlan": 4096 },
+      { zone: "lab", controller: "other" },
+    ];
+    assert.equal(await usedZoneProblem(apiWith({ "/cluster/sdn/zones": zones }), stored), undefined);
+  });
+
   it("only keeps a host that is online and has guests in it", async () => {
     const problem = (replies: object, host = "pve01") =>
       leavingHostsProblem(apiWith({ [config]: connected, ...replies }), zone, [host]);
@@ -113,7 +171,12 @@ describe("the zone", () => {
 
 describe("mediaIn", () => {
   it("returns the files in CD drives, and no disks", () => {
-    const drives = { ide2: "a:iso/b.iso,media=cdrom,size=1M", sata1: "file=c,media=cdrom", scsi0: "d,size=1G" };
+    const drives = {
+      ide2: "a:iso/b.iso,media=cdrom,size=1M",
+      scsi10: "file=c,media=cdrom",
+      scsi0: "d,size=1G",
+      description: "e,media=cdrom",
+    };
     assert.deepEqual(mediaIn(drives), ["a:iso/b.iso", "c"]);
   });
 });

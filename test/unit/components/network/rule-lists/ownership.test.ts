@@ -42,6 +42,7 @@ describe("the rules that can be an earlier release's or an administrator's", () 
   const found = { rules: on(office, vpn, byHand) };
   const cases: Record<string, [Partial<KnownList>, FoundRule[]]> = {
     "are stored ones of Orrery's kinds next to a planned one": [{ stored: found.rules }, on(vpn)],
+    "do not exist in a list that is not in the state": [{}, []],
     "exclude one that only Proxmox VE has": [{ stored: on(office) }, []],
     "exclude one that is known to be Orrery's": [{ stored: on(vpn) }, []],
     "do not exist once there is a record": [{ stored: found.rules, record: { rules: [office] } }, []],
@@ -82,6 +83,23 @@ describe("the writer of a list", () => {
       refreshed,
       { hasTransforms: true },
     ],
+    "such rules in a program without transforms": ["nobody", { stored: refreshed, record: undefined }, refreshed],
+    "an empty group that has taken the name, in such a program": [
+      "nobody",
+      { record: undefined },
+      [],
+      { comment: "other", hasTransforms: true },
+    ],
+    "an own group that has only an administrator's rule, before the first up": [
+      "api",
+      { stored: undefined },
+      on(byHand),
+    ],
+    "a VM that has only such a rule, before the first up": [
+      "api",
+      { stored: undefined, comment: undefined },
+      on(byHand),
+    ],
     "unstored ones in such a list": ["nobody", { record: undefined }, refreshed, { hasTransforms: true }],
   };
   for (const [what, [writer, known, rules, run]] of Object.entries(cases)) {
@@ -101,6 +119,9 @@ describe("the record of a list", () => {
     assert.deepEqual(recordOf(list, undefined), { rules: [vpn, office] });
     assert.deepEqual(recordOf(list, { rules: on(byHand, vpn) }), { rules: [vpn] });
   });
+
+  it("begins with the planned rules", () =>
+    assert.deepEqual(recordOf({ planned: [vpn] }, undefined), { rules: [vpn] }));
 
   it("has what the provider has written", () => {
     assert.deepEqual(recordOf(list, { rules: on(office) }, on(vpn)), { rules: [vpn] });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
-import { disksDeletedWith } from "../../../../../operations/observed/deleted-disks.ts";
+import { misplacedDisks, provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
+import { disksDeletedWith, lentVolumeProblems } from "../../../../../operations/observed/deleted-disks.ts";
 
 const volume = (number: number, storage = "lvm", vmId = 100) => `${storage}:vm-${vmId}-disk-${number}`;
 const disk = (number: number, sizeGiB: number, ...place) => `${volume(number, ...place)},size=${sizeGiB}G`;
@@ -81,6 +81,25 @@ describe("the data disk in a VM's next record", () => {
       "scsi1 tank:vm-100-disk-3 100",
     ],
     ["the user has exchanged it on an imported VM", { scsi1: disk(3, 150) }, { isImported: true }, ""],
+    [
+      "the user has added a disk of its size to an imported VM",
+      { scsi1: disk(1, 100), scsi2: disk(2, 100) },
+      { isImported: true },
+      "scsi1 lvm:vm-100-disk-1 100",
+    ],
+    [
+      "the first record finds a user's disk",
+      { scsi1: disk(1, 100), scsi2: disk(2, 9) },
+      first,
+      "scsi1 lvm:vm-100-disk-1 100",
+    ],
+
+    [
+      "it was detached beside a spare volume",
+      { unused0: volume(1), unused1: volume(7) },
+      { before: { ...record, spareVolumes: [volume(7)] } },
+      "scsi1 lvm:vm-100-disk-1 100, spare lvm:vm-100-disk-7",
+    ],
     ["a pod's volume has its interface", { scsi1: "lvm:vm-9999-pvc-1,size=100G" }, {}, "scsi1 planned 100"],
   ];
   for (const [situation, config, evidence, expected] of rows) {
@@ -111,6 +130,9 @@ describe("a disk that would be deleted with its VM", () => {
     ["it has the interface of ours", { scsi1: disk(4, 100) }, "refused", "refused"],
     ["it has the interface and the name of ours", { scsi1: disk(1, 500) }, "refused", "refused"],
     ["it belongs to another VM ID", { scsi2: disk(0, 9, "lvm", 1100) }, "", ""],
+    ["it is detached, and belongs to another VM ID", { unused0: volume(0, "lvm", 1100) }, "", ""],
+    ["a user has attached it as the eleventh disk", { scsi10: disk(7, 9) }, "refused", "refused"],
+    ["a user has detached it as the eleventh disk", { unused10: volume(7) }, "refused", "refused"],
     ["it is ours, and detached", { unused0: volume(1) }, "refused", "warned"],
     ["it was added and detached by hand", { unused0: volume(7) }, "refused", "refused"],
     [
@@ -134,10 +156,48 @@ describe("a disk that would be deleted with its VM", () => {
       const deployed = { nodes: new Map([["wk", { disks: [system, data] }]]), vmRecords: { vms: { wk: vm } } };
       const results = ["removal", "deletion"].map((cause) =>
         disksDeletedWith({ name: "wk", vmId: 100, config: { scsi0, ...config } }, deployed, cause)
-          .map(({ isRefused }) => (isRefused ? "refused" : "warned"))
+          .map(({ isRefused }) => ({ true: "refused", false: "warned" })[isRefused])
           .join(),
       );
       assert.deepEqual(results, [onRemoval, onDestroy]);
     });
+  }
+
+  it("is only taken for ours with another size if it has our interface and volume", () => {
+    const deployed = { nodes: new Map(), vmRecords: { vms: { wk: record } } };
+    const textOf = (config: object) =>
+      disksDeletedWith({ name: "wk", vmId: 100, config }, deployed, "removal")[0].message;
+    assert.match(textOf({ scsi1: disk(1, 500) }), /which had 100 GiB, and can be another disk/);
+    for (const config of [{ scsi1: disk(4, 500) }, { scsi4: disk(1, 500) }])
+      assert.match(textOf(config), /attached by hand/);
+  });
+});
+
+it("a replaced system disk is ours while the previous one is still detached", () => {
+  const evidence = { before: record, wanted: [system], stored: [system], isImported: false };
+  const { disks } = provenDisks({ scsi0: disk(5, 40), unused0: volume(0) }, evidence);
+  assert.deepEqual(disks, [{ ...system, volume: volume(5) }]);
+});
+
+it("the system disk stays in the record while the data disk is detached", () => {
+  const evidence = { before: record, wanted: [], stored: [], isImported: false };
+  assert.deepEqual(provenDisks({ scsi0, unused0: volume(1) }, evidence).disks, record.disks);
+});
+
+it("a disk is misplaced if it is on another interface, but not if only its volume's name is", () => {
+  const keysIn = (config: object) => misplacedDisks({ scsi0, ...config }, record.disks).map(({ key }) => key);
+  assert.deepEqual([keysIn({ scsi4: disk(1, 100) }), keysIn({ scsi4: disk(1, 500) })], [["scsi4"], []]);
+});
+
+describe("a volume with the ID of a deleted VM", () => {
+  for (const [holder, guest, isLent] of [
+    ["another VM", { vmId: 200, config: { scsi10: disk(1, 9) } }, true],
+    ["a container", { vmId: 200, config: { mp0: disk(1, 9) } }, true],
+    ["the VM itself", { vmId: 100, config: { scsi1: disk(1, 9) } }, false],
+    ["a VM at another endpoint", { vmId: 200, group: ["b"], config: { scsi1: disk(1, 9) } }, false],
+    ["the description of a VM", { vmId: 200, config: { description: volume(1) } }, false],
+  ] as const) {
+    it(`${isLent ? "stops" : "does not stop"} the deletion if ${holder} has it`, () =>
+      assert.equal(lentVolumeProblems({ name: "wk", vmId: 100, host: "a" }, [guest]).length, Number(isLent)));
   }
 });

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { copiesOf, ownershipOf, placeholderDescription } from "../../../../../machines/proxmox/vms/vm-ownership.ts";
+import {
+  copiesOf,
+  describeGuest,
+  identityIn,
+  ownershipOf,
+  placeholderDescription,
+} from "../../../../../machines/proxmox/vms/vm-ownership.ts";
 
 const uuid = "7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
 const otherUuid = "84c06299-4ce0-4c98-ac3f-5612a0ec54c3";
@@ -95,6 +101,44 @@ describe("the verdict on a node's VM with a record", () => {
       { 100: { ...nas, name: "xwk01" } },
       "lost not 100",
     ],
+    [
+      "the stack file names the first of two backups",
+      { ...recorded, plannedId: 777 },
+      { 777: ours, 778: ours },
+      "restored 777",
+    ],
+    ["a copy with another UUID has its name and MAC address", recorded, { 777: recreated }, "copied 777"],
+    [
+      "the VM at its ID has the placeholder's description and a NIC",
+      recorded,
+      { 100: { ...nas, description: placeholderDescription("xwk01") } },
+      "lost not 100",
+    ],
+    [
+      "Proxmox VE has added a line break to the placeholder",
+      recorded,
+      { 100: { description: `${placeholderDescription("xwk01")}\n` } },
+      "own 100",
+    ],
+    [
+      "the VM at its ID is still locked, but has another configuration",
+      recorded,
+      { 100: { ...nas, lock: "create" } },
+      "lost not 100",
+    ],
+    [
+      "the stack file gives it the ID and the MAC address of another VM",
+      { ...recorded, vmId: 200 },
+      { 200: { ...nas, net0: ours.net0 } },
+      "lost not 200",
+    ],
+    [
+      "its clone has another cluster's description",
+      { ...recorded, clusterNames: ["mars"] },
+      { 777: clone },
+      "copied 777",
+    ],
+    ["a container has its name", recorded, { 777: "container" }, "lost"],
     ["it is being restored in place", recorded, { 100: { lock: "create" } }, "unknown 100"],
     ["its host does not answer", recorded, { 100: "unreadable", 777: ours }, "unknown 100"],
     ["a VM with its name cannot be read", recorded, { 777: "unreadable" }, "unknown"],
@@ -102,6 +146,10 @@ describe("the verdict on a node's VM with a record", () => {
 
   it("is unknown if the token cannot see its ID", () => {
     assert.equal(verdict(recorded, {}, new Map([[100, "hidden"]])), "unknown");
+  });
+
+  it("is lost if only a VM with another name cannot be read", () => {
+    assert.equal(verdict({ ...recorded, name: "xwk02" }, { 777: "unreadable" }), "lost");
   });
 
   it("is unknown if its endpoint is down", () => {
@@ -198,10 +246,40 @@ describe("the verdict on a template", () => {
 
 describe("the copies of a node's VM", () => {
   it("are its clones and backups, and not the nodes that were created in the same second", () => {
-    const seen = inventory({ 100: ours, 101: sibling, 102: nas, 777: clone, 778: ours, 779: "container" });
+    const seen = inventory({
+      100: ours,
+      101: sibling,
+      102: nas,
+      777: clone,
+      778: { smbios1: ours.smbios1 },
+      779: "container",
+    });
     assert.deepEqual(
       copiesOf(recorded, seen.guests[0], seen).map(({ vmId }) => vmId),
       [777, 778],
     );
+  });
+
+  for (const [situation, states, plannedId, isRival] of [
+    ["both run", ["running", "running"], 100, false],
+    ["both are off", ["stopped", "stopped"], 100, false],
+    ["only the copy runs", ["stopped", "running"], 100, true],
+    ["the stack file names the copy", ["running", "stopped"], 777, true],
+  ] as const) {
+    it(`${isRival ? "compete" : "do not compete"} with it if ${situation}`, () => {
+      const seen = inventory({ 100: ours, 777: ours });
+      for (const [index, status] of states.entries()) seen.guests[index].status = status;
+      assert.equal(ownershipOf({ ...recorded, plannedId }, seen).rival?.vmId, isRival ? 777 : undefined);
+    });
+  }
+});
+
+describe("a guest", () => {
+  it("has no identity if its UUID consists of zeros, like that of other guests", () => {
+    assert.equal(identityIn({ smbios1: `uuid=${uuid.replace(/\w/g, "0")}` }).uuid, undefined);
+  });
+
+  it("is described without a name if it has none", () => {
+    assert.equal(describeGuest({ isVm: false, host: "a" }), "the container on host a");
   });
 });
