@@ -42,7 +42,11 @@ export function usedPoolsHook(name: string, kubeconfig: pulumi.Output<string>): 
     const change = `cannot remove ${removed.map((pool) => pool.name).join(" and ")} from add-on ${after.name}`;
     const volumes = await readVolumes(config, change);
     const lost = volumes.filter((volume) => removed.some((pool) => isInPool(volume, pool)));
-    return lost.length > 0 ? `${change}: ${describeLoss(lost)}; ${partialDeletionHint}` : undefined;
+    // Deleting such a PersistentVolume would leave its image in the pool.
+    const retained = lost.every(({ isBound }) => isBound)
+      ? ""
+      : "; a retained volume has no claim left, and is erased if you set its reclaim policy to Delete";
+    return lost.length > 0 ? `${change}: ${describeLoss(lost)}; ${partialDeletionHint}${retained}` : undefined;
   };
   return refusalHook("used-pools", name, problemOf, "preflight");
 }

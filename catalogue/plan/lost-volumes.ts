@@ -184,7 +184,10 @@ export function chartData(addon: string, { kind, metadata }: KubernetesObject, c
   return [...(cluster ? [downstreamData(cluster)] : []), addon, kind.toLowerCase(), metadata.name].join("/");
 }
 
-export const partialDeletionHint = "back up what you need, delete the claims with kubectl, then run `up` again";
+/** The last resort. A message must first offer a way that keeps the data. */
+export const claimDeletionSteps = "back up what you need, delete the claims with kubectl, then run `up` again";
+
+export const partialDeletionHint: string = `revert the change to keep the data, or ${claimDeletionSteps}`;
 
 function hintFor(removed: readonly Addon[]): string {
   const names = removed.map(({ name }) => name).join(" or ");

@@ -14,7 +14,7 @@ import type { Observation } from "../observed/observation.ts";
 import { readDrainPolicy } from "../observed/storage/longhorn-drain.ts";
 import { type NodeVolumes, readVolumeCopies } from "../observed/storage/volume-copies.ts";
 import { longhornDriver } from "../observed/storage/volume-longhorn.ts";
-import { type Holding, onlyCopy, type VolumeCopies } from "../observed/storage/volume-types.ts";
+import { type Holding, lastResort, type VolumeCopies } from "../observed/storage/volume-types.ts";
 import { deleteAnnotation, type Machine, machineEntry } from "./machines.ts";
 import { inDownstream } from "./running-cluster.ts";
 import { strandedByDeletions } from "./stranded-machines.ts";
@@ -135,7 +135,7 @@ function lossesOf(
 /** If Longhorn holds each drain until it has rebuilt its replicas, a volume only needs a second one now. */
 function whileRolling({ holdings, unlocated, blocksDrains }: DownstreamVolumes, node: string): VolumeCopies {
   const policy = blocksDrains ? "" : "set Longhorn's node-drain-policy to block-if-contains-last-replica, and ";
-  const hint = `${policy}give each volume two healthy replicas in Longhorn; or ${onlyCopy.hint}`;
+  const hint = `${policy}give each volume two healthy replicas in Longhorn; ${lastResort}`;
   const rebuilt = (holding: Holding): Holding => ({
     ...holding,
     harmOf: (lost) => {

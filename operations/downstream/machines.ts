@@ -119,7 +119,7 @@ function holdOf({ name, annotations = {} }: MachineObject["metadata"], cluster: 
   if (successorHook in annotations) return "it waits for its successor; list it in `replace`, and run `up`";
   const reason = annotations[lastCopyHook];
   if (reason === unchecked) return `${unchecked} by the Deployment ${cluster}-machines or by \`up\``;
-  const wayOut = `run \`up\`, which releases it if no data is lost; otherwise back up the data and delete the claims, or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
+  const wayOut = `run \`up\`, which releases it if no data is lost; otherwise copy the data to a PVC on another node or back it up, and only then delete the claims or set \`allowDataLoss: [${machineEntry(cluster, name)}]\``;
   return reason && `it is kept, because ${reason}; ${wayOut}`;
 }
 

@@ -1,7 +1,7 @@
 /** Messages that say why a Helm release is refused, and how the user can proceed. */
 import { engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { pauseStep } from "../../catalogue/delivery/release-inputs.ts";
-import { chartData, describeLoss, describeObjects, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
+import { chartData, claimDeletionSteps, describeLoss, describeObjects } from "../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../config/command-name.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { shellWord } from "../../model/shell-word.ts";
@@ -58,7 +58,7 @@ export function rejectionRefusal(stack: string, release: PlannedRelease, rejecti
 
 function replacementSteps({ cluster, application, source }: PlannedRelease, { object }: Rejection): string {
   const { kind } = object;
-  if (kind.startsWith("PersistentVolume")) return partialDeletionHint;
+  if (kind.startsWith("PersistentVolume")) return claimDeletionSteps;
   const isCustom = !isBuiltIn({ ...object, metadata: object });
   const command = [
     commandFor("delete", { ...object, metadata: object }),

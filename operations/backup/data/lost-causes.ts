@@ -67,7 +67,9 @@ function lossesIn({ lost, unmounted, others, unread: silent }: LostClaims, backu
   const losses = lost
     .filter(({ claim }) => !isTemporary(claim))
     .map(({ claim, nodes, hasLeft }): Loss => {
-      const { next, restore } = hintFor(claim, others, backups);
+      const { next: step, restore } = hintFor(claim, others, backups);
+      // A VM on a host that is down keeps its disks, and so can a bare-metal machine.
+      const next = hasLeft ? `unless you can still get the data from the disks, ${step}` : step;
       const reason = `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : "and the files are gone"}`;
       return { cause: { object: objectOf(claim), reason, next, state: "failed", addons: [] }, restore };
     });

@@ -42,7 +42,7 @@ const hints: [RegExp, string][] = [
   [/exceeded quota|failed quota/, "change the resources of the pod, or the ResourceQuota of its namespace"],
   [
     /storageclass\S* "[^"]*" not found|no storage class is set/,
-    "create the storage class, or delete the PVC and give it a class that exists",
+    "create the storage class, or, if the PVC is still Pending, delete it and give it a class that exists",
   ],
   [/Insufficient /, "lower the requests of the pod, or add a node with enough room"],
   [/OOMKilled/, "raise the memory limit of the container"],

@@ -13,6 +13,7 @@ import {
   type Harm,
   type Holding,
   isReady,
+  lastResort,
   onlyCopy,
   type Spread,
   type StorageNode,
@@ -144,12 +145,12 @@ function isComplete({ active, healthyAt, failedAt, lastHealthyAt = "", lastFaile
 function hintFor(lost: Copy[], namespace: string): string {
   const nodes = [...new Set(lost.flatMap(({ node, isUsable }) => (isUsable ? node : [])))].sort();
   if (nodes.length === 0) {
-    return "Longhorn has no healthy replica, so start the nodes with their replicas, or delete these claims";
+    return "Longhorn has no healthy replica, so start the nodes with their replicas, or salvage a failed one in Longhorn; only delete these claims if you can do without their data";
   }
   const patch = JSON.stringify({ spec: { allowScheduling: false, evictionRequested: true } });
   const commands = nodes.map(
     (node) =>
       `\`${cli("kubectl")} patch nodes.longhorn.io ${node} --namespace ${namespace} --type merge --patch '${patch}'\``,
   );
-  return `move the replicas to another node of Longhorn with ${commands.join(" and ")}, and wait until they have moved; or ${onlyCopy.hint}`;
+  return `move the replicas to another node of Longhorn with ${commands.join(" and ")}, and wait until they have moved; ${lastResort}`;
 }

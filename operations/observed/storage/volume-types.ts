@@ -110,7 +110,10 @@ export function isReady(status: Conditions | undefined): boolean {
   return readyCondition(status)?.status === "True";
 }
 
+/** Ends a hint that has first offered a way to keep the data. */
+export const lastResort = "as a last resort, back up the data, then delete these claims";
+
 export const onlyCopy: Harm = {
   what: "the only copy of the volumes of",
-  hint: "back up the data, then delete these claims",
+  hint: `keep the node, or copy the data to a PVC on another node; ${lastResort}`,
 };

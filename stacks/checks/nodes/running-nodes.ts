@@ -60,7 +60,7 @@ export async function checkRunningNodes(
     ...problemIf(withData.length > 0, {
       path: "",
       message: `VMs without a configuration exist that the state does not have, and their data disks can contain data (${dataNames})`,
-      hint: "delete the VMs on their hosts if their data is not needed, then run `up` again",
+      hint: "to keep the data, first reassign those disks to another VM in Proxmox VE; delete the VMs on their hosts, then run `up` again",
     }),
   ];
   if (problems.length > 0) return { verdict: settingsVerdict(stack, problems), unfinished: [] };

@@ -34,7 +34,7 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
     const { guest, rival } = ownership;
     if (!rival || isDestroy || !claim.wanted) return { action: "keep" };
     const adoption = `delete VM ${guest.vmId} and set ${overridesFor(claim, claim.wanted, rival)}`;
-    const problem = `VM ${rival.vmId} on ${rival.host} is a copy of ${claim.name}, whose VM ${guest.vmId} still exists, and only one of them can run; to adopt the copy, ${adoption}; otherwise, stop the copy`;
+    const problem = `VM ${rival.vmId} on ${rival.host} is a copy of ${claim.name}, whose VM ${guest.vmId} still exists, and only one of them can run; stop the copy, or to adopt it and lose the disks of the original, ${adoption}`;
     return { action: "refuse", problem, isTaken: false };
   }
   if (ownership.kind === "unknown" || ownership.kind === "unproven") return { action: "keep" };

@@ -47,7 +47,7 @@ describe("the replacement of a node in the lab", () => {
     const outcome = await replace(true, asked);
     assert.equal(
       outcome?.stacks[0]?.failure?.causes[0]?.message,
-      "lunawk01 was not replaced, because its system disk has the only copy of the volumes of shop/data: back up the data, then delete these claims",
+      "lunawk01 was not replaced, because its system disk has the only copy of the volumes of shop/data: keep the node, or copy the data to a PVC on another node; as a last resort, back up the data, then delete these claims",
     );
     assert.deepEqual(asked, []);
     assert.equal(site.world().parts.proxmox?.vms[102021]?.status, "running");

@@ -106,7 +106,8 @@ describe("changes to a running cluster in the lab", () => {
       site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count } } }));
     volume("lunawk02");
     scale(1);
-    const reason = /lunawk02.* it has the only copy of the volumes of shop\/data: back up the data, then delete/;
+    const reason =
+      /lunawk02.* it has the only copy of the volumes of shop\/data: keep the node, or copy the data to a PVC on another node; as a last resort, back up the data, then delete/;
     assert.match((await site.succeed("preview luna --only")).luna?.warnings.join() ?? "", reason);
     assert.match(
       JSON.stringify((await site.run("up luna --only", undefined, { previewFirst: false })).stacks[0]?.failure),

@@ -106,7 +106,7 @@ describe("volume sizes of a StatefulSet", () => {
     const claims = JSON.stringify({ items: [{ metadata, spec: { storageClassName: "slow" } }] });
     await assert.rejects(change(values("slow"), values("fast"), claims), {
       message:
-        "cannot change persistence.storageClass of add-on minio: existing volumes keep their class; back up what you need, delete the claims with kubectl, then run `up` again: minio in the namespace minio",
+        "cannot change persistence.storageClass of add-on minio: existing volumes keep their class; revert the change to keep the data, or back up what you need, delete the claims with kubectl, then run `up` again: minio in the namespace minio",
     });
     await change(values(), values("slow"), claims);
     await change(values("slow"), values("fast"), JSON.stringify({ items: [] }));

@@ -7,16 +7,24 @@ import { planned } from "../addons/planned.ts";
 
 describe("pools of Ceph", () => {
   const kubectl = fakeKubectl();
+  let phase: string;
+  beforeEach(() => {
+    phase = "Bound";
+  });
 
   async function change(before: object, after: object, values: object = {}, volumeAttributes?: object): Promise<void> {
     const volume = {
       metadata: { name: "pv-1" },
-      spec: { storageClassName: "fast", csi: { driver: "rook-ceph.rbd.csi.ceph.com", volumeAttributes } },
+      spec: {
+        storageClassName: "fast",
+        claimRef: { name: "data", namespace: "shop" },
+        csi: { driver: "rook-ceph.rbd.csi.ceph.com", volumeAttributes },
+      },
     };
     const claim = {
       metadata: { name: "data", namespace: "shop" },
       spec: { volumeName: "pv-1" },
-      status: { phase: "Bound" },
+      status: { phase },
     };
     kubectl.respond = (command) => JSON.stringify({ items: [/persistentvolumes /.test(command) ? volume : claim] });
     const { result } = await runMocked(() => usedPoolsHook("sol-pools", pulumi.secret("kubeconfig")), {}, "sol");
@@ -36,7 +44,7 @@ describe("pools of Ceph", () => {
     const [fast, slow] = [{ name: "fast" }, { name: "slow" }];
     await assert.rejects(change({ blockPools: [fast, slow] }, { blockPools: [slow] }), {
       message:
-        "cannot remove fast from add-on rook-ceph-cluster: 1 claim would lose its volume: shop/data; back up what you need, delete the claims with kubectl, then run `up` again",
+        "cannot remove fast from add-on rook-ceph-cluster: 1 claim would lose its volume: shop/data; revert the change to keep the data, or back up what you need, delete the claims with kubectl, then run `up` again",
     });
     await change({ blockPools: [fast, slow] }, { blockPools: [fast] });
     await change({ blockPools: [fast], fileSystem: true }, { blockPools: [fast] });
@@ -61,4 +69,9 @@ describe("pools of Ceph", () => {
       await (isRefused ? assert.rejects(run, /cannot remove fast .* shop\/data/) : run);
     });
   }
+
+  it("name the step for a retained volume, whose claim cannot be deleted", async () => {
+    phase = "Lost";
+    await assert.rejects(change({ blockPools: [{ name: "fast" }] }, {}), /set its reclaim policy to Delete$/);
+  });
 });

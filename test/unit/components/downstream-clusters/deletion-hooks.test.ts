@@ -304,7 +304,7 @@ describe("hooks before downstream clusters are deleted", () => {
     const namespace = { kind: "Namespace", metadata: { name: "media" } };
     await assert.rejects(run((await hooks("direct", [])).namespace, namespace), {
       message:
-        "cannot delete namespace media: 1 claim would lose its volume: media/data; back up what you need, delete the claims with kubectl, then run `up` again",
+        "cannot delete namespace media: 1 claim would lose its volume: media/data; revert the change to keep the data, or back up what you need, delete the claims with kubectl, then run `up` again",
     });
   });
 });

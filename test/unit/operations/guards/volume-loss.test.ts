@@ -49,7 +49,7 @@ describe("the loss of volumes with a node", () => {
   });
   const userVolumes = [{ name: "data", diskMatch: "!system_disk" }];
   const replaced = { keepsDataDisks: { vm: { disks: [{}, {}] }, settings: { userVolumes } } as never };
-  const onlyCopy = /has the only copy of the volumes of shop\/db: (back up|move the replicas)/;
+  const onlyCopy = /has the only copy of the volumes of shop\/db: (keep the node|move the replicas)/;
   const doubt = /^Orrery cannot tell whether .* shop\/db: check where the driver/;
 
   function check(

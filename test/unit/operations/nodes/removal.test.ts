@@ -106,7 +106,7 @@ describe("removal of nodes", () => {
   it("refuses to remove a node with the only copy of a volume, until the user deletes the claim", async () => {
     volumesOn("solwk02");
     await assert.rejects(removal({ requireReady: false }).leave(leavingWorker), {
-      message: `solwk02 was not removed, because cluster sol cannot lose it now: it has the only copy of the volumes of shop/data-pvc-1: back up the data, then delete these claims; ${sorry}`,
+      message: `solwk02 was not removed, because cluster sol cannot lose it now: it has the only copy of the volumes of shop/data-pvc-1: keep the node, or copy the data to a PVC on another node; as a last resort, back up the data, then delete these claims; ${sorry}`,
     });
     assert.deepEqual(tools.calls(changes), []);
     volumesOn("solwk02", true);

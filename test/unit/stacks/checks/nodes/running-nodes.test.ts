@@ -59,7 +59,7 @@ describe("checkRunningNodes", () => {
       }
       assert.deepEqual([await problems({}, guests, undefined, plan), unfinished], [[], ["lunacp01", "lunawk01"]]);
       assert.deepEqual(await problems({ isBootstrapped: true }, guests, undefined, plan), [
-        "  Pulumi.luna.yaml: orrery:cluster: VMs without a configuration exist that the state does not have, and their data disks can contain data (lunawk01: VM 102021 on pve01) (delete the VMs on their hosts if their data is not needed, then run `up` again)",
+        "  Pulumi.luna.yaml: orrery:cluster: VMs without a configuration exist that the state does not have, and their data disks can contain data (lunawk01: VM 102021 on pve01) (to keep the data, first reassign those disks to another VM in Proxmox VE; delete the VMs on their hosts, then run `up` again)",
       ]);
     });
 
