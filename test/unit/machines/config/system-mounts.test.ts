@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { systemMountProblem } from "../../../../machines/config/checks/system-mounts.ts";
+import { configurationProblem } from "../../../../operations/configuration/configuration-problem.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { check, deploy } from "../../stacks/plan/images/site.ts";
 
@@ -34,6 +35,13 @@ describe("a mount over a folder of Talos", () => {
       assert.equal(systemMountProblem(next, next, role), undefined);
     });
   }
+
+  it("stops the configuration before it reaches the node", async () => {
+    const node = { name: "xcp01", role: "controlplane", address: "10.50.0.11" } as const;
+    const next = JSON.stringify(disk("/var/lib/etcd"));
+    const problem = await configurationProblem(node, "machine: {}", next, { nodes: [node] } as never, {} as never);
+    assert.match(problem ?? "", /^a new mount at \/var\/lib\/etcd hides the data of etcd/);
+  });
 
   it("can be removed, unless it has the data of etcd", () => {
     assert.match(systemMountProblem(disk("/var/lib/etcd"), {}, "controlplane") ?? "", /^etcd would start without/);
