@@ -44,7 +44,7 @@ export const groups: Group[] = [
       "operations/nodes/leaving/data.ts",
       "operations/nodes/leaving/steps.ts",
     ],
-    tests: ["test/unit/operations/nodes/removal.test.ts"],
+    tests: ["test/unit/operations/nodes/removal.test.ts", "test/lab/parts/talos/etcd-alarms.test.ts"],
   },
   {
     name: "whose VM it is",

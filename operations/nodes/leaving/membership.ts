@@ -43,6 +43,7 @@ export async function waitForMembership(
     await removeCorruptMember(node, options, talosctl);
     outcome = await waitForOutcome({ outlastsAlarm: true });
   }
+  // Both waits throw for any other outcome.
   return outcome.kind === "go" ? outcome : undefined;
 }
 

@@ -140,6 +140,14 @@ describe("the space and the alarms of etcd", () => {
     assert.deepEqual((await summary()).alarms, []);
   });
 
+  it("keeps the node if the alarm outlasts its corrupt member", async () => {
+    corrupt("node13");
+    const { alarms } = etcd();
+    Object.defineProperty(etcd(), "alarms", { get: () => alarms, set() {} });
+    await assert.rejects(remove("node13"), /node13 was not removed, .* etcd has the alarm CORRUPT/);
+    assert.deepEqual(subjects("node.cordon"), []);
+  });
+
   it("keeps a corrupt member that the quorum needs", async () => {
     corrupt("node13");
     powerOff("node11");

@@ -3,6 +3,7 @@ import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
 import { testGuard } from "../../../support/guards.ts";
 import { alone } from "../../../support/plain-operations.ts";
+import { situations, typeOf } from "../../../support/volume-table.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 
 const staying: GateNode[] = [
@@ -57,6 +58,11 @@ describe("removal of nodes", () => {
       ...changed,
     });
   }
+
+  const clusterWith = (changed: object) => ({
+    ...{ name: "sol", talos: "v1.11.5", nodes: staying, talosconfig: async () => "talosconfig-secret" },
+    ...changed,
+  });
 
   /** Changes etcd's members for all later requests. */
   function afterwards(table: string): Response {
@@ -402,6 +408,181 @@ describe("removal of nodes", () => {
       results.map(({ status }) => status),
       ["rejected", "fulfilled"],
     );
+  });
+
+  it("keeps a control plane node in etcd if another member fails during its drain", async () => {
+    tools.answer("cluster", drain("solcp03"), () => {
+      tools.answer("10.0.0.12", "etcd status", fails("connection refused"));
+      return "";
+    });
+    await assert.rejects(removal().leave(leavingPlane), /needs 2 healthy ones \(unhealthy: solcp02\)/);
+    assert.deepEqual(tools.calls(/uncordon|leave|delete node/), ["kubectl cluster uncordon solcp03"]);
+  });
+
+  it("asks another control plane node if the first one fails during the drain", async () => {
+    const second: GateNode = { name: "solcp02", role: "controlplane", address: "10.0.0.12" };
+    for (const node of [11, 12]) tools.answer(`10.0.0.${node}`, "etcd members", members([11, 12, 13, 14]));
+    tools.answer("10.0.0.14", "service etcd", etcdService("10.0.0.14", "Running"));
+    tools.answer("10.0.0.14", "etcd status", etcdStatus("10.0.0.14"));
+    tools.answer("10.0.0.13", "etcd leave", () => {
+      tools.answer("10.0.0.12", "etcd members", members([11, 12, 14]));
+      return "";
+    });
+    tools.answer("cluster", drain("solcp03"), () => {
+      for (const verb of ["etcd status", "etcd members"]) tools.answer("10.0.0.11", verb, fails("connection refused"));
+      return "";
+    });
+    await removal({ cluster: clusterWith({ nodes: [...staying, second] }) }).leave(leavingPlane);
+    assert.equal(tools.calls(/delete node/).length, 1);
+  });
+
+  it("removes no second control plane node in a run after a failure, but after a success", async () => {
+    const second = { name: "solcp02", address: "10.0.0.12", keepsRunning: false };
+    const one = removal();
+    tools.answer("cluster", drain("solwk02"), fails("disruption budget"), "");
+    await assert.rejects(one.leave(leavingWorker), /disruption budget/);
+    tools.answer("cluster", drain("solcp03"), fails("disruption budget"), "");
+    await assert.rejects(one.leave(leavingPlane), /disruption budget/);
+    await one.leave(leavingWorker);
+    await assert.rejects(one.leave(second), /the removal of solcp03 has failed/);
+    await one.leave(leavingPlane);
+    kubernetes(["solcp01", "solwk01"]);
+    tools.answer("10.0.0.12", "etcd leave", afterwards(members([11])));
+    tools.answer("cluster", "delete node solcp02 --ignore-not-found", "");
+    await one.leave(second);
+    assert.equal(tools.calls(/etcd leave/).length, 2);
+  });
+
+  it("keeps a control plane node while no other one can lead", async () => {
+    const pod = { metadata: { name: "kube-scheduler-solcp01" } };
+    const pods = "get pods --namespace kube-system --selector tier=control-plane -o json";
+    tools.answer("cluster", pods, JSON.stringify({ items: [pod] }));
+    await assert.rejects(removal().leave(leavingPlane), /solcp03 was not removed.*leases/);
+    assert.deepEqual(tools.calls(changes), []);
+  });
+
+  it("announces the removal, and moves the VIP away before the node leaves etcd", async () => {
+    const spec = "cluster:\n  controlPlane:\n    endpoint: https://10.0.0.10:6443";
+    tools.answer("10.0.0.13", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec }));
+    const holding = (address: string) => JSON.stringify({ spec: { address: `${address}/32` } });
+    tools.answer("10.0.0.13", "get addresses -o json", holding("10.0.0.10"), holding("10.0.0.13"));
+    tools.answer("10.0.0.13", "service kubelet restart", "");
+    await removal({ announce: (step) => void logged.push(step) }).leave(leavingPlane);
+    assert.deepEqual(logged, ["solcp03 is drained and leaves the cluster; its VM is deleted with all its disks"]);
+    assert.deepEqual(tools.calls(/restart|etcd leave/), [
+      "talosctl 10.0.0.13 service kubelet restart",
+      "talosctl 10.0.0.13 etcd leave",
+    ]);
+  });
+
+  it("keeps the cordon of a user if the drain fails", async () => {
+    kubernetes(["solcp01", "solwk02"], { solwk02: { cordoned: true } });
+    tools.answer("cluster", drain("solwk02"), fails("disruption budget"));
+    await assert.rejects(removal().leave(leavingWorker), ({ cause }) => /disruption budget/.test(cause.message));
+    assert.deepEqual(tools.calls(/cordon/), []);
+  });
+
+  it("keeps the machine of a node that Kubernetes still lists, unless `requireReady` is off", async () => {
+    tools.answer("cluster", "delete node solwk02 --ignore-not-found", fails("forbidden"));
+    await assert.rejects(removal().leave(leavingWorker), /solwk02 was not removed.*forbidden/);
+    await removal({ requireReady: false }).leave(leavingWorker);
+    assert.match(logged.join(), /^solwk02 is still registered in Kubernetes: .*forbidden; run `kubectl delete node/);
+  });
+
+  it("warns if a machine of a destroyed cluster keeps running", async () => {
+    tools.answer("10.0.0.22", "get machinestatus -o json", JSON.stringify({ spec: { stage: "running" } }));
+    await removal().reset(leavingWorker);
+    assert.match(logged.join(), /^solwk02 was removed but not reset/);
+  });
+
+  describe("without any control plane node that has data", () => {
+    const volumes = "get persistentvolumes --all-namespaces --output json";
+    beforeEach(() => {
+      tools.answer("10.0.0.11", "etcd status", fails("etcd is not running"));
+      prepareEtcd(tools, "10.0.0.11");
+      tools.answer("cluster", volumes, fails("connection refused"));
+    });
+
+    it("keeps a worker of a cluster that has run, because it can have volumes", async () => {
+      const one = removal({ cluster: clusterWith({ isNew: false }) });
+      await assert.rejects(one.leave(leavingWorker), /solwk02 was not removed.*connection refused/);
+      assert.equal((await one.verdict("solwk02")).kind, "unknown");
+    });
+
+    it("lets a worker of a new cluster go", async () => {
+      const one = removal({ cluster: clusterWith({ isNew: true }) });
+      await one.leave(leavingWorker);
+      assert.deepEqual([await one.verdict("solwk02"), tools.calls(changes)], [{ kind: "allowed" }, []]);
+    });
+  });
+
+  it("refuses the loss of a volume even if the first `up` has not finished", async () => {
+    volumesOn("solwk02");
+    const one = removal({ cluster: clusterWith({ isNew: true }) });
+    await assert.rejects(one.leave(leavingWorker), /it has the only copy/);
+  });
+
+  it("advises adding the new nodes first, if the run has any", async () => {
+    volumesOn("solwk02");
+    const [plain, withNew] = [
+      await removal().verdict("solwk02"),
+      await removal({ joining: ["wk3"] }).verdict("solwk02"),
+    ];
+    assert.match(plain.text, /delete these claims$/);
+    assert.match(withNew.text, /claims; to move data to wk3, first run `up` with both the old and the new nodes$/);
+    assert.match(withNew.error, /^solwk02 was not removed, .* to move data to wk3/);
+  });
+
+  describe("with data of Ceph", () => {
+    const node = { name: "a", address: "10.0.0.22", keepsRunning: false };
+    const reports = "get cephclusters.ceph.rook.io --all-namespaces --output json";
+
+    /** Gives the cluster the objects of a situation, and returns Rook's report with another time and health. */
+    function load(title: string) {
+      const { objects } = situations.find((each) => each.title === title);
+      for (const [type, items] of Map.groupBy(objects, typeOf)) {
+        for (const scope of ["--all-namespaces --output", "--namespace=shop --output", "--output", "-o"])
+          tools.answer("cluster", `get ${type} ${scope} json`, JSON.stringify({ items }));
+      }
+      for (const verb of ["cordon a", "uncordon a", drain("a"), "delete node a --ignore-not-found"])
+        tools.answer("cluster", verb, "");
+      const cluster = objects.find(({ kind }) => kind === "CephCluster");
+      return (minute: number, health = "HEALTH_OK") => {
+        const status = { ceph: { health, lastChecked: `2999-01-01T00:0${minute}:00Z` } };
+        return JSON.stringify({ items: [{ ...cluster, status }] });
+      };
+    }
+
+    it("keeps the node while Rook does not check the health again", async () => {
+      load("one of three nodes of Ceph");
+      await assert.rejects(removal().leave(node), /Rook has not checked Ceph cluster shop\/ceph since/);
+      assert.deepEqual(tools.calls(changes), []);
+    });
+
+    it("keeps the node if the next report shows a fault", async () => {
+      const report = load("one of three nodes of Ceph");
+      tools.answer("cluster", reports, report(0), report(1, "HEALTH_ERR"));
+      await assert.rejects(removal().leave(node), /HEALTH_ERR/);
+      assert.deepEqual(tools.calls(changes), []);
+    });
+
+    it("removes the node after one more healthy report", async () => {
+      const report = load("one of three nodes of Ceph");
+      tools.answer("cluster", reports, report(0), report(1));
+      await removal().leave(node);
+      assert.equal(tools.calls(/delete node/).length, 1);
+    });
+
+    it("needs no report for a node without such data", async () => {
+      load("Ceph on other nodes");
+      await removal().leave(node);
+      assert.equal(tools.calls(/delete node/).length, 1);
+    });
+
+    it("refuses at once if Ceph cannot lose the node", async () => {
+      load("Ceph with another node down");
+      await assert.rejects(removal().leave(node), ({ message }) => !message.includes("Rook has not checked"));
+    });
   });
 
   it("leaves no secrets in files or arguments", async () => {
