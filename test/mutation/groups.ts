@@ -116,7 +116,11 @@ export const groups: Group[] = [
       "operations/observed/storage/osd-disks.ts",
       "operations/observed/storage/replica-disks.ts",
     ],
-    tests: ["test/unit/stacks/checks/storage/disk-changes.test.ts", "test/unit/operations/nodes/vms/disk-use.test.ts"],
+    tests: [
+      "test/unit/operations/observed/disk-users.test.ts",
+      "test/unit/stacks/checks/storage/disk-changes.test.ts",
+      "test/unit/operations/nodes/vms/disk-use.test.ts",
+    ],
   },
   {
     name: "the update of a VM",
@@ -136,6 +140,7 @@ export const groups: Group[] = [
     sources: ["operations/guards/volume-loss.ts", "operations/observed/storage/lost-claims.ts"],
     tests: [
       "test/unit/operations/guards/volume-loss.test.ts",
+      "test/unit/operations/observed/lost-claims.test.ts",
       "test/unit/operations/nodes/removal.test.ts",
       "test/lab/parts/talos/lost-claims.test.ts",
     ],

@@ -11,7 +11,9 @@ import {
 } from "../../../../stacks/checks/network/router-lines.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { testGuard, withHooks } from "../../../support/guards.ts";
+import { logged } from "../../../support/logged.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { processOf, replaceTools } from "../../../support/processes.ts";
 import { earlierScript, routerConfig, routerState, simulatedRouter } from "../../../support/routers.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
@@ -27,10 +29,10 @@ describe("the guards of a router", () => {
   const plan = vyosPlan({ ...planOf().facts, hostAddresses: [], router: routerConfig });
   const earlier = routerState(earlierScript(plan));
 
-  async function checkLines(state = {}) {
+  async function checkLines(state = {}, warn = (_: string) => {}) {
     const { result } = await runMocked(() => {
       pulumi.runtime.setConfig("orrery:routerKey", "key");
-      return checkRouterLines(planOf(), state, () => {}).finally(() => pulumi.runtime.setAllConfig({}));
+      return checkRouterLines(planOf(), state, warn).finally(() => pulumi.runtime.setAllConfig({}));
     });
     return result;
   }
@@ -85,6 +87,49 @@ describe("the guards of a router", () => {
     assert.deepEqual(await checkRemoved(planOf()), { kind: "allowed" });
     assert.equal(await destroyedRoutersCheck(routerState(routerScript(plan)), [])(), undefined);
     assert.equal((await checkLines()).kind, "unknown");
+  });
+
+  /** Lets a function answer in the place of the router. */
+  async function answering<T>(reply: object, work: () => Promise<T>): Promise<T> {
+    const restore = replaceTools(() => processOf({ code: 0, stdout: "", stderr: "", ...reply }), /^sh$/);
+    return work().finally(restore);
+  }
+  const current = routerState(routerScript(plan));
+
+  for (const [situation, reply, isWarned] of [
+    ["keeps lines that a user has changed", { stdout: "  a line\n" }, true],
+    ["has nothing to report", { stdout: "\n" }, false],
+    ["fails", { code: 1, stdout: "usage" }, false],
+  ] as const) {
+    it(`${isWarned ? "warn" : "do not warn"} about the lines of a router that ${situation}`, async () => {
+      const warnings: string[] = [];
+      const warn = (text: string) => void warnings.push(text);
+      await answering(reply, async () => {
+        await checkLines({}, warn);
+        assert.deepEqual(await checkRemovedRouters(planOf({}), current, warn), { kind: "allowed" });
+      });
+      const warning = "the router 10.0.0.1 keeps lines that differ from the plan:\na line";
+      assert.deepEqual(warnings, isWarned ? [warning, warning] : []);
+    });
+  }
+
+  it("list the lines that a removal or a destroy deletes, but only in a preview", async () => {
+    const listed = async (work: () => Promise<unknown>, { isPreview = true } = {}) => {
+      const lines = await answering({}, () => logged(() => runMocked(work, {}, "x", {}, isPreview)));
+      return lines.join().includes(`lines of its configuration\n- set ${plan.set[0]}`);
+    };
+    const [removal, destroy] = [() => checkRemoved(planOf({}), current), () => destroyedRoutersCheck(current, [])()];
+    const replacement = () => checkRemoved(planOf({ router: "edge", vlanId: 500 }), current);
+    assert.deepEqual([await listed(removal), await listed(destroy), await listed(replacement)], [true, true, false]);
+    for (const work of [removal, destroy]) assert.equal(await listed(work, { isPreview: false }), false);
+  });
+
+  it("take the consent for one router as none for that of the downstream clusters", async () => {
+    const [[urn, step]] = Object.entries(earlier);
+    const state = { [urn.replace("x-router", "x-downstream-router")]: step };
+    lab.router().port = 2222;
+    assert.equal((await checkRemoved(planOf(undefined, ["network.router"]), state)).kind, "refused");
+    assert.equal((await checkRemoved(planOf(undefined, ["downstream.network.router"]), state)).kind, "allowed");
   });
 
   it("run no script of 1.7 without an answer, unless the router is unreachable and given up", async () => {

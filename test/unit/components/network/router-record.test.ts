@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { changedLines, nextScript, planIn } from "../../../../components/network/router-record.ts";
+import { changedLines, nextScript, planIn, storedRouters } from "../../../../components/network/router-record.ts";
 import { routerScript } from "../../../../components/network/router-script.ts";
-import { earlierScript, routerConfig, storedRouter } from "../../../support/routers.ts";
+import { earlierScript, routerConfig, routerState, storedRouter } from "../../../support/routers.ts";
 
 describe("the record of a router's lines", () => {
   const nat = "nat source rule 900103";
@@ -50,6 +50,19 @@ describe("the record of a router's lines", () => {
       assert.deepEqual(preview(stepOf({ set, own: plan.own.slice(0, 1) }), stored), []);
     });
 
+    it(`deletes the lines of a path that it no longer owns, unless that is NAT or a service: ${version}`, () => {
+      const policy = "policy route-map my-service rule 1";
+      const before = storedRouter(
+        routerScript({ ...plan, own: [...plan.own, policy], set: [...plan.set, `${policy} action 'permit'`] }),
+      );
+      assert.deepEqual(preview(stepOf(), before), [`- set ${policy} action 'permit'`]);
+    });
+
+    it(`follows the router to another address: ${version}`, () => {
+      const script = nextScript(stepOf({ set: plan.set.slice(1) }, { host: "10.0.0.2" }), "key", stored);
+      assert.deepEqual(planIn(script).drop, [plan.set[0]]);
+    });
+
     it(`does not apply to another router, and previews the deletions on the old one: ${version}`, () => {
       const step = stepOf({}, { host: "10.0.0.2", hostKey: "other" });
       assert.equal(nextScript(step, "key", stored), routerScript(plan));
@@ -62,6 +75,16 @@ describe("the record of a router's lines", () => {
     const script = nextScript(step, "key", storedRouter(earlierScript(plan)));
     assert.equal(planIn(script).deletesPaths, false);
     assert.equal(nextScript(step, "key", storedRouter(script)), script);
+  });
+
+  it("is not found in the commands of the user's program", () => {
+    const state = routerState(routerScript(plan));
+    const [own] = Object.values(state);
+    const others = {
+      "urn::backup": { ...own, outputs: { delete: "rm a" } },
+      "urn::local": { ...own, type: "command:local:Command" },
+    };
+    assert.deepEqual([...storedRouters({ ...others, ...state }).keys()], ["x-router"]);
   });
 
   it("previews all lines of a new step", () => {

@@ -66,6 +66,13 @@ describe("the record of an encryption key", () => {
     const managedFields = managers.map((manager) => ({ manager, fieldsV1: { "f:data": { "f:key": {} } } }));
     return { objects: [{ kind: "Secret", metadata: { ...metadata, managedFields }, data: { key: btoa(key) } }] };
   };
+  const [own] = stored("old").objects;
+  const lookalikes = [
+    { ...own, kind: "ConfigMap" },
+    { ...own, metadata: { ...metadata, namespace: "other" } },
+  ];
+  const managedFields = [{ manager: "kubectl-annotate", fieldsV1: { "f:metadata": {} } }];
+  const annotated = { ...own, metadata: { ...metadata, managedFields } };
   const records = { "bao/unseal": record };
   const rows: [string, string | undefined, object, string | undefined][] = [
     ["a new add-on", "new", { finished: [] }, "new"],
@@ -81,6 +88,8 @@ describe("the record of an encryption key", () => {
     ["an accepted key that the run refuses", "new", { ...stored("old"), records, allowDataLoss }, "old"],
     ["an add-on whose removal can fail", undefined, { ...stored("old"), records }, "old"],
     ["a removed add-on", undefined, { records }, undefined],
+    ["a key that only other objects have", "old", { objects: [{ kind: "Secret" }, ...lookalikes] }, undefined],
+    ["a key beside a field that another tool has written", "old", { objects: [annotated] }, "old"],
   ];
   for (const [title, key, context, expected] of rows) {
     it(`is ${expected ?? "missing"} for ${title}`, () => {

@@ -26,6 +26,15 @@ describe("the disk of a local volume", () => {
       assert.equal(diskOf({ path }, nodeWith(disks)), disk);
     });
   }
+
+  it("is that of the innermost mount", () => {
+    const mounts = { "/var/mnt/data/cache": "system", "/var/mnt/data": "data" };
+    assert.equal(diskOf({ path: "/var/mnt/data/cache/pvc-1" }, { settings: {}, mounts }), "system");
+  });
+
+  it("is the system disk on a machine without user volumes", () => {
+    assert.equal(diskOf({ path: "/var/openebs/local/pvc-1" }, { settings: {} }), "system");
+  });
 });
 
 describe("the loss of volumes with a node", () => {
@@ -83,6 +92,15 @@ describe("the loss of volumes with a node", () => {
   const trusted = { trustedVolumeDrivers: [csi.driver] };
   const lvm = volume({ csi, ...pinned("openebs.io/nodename", "a") });
   const unreadable = { "replicas.longhorn.io": new Error("timeout") };
+  it("is explained once for each driver", () => {
+    const unlocated = [
+      ["b", "one"],
+      ["c", "two"],
+      ["a", "one"],
+    ].map(([label, driver]) => ({ label, driver }));
+    const loss = volumeLoss({ isKnown: true, value: { holdings: [], unlocated } }, { node: "a" });
+    assert.match(loss, /volumes of a, b: check where the driver one .*volumes of c: check where the driver two/);
+  });
   check("a local volume, by the label of its node", volume(local), onlyCopy);
   check("a local volume of another node", volume(local), undefined, { node: "b" });
   check("a retained volume", released("Retain"), /pv \(no claim; delete this PersistentVolume/);

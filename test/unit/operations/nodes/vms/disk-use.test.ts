@@ -16,12 +16,13 @@ describe("a data disk that leaves its VM", () => {
   function setDisks(formats: string[], bus = "/pci0000:00/virtio2/host2/target2:0:0/2:0:0") {
     const disks = formats.map((_, index) => ({ dev_path: pathOf(index), bus_path: `${bus}:${index + 1}` }));
     replies.clear();
-    replies.set(/get disks/, lines([...disks, logical]));
+    replies.set(diskList, lines([...disks, logical]));
     replies.set(/discoveredvolumes/, lines(formats.map((name, index) => ({ dev_path: pathOf(index), name }))));
     replies.set(/blockdevices/, "");
     replies.set(volumeList, "");
     replies.set(replicaList, []);
   }
+  const diskList = /get disks/;
   const volumeList = /volumestatus/;
   const replicaList = /get replicas.longhorn.io/;
   const setStorage = (storage: object) => replies.set(/get cephclusters/, [{ spec: { storage } }]);
@@ -152,8 +153,14 @@ describe("a data disk that leaves its VM", () => {
       const kept = { metadata: { id: "u-kept" }, spec: { phase: "ready", location: "/dev/sdc" } };
       replies.set(volumeList, JSON.stringify(kept));
       replies.set(replicaList, [{ metadata: {}, spec: { volumeName: "pvc-1", nodeID: "wk", diskID: "id", ...spec } }]);
-      const diskStatus = { data: { diskUUID: "id", conditions: [{ type: "Ready", status: ready }] } };
-      replies.set(/get nodes.longhorn.io/, [{ metadata: { name: "wk" }, status: { diskStatus } }]);
+      const diskStatus = {
+        spare: { diskUUID: "spare" },
+        data: { diskUUID: "id", conditions: [{ type: "Ready", status: ready }] },
+      };
+      replies.set(/get nodes.longhorn.io/, [
+        { metadata: { name: "other" } },
+        { metadata: { name: "wk" }, status: { diskStatus } },
+      ]);
       assert.match(await verdict(), isKept ? /can still have Longhorn replicas of pvc-1/ : /^allowed$/);
     });
   }
@@ -184,6 +191,62 @@ describe("a data disk that leaves its VM", () => {
     assert.match(await verdict(), refusal);
     assert.match(await verdict({ config: { isKnown: false, reason: "timeout" } }), refusal);
     assert.deepEqual(await observe({ config: { isKnown: true, value: {} } }), []);
+  });
+
+  for (const [id, hint] of [
+    ["EPHEMERAL", /Talos has EPHEMERAL on it; first move EPHEMERAL to another disk/],
+    ["u-data", /Talos has u-data on it; move its data, .* -n 10.0.0.21 edit machineconfig/],
+    ["s-swap", /Talos has s-swap on it; keep the disk for one `up`/],
+  ] as const) {
+    it(`stays while Talos has the volume ${id} on it`, async () => {
+      setDisks(["xfs", "xfs"]);
+      replies.set(volumeList, JSON.stringify({ metadata: { id }, spec: { parentLocation: "/dev/sdb" } }));
+      assert.match(await verdict(), hint);
+      assert.equal(await verdict({ interfaces: ["scsi2"] }), "allowed");
+    });
+  }
+
+  it("stays while the node does not answer, unless it never got a configuration", async () => {
+    assert.match(await verdict(), /the node does not say whether it uses the disk; start the node/);
+    assert.equal(await verdict({ state: { nodes: new Map([["wk", {}]]) } }), "allowed");
+  });
+
+  it("stays if Talos lists its number twice, or it is on another bus", async () => {
+    setDisks([""]);
+    const config = { isKnown: true, value: { sata1: "tank:vm-1-disk-1" } };
+    assert.match(await verdict({ interfaces: ["sata1"], config }), /lists no disk with its bus path/);
+    const twins = [2, 3].map((bus, index) => ({ dev_path: pathOf(index), bus_path: `/pci/virtio${bus}/host/2:0:0:1` }));
+    replies.set(diskList, lines(twins));
+    assert.match(await verdict(), /lists no disk with its bus path/);
+  });
+
+  it("stays with an OSD if another removed disk is already detached", async () => {
+    setDisks(["bluestore"]);
+    setOsds([osd(0)]);
+    assert.match(await verdict({ interfaces: ["scsi1", "scsi3"] }), /^cannot remove scsi1 of wk: .*Ceph OSD/);
+  });
+
+  it("goes without Kubernetes if that was never started, or has no storage add-on", async () => {
+    setDisks(["bluestore"]);
+    setOsds([osd(0)]);
+    assert.equal(await verdict({ state: { isBootstrapped: false } }), "allowed");
+    setDisks(["xfs"]);
+    replies.set(/get (deployments|replicas)/, new Error("forbidden"));
+    replies.delete(replicaList);
+    assert.equal(await verdict(), "allowed");
+    const state = { chartOf: (name: string) => name === "longhorn" };
+    assert.match(await verdict({ state }), /cannot check whether it has Longhorn replicas/);
+  });
+
+  it("stays if one of its node's OSDs has a metadata device, and the others are raw", async () => {
+    setDisks(["lvm2-pv", "lvm2-pv", "bluestore"]);
+    setOsds([osd(0, onLogical), osd(1, { ROOK_BLOCK_PATH: "/dev/sdd" })]);
+    replies.set(/get cephclusters/, [{}]);
+    assert.match(await verdict(), /metadata of a Ceph OSD \(rook-ceph-osd-0\)/);
+    assert.match(
+      await verdict({ interfaces: ["scsi1", "scsi3"] }),
+      /scsi3 of wk: it can still have a Ceph OSD \(rook-ceph-osd-1\)/,
+    );
   });
 
   it("is checked by the hook of the VM, unlike the system disk and the volume of a pod", async () => {

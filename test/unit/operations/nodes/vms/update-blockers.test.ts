@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ProxmoxApi } from "../../../../../machines/proxmox/api.ts";
 import { blockingVolume } from "../../../../../machines/proxmox/leftover-volumes.ts";
 import { describedDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
+import { emptied } from "../../../../../machines/proxmox/vms/vm-changes.ts";
 import type { VmConfig } from "../../../../../machines/proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../../../../machines/proxmox/vms/vm-lock.ts";
 import { findObstacle } from "../../../../../operations/nodes/vms/update-blockers.ts";
@@ -15,7 +16,12 @@ describe("obstacles to the update of a VM", () => {
   const grown = { disks: [disk("scsi0", 50)] };
 
   /** @param replies by the last part of their path; other requests fail */
-  async function find(change: object, value?: VmConfig, replies: Record<string, unknown> = {}): Promise<string> {
+  async function find(
+    change: object,
+    value?: VmConfig,
+    replies: Record<string, unknown> = {},
+    more = {},
+  ): Promise<string> {
     const call = async (_: string, path: string) => replies[path.replace(/.*\/|\?.*/g, "")] ?? assert.fail("no reply");
     const config = value ? { isKnown: true as const, value } : { isKnown: false as const, reason: "no reply" };
     const update = {
@@ -25,6 +31,7 @@ describe("obstacles to the update of a VM", () => {
       config,
       isImported: false,
       ownDisks: describedDisks(old),
+      ...more,
     };
     return (await findObstacle({ call } as ProxmoxApi, update))?.reason ?? "";
   }
@@ -95,6 +102,101 @@ describe("obstacles to the update of a VM", () => {
     assert.equal(await find({ nodeName: "b" }, {}, replies), "");
     assert.match(await find({ nodeName: "c" }, {}, replies), /cannot migrate its local volumes/);
   });
+
+  const withData = { ...old, disks: [...old.disks, disk("scsi1", 8)] };
+  const ownDisks = describedDisks(withData).map((each, index) => ({ ...each, volume: `lvm:vm-7-disk-${index}` }));
+  const [scsi0, scsi1] = ["lvm:vm-7-disk-0,size=40G", "lvm:vm-7-disk-1,size=8G"];
+  const [bothGrow, oneLeaves] = [{ disks: [disk("scsi0", 50), disk("scsi1", 9)] }, { disks: old.disks }];
+  const hasSnapshot = { snapshot: [{ name: "s" }] };
+  const otherSystem = { scsi0: "lvm:vm-7-disk-9,size=40G" };
+  const usersDisk = (number: number) => ({ [`scsi${number}`]: `lvm:vm-7-disk-${number},size=5G` });
+  const onlyDetach = /does not name; detach scsi\d(, scsi\d)? in Proxmox VE until `up` has finished$/;
+  const newDisk = { disks: [...withData.disks, disk("scsi9", 99)] };
+  const rows: [situation: string, change: object, config: object, reason?: RegExp, more?: object][] = [
+    ["a locked VM", {}, { lock: "migrate" }, /its VM is locked \(migrate\)/],
+    [
+      "a speed limit that was set by hand",
+      bothGrow,
+      { scsi1: `${scsi1},mbps_rd=10` },
+      /would revert changes in Proxmox VE/,
+    ],
+    [
+      "a data disk that was detached by hand",
+      bothGrow,
+      { scsi1: "none,media=cdrom", unused0: "lvm:vm-7-disk-1" },
+      /is now unused0, and the node would lose its data/,
+    ],
+    ["such a disk that the update removes", oneLeaves, { scsi1: "none,media=cdrom", unused0: "lvm:vm-7-disk-1" }],
+    [
+      "a new disk in the position of a removed one",
+      { disks: [...old.disks, disk("scsi2", 8)] },
+      {},
+      /new disk scsi2 the volume of scsi1/,
+    ],
+    [
+      "the snapshots of a VM that loses a disk",
+      oneLeaves,
+      {},
+      /cannot delete a disk while its VM has snapshots/,
+      { replies: hasSnapshot },
+    ],
+    [
+      "the snapshots of an imported VM, which keeps its disks",
+      oneLeaves,
+      {},
+      undefined,
+      { replies: hasSnapshot, isImported: true },
+    ],
+    ["a bridge with a smaller MTU", { networkDevices: [{ bridge: "vmbr0", mtu: 9000 }] }, {}, /has an MTU of 1500/],
+    [
+      "a user's disk as scsi0 of a VM that is emptied",
+      { ...emptied, disks: [] },
+      otherSystem,
+      /scsi0 \(lvm:vm-7-disk-9, 40 GiB\) was attached by hand/,
+      { isImported: true },
+    ],
+    ["a user's disk elsewhere in such a VM", emptied, usersDisk(2)],
+    [
+      "a user's disk as scsi0 of a VM that only gets tags",
+      { tags: [], disks: [] },
+      otherSystem,
+      undefined,
+      { isImported: true },
+    ],
+    ["the snapshots of a VM that is emptied", emptied, {}, /cannot delete its system disk/, { replies: hasSnapshot }],
+    [
+      "the snapshots of a VM that was emptied",
+      { started: true },
+      {},
+      /cannot delete its system disk/,
+      { replies: hasSnapshot, stored: emptied },
+    ],
+    ["the migration of a VM that is off", { nodeName: "b" }, {}, undefined, { stored: { started: false } }],
+    [
+      "a user's disks that follow ours",
+      newDisk,
+      { ...usersDisk(2), ...usersDisk(3) },
+      /name; add { sizeGiB: 5, storage: lvm }, { .* at position 2 of this node's `dataDisksGiB` in `overrides`, or detach scsi2, scsi3 in/,
+    ],
+    ["a user's disks with a gap", newDisk, { ...usersDisk(2), ...usersDisk(4) }, onlyDetach],
+    [
+      "a user's disk while one of ours grows",
+      { disks: [disk("scsi0", 40), disk("scsi1", 9)] },
+      usersDisk(4),
+      /name; run `qm disk resize 7 scsi1 9G` on a /,
+    ],
+  ];
+  for (const [situation, change, config, reason, { replies = {}, stored = {}, ...more } = {}] of rows) {
+    it(`${reason ? "include" : "do not include"} ${situation}`, async () => {
+      const network = [{ iface: "vmbr0", mtu: 1500 }];
+      const before = { ...withData, ...stored };
+      const update = { old: before, next: { ...before, ...change }, ownDisks, ...more };
+      assert.match(
+        await find({}, { scsi0, scsi1, ...config }, { snapshot: [], network, ...replies }, update),
+        reason ?? /^$/,
+      );
+    });
+  }
 
   it("are no backup that ends", async () => {
     const replies = [{ lock: "backup" }, { lock: "backup" }, {}];

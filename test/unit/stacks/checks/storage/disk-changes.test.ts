@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { removedFrom } from "../../../../../stacks/checks/storage/removed-disks.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { problemLines } from "../../../../support/problem-lines.ts";
@@ -9,8 +10,8 @@ const type = "proxmoxve:index/vmLegacy:VmLegacy";
 const disk = (name: string, size: number) => ({ interface: name, size, datastoreId: "disks" });
 
 /** Returns the state of two workers with a system disk of 64 GiB and these data disks. */
-function stateWith(sizes: number[]): ReturnType<typeof deployedIn> {
-  const disks = [64, ...sizes].map((size, index) => disk(`scsi${index}`, size));
+function stateWith(sizes: number[], edit = (all: ReturnType<typeof disk>[]) => all): ReturnType<typeof deployedIn> {
+  const disks = edit([64, ...sizes].map((size, index) => disk(`scsi${index}`, size)));
   return deployedIn(
     Object.fromEntries(
       ["lunawk01", "lunawk02"].map((name, index) => [
@@ -85,8 +86,49 @@ describe("disks of a deployed cluster", () => {
     ]);
   });
 
+  const moved = (list: string, disks: string) =>
+    new RegExp(`^[^\\n]*cannot remove ${disks} of lunawk01, lunawk02 this way.*write .\\[${list}\\].`);
+  const rows: [situation: string, entries: unknown[], state: ReturnType<typeof deployedIn>, says: RegExp][] = [
+    [
+      "the state lists the disks in another order",
+      [50, 300],
+      stateWith([100, 50, 300], (all) => all.toReversed()),
+      moved("none, 50, 300", "scsi1"),
+    ],
+    [
+      "an earlier removal has left `none`",
+      ["none", 300],
+      stateWith([1, 50, 300], (all) => all.toSpliced(1, 1)),
+      moved("none, none, 300", "scsi2"),
+    ],
+    ["the kept disk is as large as the system disk", [64], stateWith([100, 64]), moved("none, 64", "scsi1")],
+    [
+      "two disks differ only in their storage",
+      [100],
+      stateWith([100, 100], (all) => all.with(1, { ...all[1], datastoreId: "fast" })),
+      moved("none, 100", "scsi1"),
+    ],
+    [
+      "the other disk grows",
+      [200],
+      stateWith([100, 50]),
+      /cannot remove scsi2 of lunawk01, lunawk02, because the data would be lost/,
+    ],
+  ];
+  for (const [situation, dataDisksGiB, state, says] of rows)
+    it(`names the removed disk if ${situation}`, () =>
+      assert.match(problems({ wk: { dataDisksGiB } }, state).join(), says));
+
+  it("removes no disk of bare metal, of an imported VM, or of a node without stored disks", () => {
+    const vm = { disks: [{ interface: "scsi0" }] };
+    for (const node of [{}, { vm: { ...vm, isImported: true } }])
+      assert.deepEqual(removedFrom({ name: "lunawk01", ...node }, stateWith([100])), []);
+    assert.deepEqual(removedFrom({ name: "wk", vm }, { nodes: new Map([["wk", {}]]) }), []);
+  });
+
   it("does not take the consent for one of two equal disks as that for the other", () => {
     const allowDataLoss = ["lunawk01/scsi1", "lunawk02/scsi1"];
+    assert.equal(problems({ allowDataLoss }, stateWith([100, 100])).length, 1);
     assert.match(
       problems({ allowDataLoss }, stateWith([100, 100])).join(),
       /cannot remove scsi2 of lunawk01, lunawk02.*to remove another disk, replace its entry with `none`/,
