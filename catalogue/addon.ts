@@ -59,6 +59,22 @@ export interface Need {
   anytime?: true;
 }
 
+/** Something that users' objects refer to by its name. A `DeviceResource` is the domain of resources such as `nvidia.com/gpu`. */
+export interface ProvidedClass {
+  kind:
+    | "APIService"
+    | "DeviceResource"
+    | "GatewayClass"
+    | "IngressClass"
+    | "PriorityClass"
+    | "RuntimeClass"
+    | "StorageClass"
+    | "VolumeSnapshotClass";
+  name: string;
+  /** True for an IngressClass whose controller also serves Ingresses without a class. @default false */
+  isDefault?: boolean;
+}
+
 /** Facts about the whole platform, for add-ons that configure all of it. */
 export interface Platform {
   /** Settings of the enabled add-ons, by name. */
@@ -209,6 +225,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   objectsBefore?: (facts: ClusterFacts, settings: z.output<Settings>) => KubernetesObject[];
   /** Objects that are applied after the chart. @default none */
   objects?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => KubernetesObject[];
+  /**
+   * Returns the classes that its chart or controller creates with these values, such as an IngressClass. `up` refuses to
+   * remove one that is in use. It already knows `objects`, and the storage classes in `reclaimPolicies`. @default none
+   */
+  classes?: (values: Values) => ProvidedClass[];
   /** True for add-ons that work without the network; all others need it. @default false */
   beforeNetwork?: boolean;
   /** Like `after`, but ignores the providers that wait for this add-on. @default none */

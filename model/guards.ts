@@ -85,6 +85,9 @@ export const guardGroups = {
     ),
     "chart-versions": inWholeUpdates(fails(strict, "a chart version outside its upgrade path or limits")),
     hazards: fails(strict, "a change that would break running pods or downstream control plane nodes"),
+    "used-objects": inWholeUpdates(
+      fails(strict, "removing an address, a gateway, a class, an issuer or a controller that your objects use"),
+    ),
     storage: inWholeUpdates(
       fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
     ),

@@ -51,10 +51,10 @@ function withLimits(file: string): Addon {
   const replaced = builtIn?.find(({ name }) => name === addon.name);
   if (!replaced) return addon;
   const { chart, upgradePath, sameVersionAs, kubernetes, breakingVersions, stepWarning } = replaced;
-  const { layout, mainObject, start, namespaceReason, remaining, reclaimPolicies } = replaced;
+  const { layout, mainObject, start, namespaceReason, remaining, reclaimPolicies, classes } = replaced;
   const ofChart =
     chart?.name === addon.chart?.name
-      ? { kubernetes, breakingVersions, stepWarning, layout, remaining, reclaimPolicies }
+      ? { kubernetes, breakingVersions, stepWarning, layout, remaining, reclaimPolicies, classes }
       : {};
   return { upgradePath, sameVersionAs, mainObject, start, namespaceReason, ...ofChart, ...addon };
 }

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { valueAt } from "../../config/schema-tree.ts";
 import { defineAddon } from "../addon.ts";
 import { addressNeed } from "../common-needs.ts";
 import { replicaSettings, replicasOf, serviceFamilies, spreadOverNodes } from "../placement.ts";
@@ -41,6 +42,11 @@ export default defineAddon({
   }),
   needs: () => [addressNeed()],
   provides: () => ["ingress-class:nginx"],
+  classes: (values) => {
+    const at = (...path: string[]): unknown => valueAt(values, ["controller", ...path]);
+    const name = String(at("ingressClassResource", "name") ?? "nginx");
+    return [{ kind: "IngressClass", name, isDefault: at("watchIngressWithoutClass") === true }];
+  },
   workloads: () => [{ kind: "Deployment", name: "ingress-nginx-controller" }],
   selectedBy: [{ "ingress-controller": "true" }],
 });

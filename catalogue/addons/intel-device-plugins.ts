@@ -56,6 +56,7 @@ export default defineAddon({
     { capability: "crd:cert-manager.io" },
     ...missingExtensions(facts, [drivers], gpuNodes(facts, mappings, drivers)),
   ],
+  classes: () => [{ kind: "DeviceResource", name: "gpu.intel.com" }],
   provides: () => ["crd:deviceplugin.intel.com"],
   definitions: {
     "deviceplugin.intel.com/v1": {

@@ -26,5 +26,6 @@ export default defineAddon({
     topologySpreadConstraints: spreadOverNodes({ "app.kubernetes.io/name": "metrics-server" }),
   }),
   needs: () => [{ capability: "kubelet-serving-certificates" }],
+  classes: () => [{ kind: "APIService", name: "v1beta1.metrics.k8s.io" }],
   provides: () => ["metrics"],
 });

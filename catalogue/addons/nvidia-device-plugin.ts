@@ -59,6 +59,10 @@ export default defineAddon({
       [drivers, ["siderolabs/nvidia-container-toolkit-lts", "siderolabs/nvidia-container-toolkit-production"]],
       gpuNodes(facts, mappings, drivers),
     ),
+  classes: () => [
+    { kind: "RuntimeClass", name: runtimeClass.metadata.name },
+    { kind: "DeviceResource", name: "nvidia.com" },
+  ],
   after: [],
   workloads: () => [{ kind: "DaemonSet", name: "nvidia-device-plugin" }],
   machine: (facts, { mappings }) => [

@@ -70,6 +70,12 @@ const namespace = "rook-ceph";
 const drivers = ["rook-ceph.rbd.csi.ceph.com", "rook-ceph.cephfs.csi.ceph.com"];
 const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.20.7" };
 
+/** The chart's names for its snapshot classes, by the key of their values. */
+const snapshotClasses = {
+  cephBlockPoolsVolumeSnapshotClass: "ceph-block",
+  cephFileSystemVolumeSnapshotClass: "ceph-filesystem",
+};
+
 export default defineAddon({
   description: "Ceph cluster on chosen disks, with pools, storage classes and a file system",
   tested: "pods",
@@ -120,6 +126,11 @@ export default defineAddon({
   volumeDrivers: drivers,
   remaining: [reclaimPolicyCheck(drivers), cephDiskCheck, managerPoolCheck],
   poolPerClass: true,
+  classes: (values) =>
+    Object.entries(snapshotClasses).flatMap(([key, usual]) => {
+      const { enabled, name = usual } = Object(values[key]);
+      return enabled ? { kind: "VolumeSnapshotClass", name } : [];
+    }),
   layout,
   // The operator starts the daemons after the Helm release is ready.
   workloads: () => [],

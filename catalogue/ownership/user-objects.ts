@@ -13,7 +13,7 @@ import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
 import { applicationOf, isFromRook, isRendered, releaseIdOf } from "./owners.ts";
 
 /** Field managers of the clients and tools that people create objects with. An edit, as by `kubectl-patch`, does not count. */
-const userTools =
+export const userTools =
   `kubectl kubectl-autoscale kubectl-client-side-apply kubectl-create kubectl-expose kubectl-run helm flux
   helm-controller kustomize-controller argocd-controller argocd-application-controller Terraform HashiCorp OpenAPI-Generator
   Mozilla node-fetch dashboard kapp tanka velero velero-server`.split(/\s+/);

@@ -9,6 +9,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import type { Volume } from "../../operations/clients/persistent-volumes.ts";
+import { providerKinds } from "../../operations/references/rules.ts";
 import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
 import { addonOfResource } from "../delivery/object-names.ts";
 import { builtInNamespaces } from "./own-addons.ts";
@@ -216,7 +217,9 @@ export function allowDataLossProblems(
     }
     // The plan of the machines checks the disks.
     if (name.startsWith(downstreamData("")) || /^[^/]+\/scsi\d+$/.test(name)) return [];
-    if (known.includes(/^([^/]+)\/[a-z\d]+\/[^/]+$/.exec(name)?.[1] ?? "")) return [];
+    const [, addon = "", kind] = /^([^/]+)\/([a-z\d]+)\/[^/]+$/.exec(name) ?? [];
+    // An own add-on that has provided the object can be gone from the stack file.
+    if (known.includes(addon) || providerKinds.some((each) => each.toLowerCase() === kind)) return [];
     if (!known.includes(name)) {
       const hint = suggestion(name, known);
       return [{ ...at, message: "is not an add-on", ...(hint ? { hint } : { allowed: either(known) }) }];

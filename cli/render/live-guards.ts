@@ -1,10 +1,11 @@
 /** Applies the guards of `up` to a commit. They need the state and the running cluster. */
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { lossReader, lossVerdict } from "../../catalogue/delivery/deletion-hook.ts";
+import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import type { UncheckedRelease } from "../../model/chart-changes.ts";
-import { type Deployed, groupOf } from "../../model/facts.ts";
+import { type Deployed, groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { decided, waitsForGit } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
 import { type ReportedVerdict, stopsRun, type Verdict } from "../../model/verdict.ts";
@@ -13,6 +14,8 @@ import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
+import type { InGit } from "../../stacks/checks/references/deliveries.ts";
+import { checkUsedObjects } from "../../stacks/checks/references/used-objects.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
@@ -57,6 +60,32 @@ export async function prunedDataVerdicts(
       verdicts.push(decided("addon-deletion", lossVerdict(risk, await observe(() => lossOf(risk, kubeconfig)))));
   }
   return verdicts;
+}
+
+/** Checks whether a commit takes away something that live objects use. The state lacks what only Git manages. */
+export async function usedObjectsVerdict(
+  plan: RenderPlan,
+  deployed: Deployed,
+  warn: (text: string) => void,
+): Promise<Verdict> {
+  const options = { isPreview: true, warn, inGit: objectsInGit(plan) };
+  return decided("used-objects", await checkUsedObjects(plan, deployed, options));
+}
+
+export function objectsInGit(plan: Pick<RenderPlan, "facts" | "addons" | "earlier" | "generated">): InGit {
+  const { facts, addons, earlier, generated = [] } = plan;
+  const folders = repositoryFolders(facts.name, addons);
+  const filesIn = (...wanted: string[]): [string, string][] =>
+    Object.entries(earlier).filter(([path]) => wanted.some((folder) => path.startsWith(`${folder}/`)));
+  const objectsOf = (files: [string, string][]): KubernetesObject[] => files.flatMap(([, text]) => objectsIn(text));
+  const own = filesIn(folders.argocd, folders.flux, folders.fluxObjects).filter(
+    ([path]) => !path.includes("/downstream/"),
+  );
+  const byAddon = Map.groupBy(own, ([path]) => addonOfFile(plan, path));
+  return {
+    addons: new Map([...byAddon].map(([addon, files]) => [addon, objectsOf(files)])),
+    downstream: [...objectsOf(filesIn(folders.downstream)), ...generated],
+  };
 }
 
 /**

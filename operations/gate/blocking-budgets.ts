@@ -5,7 +5,8 @@
 
 import { rolloutSetting } from "../../config/rollout.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
-import type { BudgetObject, NamespacedObject, PodObject, Selector } from "../clients/objects.ts";
+import { selects } from "../clients/label-selector.ts";
+import type { BudgetObject, NamespacedObject, PodObject } from "../clients/objects.ts";
 import type { BudgetOutlook } from "../observed/storage/longhorn-drain.ts";
 import { OperatorBudgets } from "./operator-budgets.ts";
 
@@ -82,17 +83,4 @@ function covers(budget: BudgetObject, { metadata }: PodObject): boolean {
 
 function nameOf({ metadata }: NamespacedObject): string {
   return `${metadata.namespace}/${metadata.name}`;
-}
-
-/** An empty selector matches all pods, and a missing one none. */
-function selects(selector: Selector | undefined, labels: Record<string, string> = {}): boolean {
-  if (!selector) return false;
-  const { matchLabels = {}, matchExpressions = [] } = selector;
-  return (
-    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
-    matchExpressions.every(({ key, operator, values }) => {
-      const isFound = key in labels && (!values?.length || values.includes(labels[key] ?? ""));
-      return isFound === (operator === "In" || operator === "Exists");
-    })
-  );
 }

@@ -37,6 +37,7 @@ import { stateVerdict } from "../checks/outdated-state.ts";
 import { unfitHostProblem } from "../checks/proxmox/host-requirements.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/proxmox/stale-endpoint-refresh.ts";
 import { newVmProblem, undeletableVmFindings } from "../checks/proxmox/unavailable-hosts.ts";
+import { checkUsedObjects } from "../checks/references/used-objects.ts";
 import { settingsVerdict } from "../checks/settings/settings-verdict.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/staging/canaries.ts";
 import { unpausedUpgradeVerdict } from "../checks/staging/unpaused-canaries.ts";
@@ -97,6 +98,7 @@ const planGuards = {
   "chart-versions": async ({ stack, plan, deployed, warn }) =>
     refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   hazards: checkHazards,
+  "used-objects": ({ plan, deployed, isPreview, warn }) => checkUsedObjects(plan, deployed, { isPreview, warn }),
   storage: checkStorage,
   disks: async (context) => refusedIf(await diskProblem(context)),
   // A preview reports the disk, or this refusal, with the step of each node.

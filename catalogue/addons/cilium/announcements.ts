@@ -35,7 +35,7 @@ type Announcements = z.output<typeof announcementSettings>;
 
 export function announcements(facts: ClusterFacts, chosen: Announcements): KubernetesObject[] {
   return [
-    ...loadBalancerPool(facts),
+    ...loadBalancerPool(facts.addresses.loadBalancerRanges),
     ...(speaksBgp(facts, chosen) ? bgpObjects(facts, chosen) : []),
     ...(announcesOnLink(facts, chosen) ? [l2Policy(facts, chosen)] : []),
   ];
@@ -60,14 +60,14 @@ export function trafficPolicy(facts: ClusterFacts, platform?: Platform): "Cluste
   return cilium && announcesOnLink(facts, cilium) ? "Cluster" : "Local";
 }
 
-function loadBalancerPool({ addresses }: ClusterFacts): KubernetesObject[] {
-  if (addresses.loadBalancerRanges.length === 0) return [];
+export function loadBalancerPool(ranges: readonly string[]): KubernetesObject[] {
+  if (ranges.length === 0) return [];
   return [
     {
       apiVersion: "cilium.io/v2",
       kind: "CiliumLoadBalancerIPPool",
       metadata: { name: "default" },
-      spec: { blocks: addresses.loadBalancerRanges.map(blockOf), allowFirstLastIPs: "No" },
+      spec: { blocks: ranges.map(blockOf), allowFirstLastIPs: "No" },
     },
   ];
 }

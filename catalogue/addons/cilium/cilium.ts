@@ -71,6 +71,13 @@ export default defineAddon({
     },
     "cilium.io/v2alpha1": { clusterWide: ["CiliumL2AnnouncementPolicy"] },
   },
+  classes: ({ gatewayAPI, ingressController }) => {
+    const [gateway, ingress] = [Object(gatewayAPI), Object(ingressController)];
+    return [
+      ...(gateway.enabled ? [{ kind: "GatewayClass" as const, name: "cilium" }] : []),
+      ...(ingress.enabled ? [{ kind: "IngressClass" as const, name: "cilium", isDefault: ingress.default }] : []),
+    ];
+  },
   definitionsFrom: "cilium-operator",
   workloads: (chartValues) => [
     { kind: "DaemonSet", name: "cilium", hostNetwork: true },

@@ -48,5 +48,6 @@ export default defineAddon({
   needs: () => [{ capability: "crd:networking.istio.io" }],
   // Waypoints are gateways and need the Gateway API.
   after: ["dns", "crd:gateway.networking.k8s.io"],
+  classes: () => ["istio", "istio-waypoint"].map((name) => ({ kind: "GatewayClass", name })),
   provides: () => ["istiod"],
 });

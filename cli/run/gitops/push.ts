@@ -10,7 +10,7 @@ import type { EngineStack } from "../../engine/engine.ts";
 import type { Tracker } from "../../progress/tracker.ts";
 import { keptFilesVerdict } from "../../render/gitops-handover.ts";
 import { announcedInFiles } from "../../render/harmful-commits.ts";
-import { protectClaims, prunedDataVerdicts, unappliedFiles } from "../../render/live-guards.ts";
+import { protectClaims, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } from "../../render/live-guards.ts";
 import { changesBeforeUp } from "../../render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "../../render/push-steps.ts";
 import { changesSource, missingFilesProblem, sharedFolderProblem } from "../../render/push-target.ts";
@@ -156,7 +156,8 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
   const charts = await checkCharts(request, engine.folders.project, guarded);
   const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
-  const problem = reasonsIn(await prunedDataVerdicts(plan, wanted, deployed));
+  const used = await usedObjectsVerdict(plan, deployed, (text) => run.outcome.warnings.push(text));
+  const problem = reasonsIn([...(await prunedDataVerdicts(plan, wanted, deployed)), used]);
   if (problem) throw new Error(problem);
   if (deployed.hasSecrets) run.announcedInGit = announcedInFiles(plan, plan.earlier);
   const { added, changed, removed, kept } = rendered;

@@ -20,7 +20,7 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
     : undefined;
   const { plan, warnings } = await planStaged(request, project, states);
   if (changesIn(request.to, plan.part).size === 0) return renderChecked(request, project, plan, warnings);
-  const { problem, unapplied, doubt } = await askCluster(request, project, plan);
+  const { problem, unapplied, doubt } = await askCluster(request, project, plan, (text) => warnings.push(text));
   if (problem) throw new Error(`${problem}. Nothing was written`);
   if (doubt)
     warnings.push(`the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack}`)}`);
@@ -55,13 +55,16 @@ async function askCluster(
   request: RenderRequest,
   project: string,
   plan: RenderPlan,
+  warn: (text: string) => void,
 ): Promise<{ problem?: string; unapplied?: string[]; doubt?: string }> {
   const { stack, folder, lab = false } = request;
   const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("../../render/site-states.ts");
-  const { lastingRefusals, prunedDataVerdicts, unappliedFiles } = await import("../../render/live-guards.ts");
+  const { lastingRefusals, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } = await import(
+    "../../render/live-guards.ts"
+  );
   const { runFleet } = await import("../run.ts");
   const { openTerminal } = await import("../../progress/terminal.ts");
   const { prepare } = await import("../../context/prepare.ts");
@@ -73,9 +76,10 @@ async function askCluster(
     // Treat an empty backend as "no state" instead of "not deployed", because it may be the wrong backend.
     if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
     const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
+    const used = await usedObjectsVerdict(plan, deployed, warn);
     const [problem, doubt] = [
-      reasonsIn(verdicts.filter(stopsRun)),
-      reasonsIn(verdicts) && "its volumes cannot be read",
+      reasonsIn([...verdicts, used].filter(stopsRun)),
+      (reasonsIn(verdicts) && "its volumes cannot be read") || reasonsIn([used]),
     ];
     return { isDeployed: deployed.hasSecrets, problem, doubt, unapplied: await unappliedFiles(plan, deployed) };
   });

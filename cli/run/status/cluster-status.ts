@@ -23,6 +23,7 @@ import { reportGit } from "./git-status.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addRemaining } from "./pending-settings.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
+import { strandedObjects } from "./stranded-objects.ts";
 import { reportTenantIds } from "./tenant-ids.ts";
 
 /** Data that `status` has read before it asks the cluster. */
@@ -45,6 +46,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   if (!isBehind) await reportCopiedVms(run, clusterState.deployed);
   await reportDataBackups(cluster, store);
   await reportCertificates(cluster);
+  await reportStrandedObjects(cluster);
 
   if (!isBehind) await reportDifferences(cluster);
   if (conditions.length === 0) await reportOtherImages(cluster);
@@ -104,6 +106,11 @@ async function reportDataBackups(
 async function reportCertificates({ run, summary }: DeployedCluster): Promise<void> {
   if (!isAvailable(summary)) return;
   run.outcome.warnings.push(...(await expiringCertificates(summary.kubeconfig, run.plan?.addons ?? [])));
+}
+
+async function reportStrandedObjects({ run, summary }: DeployedCluster): Promise<void> {
+  if (!isAvailable(summary)) return;
+  run.outcome.warnings.push(...(await strandedObjects(summary.kubeconfig, run.plan?.addons ?? [])));
 }
 
 /** Compares the nodes with the stack file, except those whose VM has settings that are not in effect yet. */

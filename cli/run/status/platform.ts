@@ -30,6 +30,7 @@ import type { EngineStack } from "../../engine/engine.ts";
 import { fullName } from "../../project/downstream-names.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
+import { strandedObjects } from "./stranded-objects.ts";
 
 const silent = "the Kubernetes API does not answer";
 const unread = { state: "unknown", reason: "its status in the management cluster cannot be read" } as const;
@@ -103,15 +104,16 @@ export async function addDownstreamPlatforms(
         cluster: fullName({ stack: run.stack, cluster: name }),
         items: downstream?.clusters.find((each) => each.name === name)?.backups?.items,
       };
-      const [platform, ofTalos, ofVolumes, failed, expiring, lost] = await Promise.all([
+      const [platform, ofTalos, ofVolumes, failed, expiring, lost, stranded] = await Promise.all([
         observePlatformAt(file, expected, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
         readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
         expiringCertificates(file, downstream?.addons[name] ?? []),
         readLostCauses(cluster, quickRequests(file), backups),
+        strandedObjects(file, downstream?.addons[name] ?? []),
       ]);
-      run.outcome.warnings.push(...expiring.map((text) => `downstream cluster ${name}: ${text}`));
+      run.outcome.warnings.push(...[...expiring, ...stranded].map((text) => `downstream cluster ${name}: ${text}`));
       return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed], lost), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };

@@ -1,0 +1,95 @@
+/**
+ * Services depend on the pools from which Cilium assigns their addresses. Cilium takes an address away as soon as no pool
+ * has it. The Service then gets another one, or none if it has requested that address. Pure functions.
+ * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go (`handlePoolModified`, `findRangeOfIP`,
+ * `stripOrImportIngresses`, `isResponsibleForSVC`).
+ */
+import { isIP } from "node:net";
+import { isDeepStrictEqual } from "node:util";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../model/facts.ts";
+import { contains, parseRange, type Range } from "../../model/ranges.ts";
+import { selects } from "../clients/label-selector.ts";
+import type { Selector, ServiceObject } from "../clients/objects.ts";
+import type { Rule } from "./rule.ts";
+
+interface PoolSpec {
+  blocks?: { cidr?: string; start?: string; stop?: string }[];
+  allowFirstLastIPs?: string;
+  serviceSelector?: Selector;
+  disabled?: boolean;
+}
+
+const requestKeys = ["lbipam.cilium.io/ips", "io.cilium/lb-ipam-ips"];
+
+export const poolRule: Rule = {
+  group: "cilium.io",
+  loses: "address",
+  remedy: `give each Service an address that stays, with the annotation ${requestKeys[0]}`,
+  typesFor: () => ["services"],
+  narrows: (before, after) =>
+    !isDeepStrictEqual(
+      specOf(before).serviceSelector,
+      specOf(after).serviceSelector ?? specOf(before).serviceSelector,
+    ) || rangesOf(before).some((old) => !rangesOf(after).some((range) => contains(range, old))),
+  lossOf(service, pool, { providers }) {
+    // A disabled pool keeps the addresses that it has assigned, but does not accept those of another.
+    const open = providers.filter((each) => !specOf(each).disabled || each.metadata.name === pool.metadata.name);
+    const lost = addressesOf(service).filter(
+      (address) => offers(pool, service, address) && !open.some((each) => offers(each, service, address)),
+    );
+    return lost.length > 0 ? { detail: lost.join(", ") } : undefined;
+  },
+};
+
+export function isLoadBalancer({ kind, spec }: KubernetesObject): boolean {
+  return kind === "Service" && valueAt(spec, ["type"]) === "LoadBalancer";
+}
+
+/** Returns the addresses that a Service asks Cilium for; none if any will do. */
+export function requestedAddresses({ metadata, spec }: KubernetesObject): string[] {
+  const listed = requestKeys.map((key) => metadata.annotations?.[key]).find(Boolean) ?? "";
+  const all = [String(valueAt(spec, ["loadBalancerIP"])), ...listed.split(",")].map((each) => each.trim());
+  return [...new Set(all.filter((each) => isIP(each)))];
+}
+
+function addressesOf(service: KubernetesObject): string[] {
+  const className = String(valueAt(service.spec, ["loadBalancerClass"]) ?? "io.cilium/");
+  if (!isLoadBalancer(service) || !className.startsWith("io.cilium/")) return [];
+  const requested = requestedAddresses(service);
+  const { ingress = [] } = (service as ServiceObject).status?.loadBalancer ?? {};
+  return requested.length > 0 ? requested : ingress.flatMap(({ ip = "" }) => (isIP(ip) ? ip : []));
+}
+
+function offers(pool: KubernetesObject, { metadata }: KubernetesObject, address: string): boolean {
+  const labels = {
+    ...metadata.labels,
+    "io.kubernetes.service.name": metadata.name,
+    "io.kubernetes.service.namespace": metadata.namespace ?? "",
+  };
+  const isSelected = selects(specOf(pool).serviceSelector ?? {}, labels);
+  return isSelected && rangesOf(pool).some((range) => contains(range, parseRange(address)));
+}
+
+function rangesOf(pool: KubernetesObject): Range[] {
+  const { blocks = [], allowFirstLastIPs } = specOf(pool);
+  return blocks.flatMap(({ cidr, start = "", stop = start }) => {
+    const range = parsed(cidr ?? (start === stop ? start : `${start}-${stop}`));
+    if (!range) return [];
+    const hasReservedEnds = cidr !== undefined && allowFirstLastIPs === "No" && range.last - range.first > 1n;
+    return hasReservedEnds ? { ...range, first: range.first + 1n, last: range.last - 1n } : range;
+  });
+}
+
+/** The API server accepts blocks that Cilium cannot read. They have no addresses. */
+function parsed(text: string): Range | undefined {
+  try {
+    return parseRange(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function specOf({ spec }: KubernetesObject): PoolSpec {
+  return spec ?? {};
+}

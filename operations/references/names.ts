@@ -1,0 +1,144 @@
+/** Rules for what users refer to by its name alone: classes, issuers, secret stores and network attachments. Pure functions. */
+import { valueAt } from "../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../model/facts.ts";
+import { gatewayGroup } from "./routes.ts";
+import type { Rule } from "./rule.ts";
+
+/** Returns the names that an object refers to, with `<namespace>/` if they have one. Other values are ignored. */
+type Names = (user: KubernetesObject) => unknown[];
+
+export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
+
+const [ingresses, gateways] = ["ingresses.networking.k8s.io", `gateways.${gatewayGroup}`];
+const workloads = [
+  "pods",
+  "cronjobs.batch",
+  ...["daemonsets", "deployments", "statefulsets"].map((each) => `${each}.apps`),
+];
+const replications = ["replicationsources.volsync.backube", "replicationdestinations.volsync.backube"];
+const databases = "clusters.postgresql.cnpg.io";
+const secrets = ["external", "clusterexternal", "push", "clusterpush"].map(
+  (each) => `${each}secrets.external-secrets.io`,
+);
+const certificates = ["certificates.cert-manager.io", ingresses, gateways];
+
+export const namedRules: Record<string, Rule> = {
+  APIService: byName("apiregistration.k8s.io", "metrics", ["horizontalpodautoscalers.autoscaling"], (scaler) => {
+    const types = at(scaler, "spec.metrics.type");
+    const needsMetrics = types.length === 0 || types.some((type) => String(type).endsWith("Resource"));
+    return needsMetrics ? ["v1beta1.metrics.k8s.io"] : [];
+  }),
+  ClusterIssuer: byName("cert-manager.io", "issuer", certificates, (user) => issuersOf(user, "ClusterIssuer")),
+  ClusterSecretStore: byName("external-secrets.io", "store", secrets, (user) => storesOf(user, "ClusterSecretStore")),
+  DeviceResource: byName(undefined, "devices", workloads, (user) =>
+    at(podOf(user), "spec.containers.resources.limits")
+      .flatMap((limits) => Object.keys(Object(limits)))
+      .map((resource) => resource.split("/")[0]),
+  ),
+  GatewayClass: byName(gatewayGroup, "controller", [gateways], (user) => at(user, "spec.gatewayClassName")),
+  IngressClass: {
+    ...byName("networking.k8s.io", "controller", [ingresses], () => []),
+    narrows: (before, after) => isDefault(before) && !isDefault(after),
+    lossOf(ingress, provider, { providers }) {
+      const name =
+        ingress.metadata.annotations?.["kubernetes.io/ingress.class"] ?? at(ingress, "spec.ingressClassName")[0];
+      const serves = (each: KubernetesObject): boolean => (name ? each.metadata.name === name : isDefault(each));
+      return ingress.kind === "Ingress" && serves(provider) && !providers.some(serves) ? {} : undefined;
+    },
+  },
+  Issuer: byName("cert-manager.io", "issuer", certificates, (user) => local(user, issuersOf(user, "Issuer"))),
+  NetworkAttachmentDefinition: byName("k8s.cni.cncf.io", "network", workloads, networksOf),
+  PriorityClass: byName("scheduling.k8s.io", "class", workloads, (user) => at(podOf(user), "spec.priorityClassName")),
+  RuntimeClass: byName("node.k8s.io", "runtime", workloads, (user) => at(podOf(user), "spec.runtimeClassName")),
+  SecretStore: byName("external-secrets.io", "store", secrets, (user) => local(user, storesOf(user, "SecretStore"))),
+  // A bound claim keeps its volume without the class. These objects need it for their next volume.
+  StorageClass: byName(
+    "storage.k8s.io",
+    "class",
+    ["persistentvolumeclaims", ...workloads, ...replications, databases],
+    (user) => [
+      ...(at(user, "spec.volumeName").length > 0 ? [] : at(user, "spec.storageClassName")),
+      ...at(
+        user,
+        "spec.volumeClaimTemplates.spec.storageClassName",
+        "spec.storage.storageClass",
+        "spec.walStorage.storageClass",
+      ),
+      ...at(user, "spec.*.storageClassName", "spec.*.cacheStorageClassName"),
+      ...at(podOf(user), "spec.volumes.ephemeral.volumeClaimTemplate.spec.storageClassName"),
+    ],
+  ),
+  VolumeSnapshotClass: byName("snapshot.storage.k8s.io", "class", [...replications, databases], (user) =>
+    at(user, "spec.*.volumeSnapshotClassName", "spec.backup.volumeSnapshot.className"),
+  ),
+};
+
+function byName(group: string | undefined, loses: string, types: readonly string[], namesIn: Names): Rule {
+  return {
+    group,
+    loses,
+    remedy: "change or delete these objects",
+    typesFor: () => types,
+    narrows: () => false,
+    lossOf(user, { metadata: { name, namespace } }) {
+      return namesIn(user).includes(namespace ? `${namespace}/${name}` : name) ? {} : undefined;
+    },
+  };
+}
+
+/** Returns the values at some paths, in all entries of the lists on the way. `*` matches each key. */
+function at(root: unknown, ...paths: string[]): unknown[] {
+  const step = (values: unknown[], key: string): unknown[] =>
+    values.flatMap((value) => (key === "*" ? Object.values(Object(value)) : (valueAt(value, [key]) ?? [])));
+  return paths.flatMap((path) => path.split(".").reduce(step, [root]));
+}
+
+function local({ metadata }: KubernetesObject, names: unknown[]): string[] {
+  return names.map((name) => `${metadata.namespace}/${name}`);
+}
+
+/** Returns a pod, or the template of a workload's pods. A pod that has ended needs nothing. */
+function podOf(user: KubernetesObject): unknown {
+  if (user.kind !== "Pod") return at(user, "spec.template", "spec.jobTemplate.spec.template")[0];
+  return /Succeeded|Failed/.test(at(user, "status.phase").join()) ? undefined : user;
+}
+
+function isDefault({ metadata }: KubernetesObject): boolean {
+  return metadata.annotations?.[defaultClassAnnotation] === "true";
+}
+
+/** cert-manager creates the Certificates of an Ingress or a Gateway that has one of these annotations. */
+function issuersOf({ metadata: { annotations = {} }, spec }: KubernetesObject, wanted: string): unknown[] {
+  const annotated = (key: string): string | undefined => annotations[`cert-manager.io/${key}`];
+  const references = [
+    valueAt(spec, ["issuerRef"]),
+    { name: annotated("cluster-issuer"), kind: "ClusterIssuer" },
+    { name: annotated("issuer"), kind: annotated("issuer-kind"), group: annotated("issuer-group") },
+  ];
+  return references
+    .map((each) => Object(each))
+    .filter(({ name, kind, group }) => name && (kind || "Issuer") === wanted && (!group || group === "cert-manager.io"))
+    .map(({ name }) => name);
+}
+
+function storesOf(user: KubernetesObject, wanted: string): unknown[] {
+  const fields = ["secretStoreRef", "secretStoreRefs", "data.sourceRef.storeRef", "dataFrom.sourceRef.storeRef"];
+  return at(user, "spec", "spec.externalSecretSpec", "spec.pushSecretSpec")
+    .flatMap((spec) => at(spec, ...fields))
+    .map((each) => Object(each))
+    .filter(({ kind }) => (kind || "SecretStore") === wanted)
+    .map(({ name }) => name);
+}
+
+/** Multus accepts `<namespace>/<name>@<interface>` with commas, or a list in JSON. */
+function networksOf(user: KubernetesObject): string[] {
+  const text = String(valueAt(podOf(user), ["metadata", "annotations", "k8s.v1.cni.cncf.io/networks"]) ?? "");
+  const own = user.metadata.namespace;
+  try {
+    const entries: { name: string; namespace?: string }[] = JSON.parse(text);
+    return entries.map(({ name, namespace }) => `${namespace || own}/${name}`);
+  } catch {
+    const names = text.split(",").map((each) => each.trim().replace(/@.*/, ""));
+    return names.map((name) => (name.includes("/") ? name : `${own}/${name}`));
+  }
+}

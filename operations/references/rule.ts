@@ -1,0 +1,31 @@
+/** The form of the rules that say how users' objects depend on an object that an add-on provides. */
+import type { KubernetesObject } from "../../model/facts.ts";
+
+/** What the cluster has after a change. */
+export interface Remainder {
+  /** All objects of the provider's kind, whoever creates them. */
+  providers: readonly KubernetesObject[];
+  namespaces: readonly KubernetesObject[];
+}
+
+export interface Loss {
+  /** What the user refers to, if the provider's name does not say it: an address, or a host name. @default nothing */
+  detail?: string;
+  /** True if another provider still serves the user. @default false */
+  isPartial?: boolean;
+}
+
+export interface Rule {
+  /** API group of the providers, because other projects also have a `Gateway`. Absent for kinds that Orrery defines. */
+  group?: string;
+  /** What the users lose: `their address`. */
+  loses: string;
+  /** Completes "first ...". */
+  remedy: string;
+  /** Returns the resource types that {@link Rule.lossOf} needs. */
+  typesFor(provider: KubernetesObject): readonly string[];
+  /** Returns whether an update can take something from a user. If not, the cluster is not asked. */
+  narrows(before: KubernetesObject, after: KubernetesObject): boolean;
+  /** Returns undefined unless `provider` serves the user, and the remainder does not. */
+  lossOf(user: KubernetesObject, provider: KubernetesObject, remainder: Remainder): Loss | undefined;
+}

@@ -1,0 +1,106 @@
+/**
+ * Reads what Sveltos or Argo CD delivers to downstream clusters before and after a change. Both sides come from the
+ * templates, so they only differ if the add-on changes. Pure functions.
+ */
+import { parseAllDocuments } from "yaml";
+import { loadBalancerPool } from "../../../catalogue/addons/cilium/announcements.ts";
+import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
+import { downstreamAnnotations } from "../../../catalogue/delivery/sveltos-downstream.ts";
+import { compositionValues } from "../../../components/downstream-clusters/new-machines.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { types } from "../../../model/resource-types.ts";
+import { chartIn, deliveredAddons, type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
+import { generatedChartsIn } from "../../charts/earlier-images.compat.ts";
+import type { ClusterPlan } from "../../plan/plan.ts";
+import { storedObjects } from "../../read/stored-objects.ts";
+import { type Delivered, type InGit, isObject, type PlatformChange } from "./deliveries.ts";
+
+const deliveringKinds = ["ApplicationSet", "Cluster", "ClusterProfile", "ConfigMap", "TenantCluster"];
+
+/** Expressions that differ between clusters, as Sveltos and Argo CD have them. */
+const nameExpression = /\{\{ (\$name|\.Values\.name) \}\}/g;
+const otherExpression = /\{\{ (?:\$\w+|\.Values\.\w+|index [$.][^}]+) \}\}/g;
+
+export function downstreamChanges(
+  { downstream, config }: Pick<ClusterPlan, "downstream" | "config">,
+  deployed: Deployed,
+  inGit?: InGit,
+): PlatformChange[] {
+  if (!downstream) return [];
+  const all: Objects = [...(inGit?.downstream ?? []), ...storedObjects(deployed, types.downstreamClusters).outputs];
+  const earlier = all.filter(({ kind = "" }) => deliveringKinds.includes(kind));
+  const next = [...downstream.platform, ...generatedChartsIn(downstream.files)];
+  const blocks = Object.assign({}, ...all.toReversed().map((each) => compositionValues(each).blocks));
+  const parse = templateParser();
+
+  return Object.entries(downstream.addons).map(([cluster, addons]): PlatformChange => {
+    const ranges = downstream.addonFacts[cluster]?.addresses.loadBalancerRanges ?? [];
+    const earlierRanges = rangesOf(cluster, earlier, blocks) ?? ranges;
+    const read = (source: Objects, addon: string, pool: readonly string[]): Delivered => {
+      const parts = [addon, `${addon}-before`].flatMap((part) =>
+        objectsOfAddon(source, { addon: part, cluster }, "-objects"),
+      );
+      const texts = parts.flatMap(({ data }) => Object.values(Object(data))).filter((each) => typeof each === "string");
+      const objects = texts.flatMap((text) => parse(text, cluster));
+      return {
+        name: addon,
+        namespace: addons.find(({ name }) => name === addon)?.namespace.name,
+        values: chartIn(source, { addon, cluster }).values,
+        objects: addon === "cilium" ? withPool(objects, pool) : objects,
+      };
+    };
+    const after = addons.map(({ name }) => read(next, name, ranges));
+    // A disabled add-on stays installed. So do the objects of one that no longer has any.
+    const before = [...new Set(deliveredAddons(cluster, earlier))].flatMap((name) => {
+      const [old, planned] = [read(earlier, name, earlierRanges), after.find((each) => each.name === name)];
+      if (!planned) return [];
+      return planned.objects.length > 0 ? old : { ...old, objects: [] };
+    });
+    const valuesIn = (side: Delivered[], addon: string): unknown => side.find(({ name }) => name === addon)?.values;
+    return {
+      cluster,
+      before,
+      after,
+      provided: [...(config.downstream?.provided ?? []), ...addons.flatMap(({ provides }) => provides)],
+      hasNewValues: (addon) => !hasSameValues(valuesIn(before, addon), valuesIn(after, addon)),
+    };
+  });
+}
+
+/** @param blocks the values by cluster ID, from which the composition creates the `Cluster` of a `TenantCluster` */
+function rangesOf(cluster: string, objects: Objects, blocks: Record<string, unknown>): string[] | undefined {
+  const find = (wanted: string): Objects[number] | undefined =>
+    objects.find(({ kind, metadata }) => kind === wanted && metadata?.name === cluster);
+  const owner = blocks[String(valueAt(find("TenantCluster"), ["spec", "id"]))] ?? find("Cluster")?.metadata;
+  const text = valueAt(owner, ["annotations", downstreamAnnotations.loadBalancers]);
+  return typeof text === "string" ? text.split(",").filter(Boolean) : undefined;
+}
+
+/** The pool's template reads its range from an annotation of the `Cluster`, which can change without the template. */
+function withPool(objects: readonly KubernetesObject[], ranges: readonly string[]): KubernetesObject[] {
+  const pool = loadBalancerPool(ranges);
+  const isPool = ({ kind, metadata }: KubernetesObject): boolean =>
+    pool.some((each) => each.kind === kind && each.metadata.name === metadata.name);
+  return [...objects.filter((object) => !isPool(object)), ...pool];
+}
+
+/** Returns a function that reads the objects in a template. It parses each text once, because clusters share them. */
+function templateParser(): (text: string, cluster: string) => KubernetesObject[] {
+  const standIn = "stand-in-of-the-cluster-name";
+  const known = new Map<string, string>();
+  const parse = (text: string): string => {
+    const yaml = text
+      .replace(/^\{\{- \$.*-\}\}\n/gm, "")
+      .replace(nameExpression, standIn)
+      .replace(otherExpression, "unknown")
+      .replaceAll('{{ "{{" }}', "{{");
+    const documents = parseAllDocuments(yaml, { logLevel: "silent" }).map((document) => document.toJSON());
+    return JSON.stringify(documents.filter(isObject));
+  };
+  return (text, cluster) => {
+    const json = known.get(text) ?? parse(text);
+    known.set(text, json);
+    return JSON.parse(json.replaceAll(standIn, cluster));
+  };
+}

@@ -1,0 +1,51 @@
+/** The guard for everything that users' objects refer to. It only asks a cluster from which a change takes something. */
+import type { Deployed } from "../../../model/facts.ts";
+import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
+import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
+import type { ClusterPlan } from "../../plan/plan.ts";
+import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
+import { downstreamChanges } from "./downstream-deliveries.ts";
+import { type Finding, judge } from "./findings.ts";
+import { typesFor, usersOf } from "./users.ts";
+import { withdrawalsOf } from "./withdrawals.ts";
+
+export interface UsedObjectsOptions {
+  /** A preview can run without access to the cluster. */
+  isPreview: boolean;
+  warn: (text: string) => void;
+  /** @default Git does not change */
+  inGit?: InGit;
+  /** @default asks the running clusters */
+  read?: LiveReader;
+}
+
+type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
+
+export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: UsedObjectsOptions): Promise<Verdict> {
+  if (!deployed.isBootstrapped) return allowed;
+  const { isPreview, warn, inGit, read = liveReader(clusterInState(deployed, plan.facts.name)) } = options;
+  const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
+  const findings = await Promise.all(changes.map((change) => findingsOf(change, plan.config.allowDataLoss, read)));
+  const texts = (...kinds: Finding["kind"][]): string[] =>
+    findings.flat().flatMap(({ kind, text }) => (kinds.includes(kind) ? text : []));
+  for (const text of texts("warning")) warn(text);
+  const problem = texts("refusal", "unknown").join("\n");
+  if (!problem) return allowed;
+  return isPreview && texts("refusal").length === 0 ? unknown(problem) : refused(problem);
+}
+
+async function findingsOf(
+  change: PlatformChange,
+  allowDataLoss: readonly string[],
+  read: LiveReader,
+): Promise<Finding[]> {
+  const withdrawals = withdrawalsOf(change);
+  if (withdrawals.length === 0) return [];
+  const live = await observe(() => read(typesFor(withdrawals), change.cluster));
+  return withdrawals.flatMap((withdrawal) => {
+    const users = live.isKnown ? { ...live, value: usersOf(withdrawal, change, live.value) } : live;
+    return judge(withdrawal, users, { cluster: change.cluster, allowDataLoss });
+  });
+}

@@ -1,0 +1,138 @@
+/** Finds the live objects that depend on what a change takes away. Pure functions. */
+import { applicationOf, isRendered } from "../../../catalogue/ownership/owners.ts";
+import { userTools } from "../../../catalogue/ownership/user-objects.ts";
+import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { isProvider } from "../../../model/field-managers.ts";
+import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
+import { type LiveObject, managersOf } from "../../../operations/observed/owner-inventory.ts";
+import { requestedAddresses } from "../../../operations/references/addresses.ts";
+import type { Live } from "../../../operations/references/read.ts";
+import { gatewayGroup } from "../../../operations/references/routes.ts";
+import type { Loss } from "../../../operations/references/rule.ts";
+import { typeOfProvider } from "../../../operations/references/rules.ts";
+import type { Delivered, PlatformChange } from "./deliveries.ts";
+import { providersOf, type Withdrawal } from "./withdrawals.ts";
+
+export interface User extends Loss {
+  object: KubernetesObject;
+  /** True if the same run can change the object in a way that the plan does not show. */
+  mayChange: boolean;
+}
+
+/** Controllers create these for an object that is itself checked. */
+const derivedKinds: Record<string, RegExp> = {
+  Pod: /^(ReplicaSet|StatefulSet|DaemonSet)$/,
+  Certificate: /^(Ingress|Gateway)$/,
+  ExternalSecret: /^ClusterExternalSecret$/,
+};
+
+export function typesFor(withdrawals: readonly Withdrawal[]): string[] {
+  return withdrawals.flatMap(({ object, rule }) => [
+    ...rule.typesFor(object),
+    ...[typeOfProvider(object) ?? []].flat(),
+  ]);
+}
+
+export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Live): User[] {
+  const { object: provider, rule, isDeclared } = withdrawal;
+  const ofKind = (addons: readonly Delivered[]): KubernetesObject[] =>
+    providersOf(addons).flatMap(({ object }) => (object.kind === provider.kind ? object : []));
+  const existing = live.get(typeOfProvider(provider) ?? "") ?? [];
+  // What is already gone or narrowed, as after an interrupted run, takes nothing from anyone.
+  const current = isDeclared ? provider : existing.find((each) => idOfObject(each) === idOfObject(provider));
+  if (!current) return [];
+  const planned = ofKind(change.after);
+  const replaced = new Set([...ofKind(change.before), ...planned].map(idOfObject));
+  const providers = [...planned, ...existing.filter((each) => !replaced.has(idOfObject(each)))];
+  const remainder = { providers, namespaces: live.get("namespaces") ?? [] };
+  const fateOf = fates(change);
+
+  return rule
+    .typesFor(provider)
+    .flatMap((type) => live.get(type) ?? [])
+    .flatMap((found): User | [] => {
+      if (isDerived(found) || (provider.kind === "Controller" && !isOfUser(found, withdrawal, change))) return [];
+      const fate = fateOf(found);
+      const loss =
+        fate && rule.lossOf(fate.object, provider, remainder) && rule.lossOf(fate.object, current, remainder);
+      return loss ? { ...loss, ...fate } : [];
+    });
+}
+
+/** Returns a function that predicts an object after the change; undefined if it goes away. */
+function fates(change: PlatformChange): (object: LiveObject) => Pick<User, "object" | "mayChange"> | undefined {
+  const { before, after, cluster, stored } = change;
+  const objectsOf = (addons: readonly Delivered[]): KubernetesObject[] => [
+    ...addons.flatMap(({ objects }) => objects),
+    ...providersOf(addons).map(({ object }) => object),
+  ];
+  const planned = new Map(objectsOf(after).map((object) => [idOfObject(object), object]));
+  const earlier = new Set(objectsOf(before).map(idOfObject));
+  const isLeaving = (id: string): boolean => earlier.has(id) && !planned.has(id);
+  const isIn = (addons: readonly Delivered[], addon?: string): boolean => addons.some(({ name }) => name === addon);
+
+  return (object) => {
+    const id = idOfObject(object);
+    const next = planned.get(id);
+    if (next) return { object: { ...next, status: object.status }, mayChange: false };
+    if (earlier.has(id) || stored?.ofOrrery.has(id) || ownersOf(object).some(isLeaving)) return undefined;
+    const addon = addonOf(object, cluster);
+    if (isIn(after, addon)) return { object, mayChange: change.hasNewValues(addon ?? "") };
+    if (isIn(before, addon) || isRendered(object)) return undefined;
+    return { object: withPlannedRequest(object, planned), mayChange: stored?.ofProgram.has(id) ?? false };
+  };
+}
+
+function isDerived({ kind, metadata }: LiveObject): boolean {
+  return (metadata.ownerReferences ?? []).some((owner) => derivedKinds[kind]?.test(owner.kind));
+}
+
+/** Controllers leave many objects of their own. Those in the add-on's namespace are left to the guard of that namespace. */
+function isOfUser(object: LiveObject, { addon }: Withdrawal, { before }: PlatformChange): boolean {
+  const { namespace, ownerReferences = [] } = object.metadata;
+  const own = before.find(({ name }) => name === addon)?.namespace ?? entryOf(addon)?.namespace.name;
+  const managers = managersOf(object);
+  const isByTool = managers.length === 0 || managers.some((each) => userTools.includes(each) || isProvider(each));
+  return isByTool && ownerReferences.length === 0 && namespace !== own;
+}
+
+/** Returns the Helm release, Application or Kustomization that has applied an object, by the name that an add-on would have. */
+function addonOf(object: LiveObject, cluster: string | undefined): string | undefined {
+  const { annotations = {}, labels = {} } = object.metadata;
+  const application = applicationOf(object)?.replace(cluster ? `${cluster}-` : "", "");
+  const kustomization = labels["kustomize.toolkit.fluxcd.io/name"]?.match(/^(.+)-(objects|before)$/)?.[1];
+  return annotations["meta.helm.sh/release-name"] ?? application ?? kustomization;
+}
+
+/** Returns the IDs of the objects with which an object is deleted. */
+function ownersOf(object: LiveObject): string[] {
+  const { namespace, ownerReferences = [] } = object.metadata;
+  const owners = ownerReferences.flatMap(({ name, ...type }) =>
+    [namespace, undefined].map((place) =>
+      idOfObject({ apiVersion: "", ...type, metadata: { name, namespace: place } }),
+    ),
+  );
+  return [...owners, gatewayOf(object)];
+}
+
+/** Returns the ID of the Gateway for which a controller has created an object; empty if there is none. */
+function gatewayOf({ metadata }: LiveObject): string {
+  const { labels = {} } = metadata;
+  const name = labels["gateway.envoyproxy.io/owning-gateway-name"] ?? labels[`${gatewayGroup}/gateway-name`];
+  const namespace = labels["gateway.envoyproxy.io/owning-gateway-namespace"] ?? metadata.namespace;
+  return name ? idOfObject({ apiVersion: `${gatewayGroup}/v1`, kind: "Gateway", metadata: { name, namespace } }) : "";
+}
+
+/** The Service of a planned Gateway gets its annotations from that, or from its EnvoyProxy. */
+function withPlannedRequest(service: LiveObject, planned: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
+  const gateway = planned.get(gatewayOf(service));
+  if (service.kind !== "Service" || !gateway) return service;
+  const { annotations: ofGateway, parametersRef } = Object(valueAt(gateway.spec, ["infrastructure"]));
+  const metadata = { name: parametersRef?.name, namespace: gateway.metadata.namespace };
+  const proxy = planned.get(idOfObject({ apiVersion: "gateway.envoyproxy.io/v1alpha1", kind: "EnvoyProxy", metadata }));
+  const ofProxy = valueAt(proxy?.spec, ["provider", "kubernetes", "envoyService", "annotations"]);
+  const next = { ...service, metadata: { ...service.metadata, annotations: { ...ofGateway, ...Object(ofProxy) } } };
+  return requestedAddresses(next).length > 0 ? next : service;
+}

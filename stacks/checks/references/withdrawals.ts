@@ -1,0 +1,113 @@
+/** Decides what a change takes away from a cluster that users' objects can refer to. Pure functions. */
+import type { ProvidedClass } from "../../../catalogue/addon.ts";
+import { classPolicies } from "../../../catalogue/plan/chart-classes.ts";
+import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
+import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
+import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
+import { controllerOf } from "../../../operations/references/controllers.ts";
+import { defaultClassAnnotation } from "../../../operations/references/names.ts";
+import type { Rule } from "../../../operations/references/rule.ts";
+import { ruleOf, rules } from "../../../operations/references/rules.ts";
+import type { Delivered, PlatformChange } from "./deliveries.ts";
+
+export interface Provider {
+  addon: string;
+  object: KubernetesObject;
+  rule: Rule;
+  /** True if only the catalogue says that it exists. The cluster need not have an object for it. */
+  isDeclared: boolean;
+}
+
+export interface Withdrawal extends Provider {
+  /** False if it stays, but serves fewer users. */
+  isRemoved: boolean;
+}
+
+/** Kinds whose objects have a namespace. An own add-on also gives its namespace to the others. */
+const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "SecretStore"];
+
+/** The capabilities in `provided` and `provides`, by kind. */
+const capabilityKinds: Record<string, string> = {
+  ClusterIssuer: "cluster-issuer",
+  Controller: "crd",
+  Gateway: "gateway",
+  GatewayClass: "gateway-class",
+  IngressClass: "ingress-class",
+  StorageClass: "storage-class",
+};
+
+export function withdrawalsOf({ before, after, provided }: PlatformChange): Withdrawal[] {
+  const planned = new Map(providersOf(after).map(({ object }) => [idOfObject(object), object]));
+  const earlier = before.flatMap((addon): Provider[] => {
+    if (after.some(({ name }) => name === addon.name)) return providersOf([addon]);
+    const entry = entryOf(addon.name);
+    if (entry?.keptBy !== undefined) return [];
+    // The guards of data decide on storage, and their hints are about the volumes.
+    if (entry?.volumeDrivers) return [];
+    return [...providersOf([addon]), ...declared(addon.name, entry ? controllersOf(addon.name) : releasedBy(addon))];
+  });
+  return earlier.flatMap((provider): Withdrawal | [] => {
+    const { object, rule } = provider;
+    const next = planned.get(idOfObject(object));
+    if (next) return rule.narrows(object, next) ? { ...provider, isRemoved: false } : [];
+    // The declaration of a planned add-on does not follow its `values`.
+    const own = entryOf(provider.addon) && after.some(({ name }) => name === provider.addon) && provider.isDeclared;
+    const isReplaced = !own && provided.includes(`${capabilityKinds[object.kind]}:${placeOf(object)}`);
+    return isReplaced ? [] : { ...provider, isRemoved: true };
+  });
+}
+
+export function providersOf(addons: readonly Delivered[]): Provider[] {
+  return addons.flatMap(({ name, values, objects }) => {
+    const { classes, volumeDrivers, reclaimPolicies = classPolicies } = entryOf(name) ?? {};
+    const storage = values && volumeDrivers ? Object.keys(reclaimPolicies(values)) : [];
+    const ofChart = [
+      ...((values && classes?.(values)) ?? []),
+      ...storage.map((each): ProvidedClass => ({ kind: "StorageClass", name: each })),
+    ];
+    return [...objects.flatMap((object) => providerOf(name, object, false)), ...declared(name, ofChart.map(objectOf))];
+  });
+}
+
+function declared(addon: string, objects: readonly KubernetesObject[]): Provider[] {
+  return objects.flatMap((object) => providerOf(addon, object, true));
+}
+
+function providerOf(addon: string, given: KubernetesObject, isDeclared: boolean): Provider[] {
+  const rule = ruleOf(given);
+  const { namespace: _, ...metadata } = given.metadata;
+  const object = namespacedKinds.includes(given.kind) ? given : { ...given, metadata };
+  return rule ? [{ addon, object, rule, isDeclared }] : [];
+}
+
+function objectOf({ kind, name, isDefault }: ProvidedClass): KubernetesObject {
+  const group = rules[kind]?.group;
+  const annotations = { [defaultClassAnnotation]: String(isDefault === true) };
+  return { apiVersion: group ? `${group}/v1` : "v1", kind, metadata: { name, annotations } };
+}
+
+/** The guard of data already lists the objects of an add-on with `dataTypes`. */
+function controllersOf(addon: string): KubernetesObject[] {
+  const { definitions = {}, dataTypes } = entryOf(addon) ?? {};
+  const byGroup = Map.groupBy(dataTypes ? [] : Object.entries(definitions), ([apiVersion]) => groupOf(apiVersion));
+  return [...byGroup].map(([group, versions]) =>
+    controllerOf(
+      group,
+      versions.flatMap(([, { namespaced = [], clusterWide = [] }]) => [...namespaced, ...clusterWide]),
+    ),
+  );
+}
+
+/** A chart outside the catalogue declares nothing. Its release has `{ "IngressClass.<group>/<group>/v1": ["<name>"] }`. */
+function releasedBy({ resourceNames = {} }: Delivered): KubernetesObject[] {
+  return Object.entries(resourceNames).flatMap(([type, places]) => {
+    const [kind = ""] = type.split(/[./]/);
+    const apiVersion = type.slice(type.indexOf("/") + 1);
+    // Only their names are known, which is not enough for a pool or a Gateway.
+    if (!/(Class|Issuer|Store|Definition)$/.test(kind)) return [];
+    return places.map((place) => {
+      const [name = "", namespace] = place.split("/").reverse();
+      return { apiVersion, kind, metadata: { name, namespace } };
+    });
+  });
+}
