@@ -31,7 +31,7 @@ import { providedNameProblems } from "./provided-names.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
-export type { AddonPlan, Delivery, ExpectedSecret } from "../addon.ts";
+export type { AddonPlan } from "../addon.ts";
 
 /**
  * Plans a cluster's add-ons with their values and their order.

@@ -40,7 +40,7 @@ export interface KubernetesNode {
  * Why a node still needs a reboot.
  * `system`: an installer has written the disk. `configuration`: it has settings that Talos only reads at boot.
  */
-export type Pending = "system" | "configuration";
+type Pending = "system" | "configuration";
 
 /** A merge patch for a Node. Null deletes a key. */
 export interface NodePatch {

@@ -127,7 +127,7 @@ export function systemDiskProblem(running: string, next: string): string | undef
  * configuration without the volume's document: etcd would then start with an empty folder.
  * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config/types/block/volume_config.go (`RuntimeValidate`).
  */
-export function partitionProblem(running: string, next: string): string | undefined {
+function partitionProblem(running: string, next: string): string | undefined {
   const [before, after] = [ownPartitions(documentsOf(running)), ownPartitions(documentsOf(next))];
   const moved = movableVolumes.find((label) => before.includes(label) !== after.includes(label));
   if (moved === undefined) return undefined;
@@ -209,7 +209,7 @@ function linkWith(address: string, configuration: string): Link | undefined {
  * Rejects another network plugin, or a change of whether kube-proxy runs. A control plane would apply the new manifests
  * under running pods, and the next upgrade of Kubernetes can delete the old ones.
  */
-export function networkPluginProblem(running: string, next: string): string | undefined {
+function networkPluginProblem(running: string, next: string): string | undefined {
   const [before, after] = [running, next].map((text) => {
     const at = (path: string) => settingAt(mainDocumentOf(text), path);
     return `cni \`${at("cluster.network.cni.name") ?? "flannel"}\` ${at("cluster.proxy.disabled") ? "without" : "with"} kube-proxy`;

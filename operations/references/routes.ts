@@ -29,7 +29,7 @@ interface Listener {
   allowedRoutes?: { kinds?: { kind: string }[]; namespaces?: { from?: string; selector?: Selector } };
 }
 
-export interface ParentReference {
+interface ParentReference {
   group?: string;
   kind?: string;
   name: string;

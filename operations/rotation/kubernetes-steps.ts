@@ -18,7 +18,7 @@ import type { Step } from "./record.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";
 import { publishToSveltos } from "./sveltos-trust.ts";
 
-export interface KubernetesStepOptions extends StepOptions {
+interface KubernetesStepOptions extends StepOptions {
   /** Returns whether the pods of a node still have to restart. */
   needsReboot: (node: string) => boolean;
   /** Records the reboot of a node. */

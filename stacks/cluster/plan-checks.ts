@@ -57,7 +57,7 @@ import { clusterWarnings } from "./warnings.ts";
 /** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
 export type RunKind = "up" | "import" | "destroy";
 
-export interface CheckContext {
+interface CheckContext {
   stack: string;
   plan: ClusterPlan;
   run: ClusterRun;

@@ -23,7 +23,7 @@ import { discardHint, nameOfItem } from "./verify.ts";
 /** The first step that remains: test the backups, delete the machines, drop the old keys, or build with the new ones. */
 export type KeysStep = "verify" | "delete" | "drop" | "build";
 
-export interface Start {
+interface Start {
   name: string;
   /** Plan of an ordinary recovery, which keeps the keys. */
   assessment: Assessment;

@@ -49,7 +49,7 @@ export interface CheckedConfigurations {
 }
 
 /** A configuration before it is generated. */
-export interface Candidate extends Omit<Subject, "documents" | "main"> {
+interface Candidate extends Omit<Subject, "documents" | "main"> {
   generation: Generation;
   /** Names of the extensions in the machine's image. */
   extensions: readonly string[];

@@ -11,7 +11,7 @@ import { type Finding, judge } from "./findings.ts";
 import { typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
 
-export interface UsedObjectsOptions {
+interface UsedObjectsOptions {
   /** A preview can run without access to the cluster. */
   isPreview: boolean;
   warn: (text: string) => void;

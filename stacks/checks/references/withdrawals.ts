@@ -10,7 +10,7 @@ import type { Rule } from "../../../operations/references/rule.ts";
 import { ruleOf, rules } from "../../../operations/references/rules.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
 
-export interface Provider {
+interface Provider {
   addon: string;
   object: KubernetesObject;
   rule: Rule;
