@@ -1,6 +1,6 @@
 /**
- * Orrery 1.2 did not set the annotation prefix of external-dns, so chart 1.22 and later have used their own. A change of
- * the prefix would delete the records of the user's objects.
+ * Keeps the annotation prefix of a deployed external-dns. Orrery 1.2 did not set the annotation prefix of external-dns,
+ * so chart 1.22 and later have used their own. A change of the prefix would delete the records of the user's objects.
  */
 
 import type { AddonPlan } from "../../../catalogue/addon.ts";
