@@ -6,7 +6,7 @@
 import type { Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { Values } from "../addon.ts";
 
-interface CephPool {
+export interface CephPool {
   name: string;
   /** Parameter by which a storage class and its volumes refer to it, and that parameter's value. */
   parameter: "pool" | "fsName";
@@ -53,7 +53,10 @@ export function removedPools(before: unknown, after: unknown): CephPool[] {
 }
 
 /** A volume records its pool, and keeps it when its class is renamed or gets another one. */
-export function isInPool({ driver, storageClass, attributes }: Volume, pool: CephPool): boolean {
+export function isInPool(
+  { driver, storageClass, attributes }: Pick<Volume, "driver" | "storageClass" | "attributes">,
+  pool: CephPool,
+): boolean {
   const { pool: blockPool, fsName } = attributes ?? {};
   if (!blockPool && !fsName) return storageClass !== undefined && storageClass === pool.storageClass?.name;
   // A driver without the prefix of Rook's namespace belongs to another Ceph cluster.

@@ -25,7 +25,7 @@ const requestKeys = ["lbipam.cilium.io/ips", "io.cilium/lb-ipam-ips"];
 export const poolRule: Rule = {
   group: "cilium.io",
   loses: "address",
-  remedy: `give each Service an address that stays, with the annotation ${requestKeys[0]}`,
+  remedy: `give each Service an address that stays, with the annotation ${requestKeys[0]} or with gateway.address`,
   typesFor: () => ["services"],
   narrows: (before, after) =>
     !isDeepStrictEqual(

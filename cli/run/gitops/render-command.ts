@@ -23,7 +23,9 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
   const { problem, unapplied, doubt } = await askCluster(request, project, plan, (text) => warnings.push(text));
   if (problem) throw new Error(`${problem}. Nothing was written`);
   if (doubt)
-    warnings.push(`the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack}`)}`);
+    warnings.push(
+      `the cluster was not checked (${doubt}); before you push, run ${orrery(`preview ${request.stack} --push`)}`,
+    );
   const verdict = request.takenBack ? await takenBackVerdict(request, plan, states) : allowed;
   if (verdict.kind === "refused") warnings.push(`--taken-back has no effect: ${verdict.text}`);
   if (verdict.kind === "unknown")

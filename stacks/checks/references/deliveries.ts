@@ -20,6 +20,8 @@ export interface Delivered {
   /** @default it has no chart, or the values are unknown */
   values?: Values | undefined;
   objects: readonly KubernetesObject[];
+  /** True if its chart changes without a step of Pulumi for that cluster. @default false */
+  hasNoHooks?: true;
   /** The objects of its Helm release, as Pulumi's provider lists them. @default unknown */
   resourceNames?: Record<string, string[]> | undefined;
 }
@@ -119,5 +121,6 @@ function renderedDelivery(name: string, all: readonly KubernetesObject[], after:
     namespace: all.flatMap(chartsOf)[0]?.namespace,
     values: chartIn(all, { addon: name }).values,
     objects: all.filter((object) => !stays(object)),
+    hasNoHooks: true,
   };
 }

@@ -2,7 +2,6 @@
  * Reads what Sveltos or Argo CD delivers to downstream clusters before and after a change. Both sides come from the
  * templates, so they only differ if the add-on changes. Pure functions.
  */
-import { parseAllDocuments } from "yaml";
 import { loadBalancerPool } from "../../../catalogue/addons/cilium/announcements.ts";
 import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
 import { downstreamAnnotations } from "../../../catalogue/delivery/sveltos-downstream.ts";
@@ -12,15 +11,12 @@ import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chartIn, deliveredAddons, type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
 import { generatedChartsIn } from "../../charts/earlier-images.compat.ts";
+import { objectsInTemplates } from "../../charts/template-objects.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 import { type Delivered, type InGit, isObject, type PlatformChange } from "./deliveries.ts";
 
 const deliveringKinds = ["ApplicationSet", "Cluster", "ClusterProfile", "ConfigMap", "TenantCluster"];
-
-/** Expressions that differ between clusters, as Sveltos and Argo CD have them. */
-const nameExpression = /\{\{ (\$name|\.Values\.name) \}\}/g;
-const otherExpression = /\{\{ (?:\$\w+|\.Values\.\w+|index [$.][^}]+) \}\}/g;
 
 export function downstreamChanges(
   { downstream, config }: Pick<ClusterPlan, "downstream" | "config">,
@@ -32,7 +28,7 @@ export function downstreamChanges(
   const earlier = all.filter(({ kind = "" }) => deliveringKinds.includes(kind));
   const next = [...downstream.platform, ...generatedChartsIn(downstream.files)];
   const blocks = Object.assign({}, ...all.toReversed().map((each) => compositionValues(each).blocks));
-  const parse = templateParser();
+  const valuesOf = valuesReader();
 
   return Object.entries(downstream.addons).map(([cluster, addons]): PlatformChange => {
     const ranges = downstream.addonFacts[cluster]?.addresses.loadBalancerRanges ?? [];
@@ -41,12 +37,12 @@ export function downstreamChanges(
       const parts = [addon, `${addon}-before`].flatMap((part) =>
         objectsOfAddon(source, { addon: part, cluster }, "-objects"),
       );
-      const texts = parts.flatMap(({ data }) => Object.values(Object(data))).filter((each) => typeof each === "string");
-      const objects = texts.flatMap((text) => parse(text, cluster));
+      const objects = objectsInTemplates(parts, cluster).filter(isObject);
       return {
         name: addon,
         namespace: addons.find(({ name }) => name === addon)?.namespace.name,
-        values: chartIn(source, { addon, cluster }).values,
+        values: valuesOf(source, { addon, cluster }),
+        hasNoHooks: true,
         objects: addon === "cilium" ? withPool(objects, pool) : objects,
       };
     };
@@ -85,22 +81,12 @@ function withPool(objects: readonly KubernetesObject[], ranges: readonly string[
   return [...objects.filter((object) => !isPool(object)), ...pool];
 }
 
-/** Returns a function that reads the objects in a template. It parses each text once, because clusters share them. */
-function templateParser(): (text: string, cluster: string) => KubernetesObject[] {
-  const standIn = "stand-in-of-the-cluster-name";
-  const known = new Map<string, string>();
-  const parse = (text: string): string => {
-    const yaml = text
-      .replace(/^\{\{- \$.*-\}\}\n/gm, "")
-      .replace(nameExpression, standIn)
-      .replace(otherExpression, "unknown")
-      .replaceAll('{{ "{{" }}', "{{");
-    const documents = parseAllDocuments(yaml, { logLevel: "silent" }).map((document) => document.toJSON());
-    return JSON.stringify(documents.filter(isObject));
-  };
-  return (text, cluster) => {
-    const json = known.get(text) ?? parse(text);
-    known.set(text, json);
-    return JSON.parse(json.replaceAll(standIn, cluster));
+/** Returns a function that reads the values of an add-on. It parses each template once, because clusters share them. */
+function valuesReader(): (source: Objects, id: { addon: string; cluster: string }) => Delivered["values"] {
+  const known = new Map<unknown, Delivered["values"]>();
+  return (source, id) => {
+    const own = objectsOfAddon(source, id, "-values");
+    if (!known.has(own[0])) known.set(own[0], chartIn(own, id).values);
+    return known.get(own[0]);
   };
 }

@@ -5,6 +5,7 @@ import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
+import { withdrawnPools } from "./ceph-pools.ts";
 import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
 import { downstreamChanges } from "./downstream-deliveries.ts";
 import { type Finding, judge } from "./findings.ts";
@@ -41,7 +42,7 @@ async function findingsOf(
   allowDataLoss: readonly string[],
   read: LiveReader,
 ): Promise<Finding[]> {
-  const withdrawals = withdrawalsOf(change);
+  const withdrawals = [...withdrawalsOf(change), ...withdrawnPools(change)];
   if (withdrawals.length === 0) return [];
   const live = await observe(() => read(typesFor(withdrawals), change.cluster));
   return withdrawals.flatMap((withdrawal) => {

@@ -3,7 +3,7 @@ import type { ProvidedClass } from "../../../catalogue/addon.ts";
 import { classPolicies } from "../../../catalogue/plan/chart-classes.ts";
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
-import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
+import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 import { controllerOf } from "../../../operations/references/controllers.ts";
 import { defaultClassAnnotation } from "../../../operations/references/names.ts";
 import type { Rule } from "../../../operations/references/rule.ts";
@@ -28,9 +28,7 @@ const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "Se
 
 /** The capabilities in `provided` and `provides`, by kind. */
 const capabilityKinds: Record<string, string> = {
-  ClusterIssuer: "cluster-issuer",
   Controller: "crd",
-  Gateway: "gateway",
   GatewayClass: "gateway-class",
   IngressClass: "ingress-class",
   StorageClass: "storage-class",
@@ -50,9 +48,9 @@ export function withdrawalsOf({ before, after, provided }: PlatformChange): With
     const { object, rule } = provider;
     const next = planned.get(idOfObject(object));
     if (next) return rule.narrows(object, next) ? { ...provider, isRemoved: false } : [];
-    // The declaration of a planned add-on does not follow its `values`.
-    const own = entryOf(provider.addon) && after.some(({ name }) => name === provider.addon) && provider.isDeclared;
-    const isReplaced = !own && provided.includes(`${capabilityKinds[object.kind]}:${placeOf(object)}`);
+    // Another tool can take the place of a whole add-on. `provided` can also name a manifest that is now deleted.
+    const isOfRemoved = provider.isDeclared && !after.some(({ name }) => name === provider.addon);
+    const isReplaced = isOfRemoved && provided.includes(`${capabilityKinds[object.kind]}:${object.metadata.name}`);
     return isReplaced ? [] : { ...provider, isRemoved: true };
   });
 }

@@ -1,5 +1,4 @@
 /** Keeps the names of the deployed listeners of envoy-gateway when hostnames are added, removed or reordered. */
-import { parseAllDocuments } from "yaml";
 import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
 import {
   covers,
@@ -12,6 +11,7 @@ import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { deliveredAddons, type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
+import { objectsInTemplates } from "../../charts/template-objects.ts";
 import type { Delivered } from "../dns/annotation-prefix.compat.ts";
 import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
 
@@ -65,15 +65,8 @@ function deployedObjects(all: Objects, cluster: string, downstream: DownstreamPl
   // A shared template says nothing about a cluster that it does not select yet.
   const showsClusters = all.some(({ kind }) => kind === "Cluster" || kind === "TenantCluster");
   if (downstream && showsClusters && !deliveredAddons(cluster, all).includes(addon)) return [];
-  const templates = objectsOfAddon(all, { addon, cluster: downstream?.name }, "-objects").flatMap(({ data }) =>
-    Object.values(data ?? {}),
-  );
-  const inTemplates = templates.flatMap((text) => {
-    const filled = String(text)
-      .replace(/^\{\{- \$.*-\}\}\n/gm, "")
-      .replace(/\{\{ (\$|\.Values\.)name \}\}/g, cluster);
-    return parseAllDocuments(filled, { logLevel: "silent" }).map((document) => document.toJS() ?? {});
-  });
+  const templates = objectsOfAddon(all, { addon, cluster: downstream?.name }, "-objects");
+  const inTemplates = objectsInTemplates(templates, cluster);
   return downstream ? inTemplates : [...all, ...inTemplates];
 }
 

@@ -34,6 +34,30 @@ describe("the guard of used objects, with other deliveries", () => {
     });
   }
 
+  it("refuses a commit that removes a Ceph pool with a volume, which no hook would see", async () => {
+    const plan = (...names: string[]) => {
+      const ceph = {
+        delivery: "flux",
+        settings: {
+          disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" },
+          blockPools: names.map((name) => ({ name })),
+          snapshots: false,
+        },
+      };
+      const addons = { flux: { settings: { repository } }, "rook-ceph": true, "rook-ceph-cluster": ceph };
+      return planOf(addons, undefined, { workers: { wk: { count: 3, memoryMiB: 16_384, dataDisksGiB: [50] } } });
+    };
+    const [before, after] = [plan("fast", "slow"), plan("fast")];
+    const state = stateOf({ ...before, addons: before.addons.filter(({ fromGit }) => !fromGit) });
+    const refusalFor = async (pool: string, options: object = { state, inGit: inGitOf(before, after) }) => {
+      const csi = { driver: "rook-ceph.rbd.csi.ceph.com", volumeAttributes: { pool } };
+      const volume = object("v1/PersistentVolume", "pv", { csi, claimRef: { name: "data", namespace: "shop" } });
+      return (await judge(before, after, [volume], options)).refusal;
+    };
+    assert.match(await refusalFor("slow"), /CephPool slow.*\(PVC shop\/data\) would lose its data/);
+    assert.deepEqual([await refusalFor("fast"), await refusalFor("slow", {})], ["", ""]);
+  });
+
   const variants = [
     { platform: "sveltos", delivery: "direct" },
     { platform: "sveltos", delivery: "git" },

@@ -22,7 +22,7 @@ describe("the guard of used objects", () => {
       const { refusal } = await judge(planOf(), planOf({}, short), [broker, service("home/dns", "192.168.7.201")]);
       assert.equal(
         refusal,
-        "cannot change the CiliumLoadBalancerIPPool default of add-on cilium: Service home/broker (192.168.7.215) would lose its address; revert the edit, or first give each Service an address that stays, with the annotation lbipam.cilium.io/ips, or accept that with `allowDataLoss: [cilium/ciliumloadbalancerippool/default]` in the stack file",
+        "cannot change the CiliumLoadBalancerIPPool default of add-on cilium: Service home/broker (192.168.7.215) would lose its address; revert the edit, or first give each Service an address that stays, with the annotation lbipam.cilium.io/ips or with gateway.address, or accept that with `allowDataLoss: [cilium/ciliumloadbalancerippool/default]` in the stack file",
       );
       const allowDataLoss = [/allowDataLoss: \[(.*)\]/.exec(refusal)[1]];
       const accepted = await judge(planOf(), planOf({}, short, { allowDataLoss }), [broker]);
@@ -94,7 +94,25 @@ describe("the guard of used objects", () => {
     });
   });
 
+  it("lets a range become smaller in the run that pins the gateway inside it", async () => {
+    const owner = "gateway.envoyproxy.io/owning-gateway";
+    const labels = { [`${owner}-name`]: "public", [`${owner}-namespace`]: "envoy-gateway-system" };
+    const users = [service("envoy-gateway-system/public", "192.168.7.215", { labels })];
+    const run = (gateway: object) => judge(planOf(envoy({})), planOf(envoy(gateway), short), users);
+    assert.match((await run({})).refusal, /Service envoy-gateway-system\/public/);
+    assert.equal((await run({ address: "192.168.7.210" })).refusal, "");
+  });
+
   describe("for a gateway", () => {
+    it("refuses to delete a manifest, even if `provided` still names it", async () => {
+      const listeners = [{ name: "http", protocol: "HTTP", port: 80 }];
+      const before = planOf(
+        own(manifest(object("gateway.networking.k8s.io/v1/Gateway", "shop/public", { listeners }))),
+      );
+      const after = planOf({}, undefined, { provided: ["gateway:shop/public"] });
+      assert.match((await judge(before, after, [route({ namespace: "shop" })])).refusal, /HTTPRoute shop\/web/);
+    });
+
     const policy = (sectionName?: string) =>
       object("gateway.envoyproxy.io/v1alpha1/SecurityPolicy", "envoy-gateway-system/login", {
         targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "public", sectionName }],
