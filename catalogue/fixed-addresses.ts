@@ -6,16 +6,7 @@ import { type Problem, problemIf } from "../config/problems.ts";
 import { familyOf, parseRange } from "../model/ranges.ts";
 import type { ClusterFacts } from "./addon.ts";
 
-/** Annotation of a Service, with addresses that commas separate. The Service gets no others. */
-export const addressAnnotation = "lbipam.cilium.io/ips";
-
 export const familyNames = { ipv4: "IPv4", ipv6: "IPv6" } as const;
-
-/** Returns the addresses that annotations request, also with the older name. */
-export function requestedAddresses(annotations: Readonly<Record<string, unknown>> = {}): string[] {
-  const text = annotations[addressAnnotation] ?? annotations["io.cilium/lb-ipam-ips"] ?? "";
-  return String(text).match(/[^,\s]+/g) ?? [];
-}
 
 /** Returns the cluster's ranges of one family, never the placeholder of a template. */
 export function rangesOfFamily({ addresses }: ClusterFacts, family: keyof typeof familyNames): string[] {

@@ -6,14 +6,9 @@ import { describe, type Problem, problemIf } from "../config/problems.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { ipAddress } from "../config/values.ts";
 import { canonicalAddress, familyOf } from "../model/ranges.ts";
+import { addressAnnotation, addressesIn } from "../operations/references/addresses.ts";
 import type { ClusterFacts, KubernetesObject } from "./addon.ts";
-import {
-  addressAnnotation,
-  familyNames,
-  rangesOfFamily,
-  requestedAddresses,
-  unassignableProblems,
-} from "./fixed-addresses.ts";
+import { familyNames, rangesOfFamily, unassignableProblems } from "./fixed-addresses.ts";
 
 /** Settings of the enabled add-ons, by name. */
 type Others = Readonly<Record<string, unknown>>;
@@ -56,7 +51,7 @@ export function addressWarnings(
 ): string[] {
   const addresses = [address].flat();
   const warnings = missingFamilyWarnings(facts, path, addresses);
-  if (requestedAddresses(annotations).length > 0)
+  if (addressesIn(annotations).length > 0)
     warnings.push(`${addressAnnotation} has no effect in gateway.annotations; move the address to ${path}`);
   if (addresses.length > 0 && !others.cilium)
     warnings.push(`${path} only has an effect if Cilium assigns the cluster's load-balancer addresses`);
@@ -83,9 +78,9 @@ export function furtherGatewayWarnings(
   return gateways.flatMap(({ metadata, spec }) => {
     const subject = `the Gateway ${metadata.name}`;
     const annotations = valueAt(spec, ["infrastructure", "annotations"]) as Record<string, string> | undefined;
-    const addresses = requestedAddresses(annotations);
+    const addresses = addressesIn(annotations);
     if (addresses.length === 0) {
-      const isMisplaced = valueAt(spec, ["addresses"]) || requestedAddresses(metadata.annotations).length > 0;
+      const isMisplaced = valueAt(spec, ["addresses"]) || addressesIn(metadata.annotations).length > 0;
       return isMisplaced ? [`${subject} only gets a fixed load-balancer address from ${key}`] : [];
     }
     const problems = addresses.flatMap((value): Problem[] =>

@@ -3,6 +3,7 @@ import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { certificateName, ipAddress, nodeAddresses, objectName } from "../../config/values.ts";
+import { addressAnnotation } from "../../operations/references/addresses.ts";
 import { acmeProblems } from "../acme.ts";
 import {
   type ClusterFacts,
@@ -13,7 +14,6 @@ import {
   type Values,
 } from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
-import { addressAnnotation } from "../fixed-addresses.ts";
 import { addressProblems, addressWarnings, furtherGatewayWarnings } from "../gateway-addresses.ts";
 import { listenerNameProblems, withNames } from "../gateway-listeners.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";

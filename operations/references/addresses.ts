@@ -20,12 +20,13 @@ interface PoolSpec {
   disabled?: boolean;
 }
 
-const requestKeys = ["lbipam.cilium.io/ips", "io.cilium/lb-ipam-ips"];
+/** Annotation of a Service, with addresses that commas separate. The Service gets no others. */
+export const addressAnnotation = "lbipam.cilium.io/ips";
 
 export const poolRule: Rule = {
   group: "cilium.io",
   loses: "address",
-  remedy: `give each Service an address that stays, with the annotation ${requestKeys[0]} or with gateway.address`,
+  remedy: `give each Service an address that stays, with the annotation ${addressAnnotation} or with gateway.address`,
   typesFor: () => ["services"],
   narrows: (before, after) =>
     !isDeepStrictEqual(
@@ -46,10 +47,14 @@ export function isLoadBalancer({ kind, spec }: KubernetesObject): boolean {
   return kind === "Service" && valueAt(spec, ["type"]) === "LoadBalancer";
 }
 
+/** Returns the entries of {@link addressAnnotation}, or of its older name. They can be invalid. */
+export function addressesIn(annotations: Readonly<Record<string, unknown>> = {}): string[] {
+  return String(annotations[addressAnnotation] || annotations["io.cilium/lb-ipam-ips"] || "").match(/[^,\s]+/g) ?? [];
+}
+
 /** Returns the addresses that a Service asks Cilium for; none if any will do. */
 export function requestedAddresses({ metadata, spec }: KubernetesObject): string[] {
-  const listed = requestKeys.map((key) => metadata.annotations?.[key]).find(Boolean) ?? "";
-  const all = [String(valueAt(spec, ["loadBalancerIP"])), ...listed.split(",")].map((each) => each.trim());
+  const all = [String(valueAt(spec, ["loadBalancerIP"])).trim(), ...addressesIn(metadata.annotations)];
   return [...new Set(all.filter((each) => isIP(each)))];
 }
 

@@ -1,10 +1,11 @@
 import { z } from "zod";
 import type { Problem } from "../../../config/problems.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
+import { addressAnnotation } from "../../../operations/references/addresses.ts";
 import { defineAddon, type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../addon.ts";
 import { databaseClaimCheck } from "../../claim-checks.ts";
 import { addressNeed, storageNeed } from "../../common-needs.ts";
-import { addressAnnotation, unassignableProblems } from "../../fixed-addresses.ts";
+import { unassignableProblems } from "../../fixed-addresses.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf, serviceFamilies } from "../../placement.ts";
 import { postgresCluster } from "../../postgres.ts";
 import { nameserverOf, powerdnsNames, powerdnsServer } from "./server.ts";

@@ -1,4 +1,7 @@
-/** The guard for everything that users' objects refer to. It only asks a cluster from which a change takes something. */
+/**
+ * The guard for everything that users' objects refer to.
+ * It only asks a cluster if a change takes something from it, or requests an address.
+ */
 import type { Deployed } from "../../../model/facts.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
@@ -9,6 +12,7 @@ import { withdrawnPools } from "./ceph-pools.ts";
 import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
 import { downstreamChanges } from "./downstream-deliveries.ts";
 import { type Finding, judge } from "./findings.ts";
+import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
 import { typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
 
@@ -28,7 +32,9 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
   if (!deployed.isBootstrapped) return allowed;
   const { isPreview, warn, inGit, read = liveReader(clusterInState(deployed, plan.facts.name)) } = options;
   const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
-  const findings = await Promise.all(changes.map((change) => findingsOf(change, plan.config.allowDataLoss, read)));
+  const findings = await Promise.all(
+    changes.flatMap((change) => [findingsOf(change, plan.config.allowDataLoss, read), takenAddresses(change, read)]),
+  );
   const texts = (...kinds: Finding["kind"][]): string[] =>
     findings.flat().flatMap(({ kind, text }) => (kinds.includes(kind) ? text : []));
   for (const text of texts("warning")) warn(text);
@@ -48,5 +54,15 @@ async function findingsOf(
   return withdrawals.flatMap((withdrawal) => {
     const users = live.isKnown ? { ...live, value: usersOf(withdrawal, change, live.value) } : live;
     return judge(withdrawal, users, { cluster: change.cluster, allowDataLoss });
+  });
+}
+
+async function takenAddresses(change: PlatformChange, read: LiveReader): Promise<Finding[]> {
+  const requests = newRequests(change);
+  if (requests.length === 0) return [];
+  const live = await observe(() => read(["services"], change.cluster));
+  return requests.flatMap((request) => {
+    const holders = live.isKnown ? { ...live, value: holdersOf(request, change, live.value) } : live;
+    return judgeRequest(request, holders, change.cluster);
   });
 }

@@ -62,7 +62,7 @@ export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Li
 }
 
 /** Returns a function that predicts an object after the change; undefined if it goes away. */
-function fates(change: PlatformChange): (object: LiveObject) => Pick<User, "object" | "mayChange"> | undefined {
+export function fates(change: PlatformChange): (object: LiveObject) => Pick<User, "object" | "mayChange"> | undefined {
   const { before, after, cluster, stored } = change;
   const objectsOf = (addons: readonly Delivered[]): KubernetesObject[] => [
     ...addons.flatMap(({ objects }) => objects),
@@ -118,21 +118,28 @@ function ownersOf(object: LiveObject): string[] {
 }
 
 /** Returns the ID of the Gateway for which a controller has created an object; empty if there is none. */
-function gatewayOf({ metadata }: LiveObject): string {
+export function gatewayOf({ metadata }: LiveObject): string {
   const { labels = {} } = metadata;
   const name = labels["gateway.envoyproxy.io/owning-gateway-name"] ?? labels[`${gatewayGroup}/gateway-name`];
   const namespace = labels["gateway.envoyproxy.io/owning-gateway-namespace"] ?? metadata.namespace;
   return name ? idOfObject({ apiVersion: `${gatewayGroup}/v1`, kind: "Gateway", metadata: { name, namespace } }) : "";
 }
 
-/** The Service of a planned Gateway gets its annotations from that, or from its EnvoyProxy. */
 function withPlannedRequest(service: LiveObject, planned: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
   const gateway = planned.get(gatewayOf(service));
   if (service.kind !== "Service" || !gateway) return service;
+  const next = { ...service, metadata: { ...service.metadata, annotations: serviceAnnotationsOf(gateway, planned) } };
+  return requestedAddresses(next).length > 0 ? next : service;
+}
+
+/** Returns the annotations that the Service of a Gateway gets from that, or from its EnvoyProxy. @param planned by ID */
+export function serviceAnnotationsOf(
+  gateway: KubernetesObject,
+  planned: ReadonlyMap<string, KubernetesObject>,
+): Record<string, string> {
   const { annotations: ofGateway, parametersRef } = Object(valueAt(gateway.spec, ["infrastructure"]));
   const metadata = { name: parametersRef?.name, namespace: gateway.metadata.namespace };
   const proxy = planned.get(idOfObject({ apiVersion: "gateway.envoyproxy.io/v1alpha1", kind: "EnvoyProxy", metadata }));
   const ofProxy = valueAt(proxy?.spec, ["provider", "kubernetes", "envoyService", "annotations"]);
-  const next = { ...service, metadata: { ...service.metadata, annotations: { ...ofGateway, ...Object(ofProxy) } } };
-  return requestedAddresses(next).length > 0 ? next : service;
+  return { ...ofGateway, ...Object(ofProxy) };
 }

@@ -39,4 +39,21 @@ describe("a gateway that version 1.7 has deployed", function () {
     setGateway({ ...inserted, listenerNames });
     assert.deepEqual((await site.succeed("preview sol --only")).sol?.changes, []);
   });
+
+  it("does not get a fixed address that another Service has", async () => {
+    const metadata = { name: "mail", namespace: "default" };
+    const mail = { apiVersion: "v1", kind: "Service", metadata, spec: { type: "LoadBalancer", ports: [{ port: 25 }] } };
+    await byHand(site, "sol", ({ api }) => {
+      api.apply(mail);
+      api.setStatus(api.live(mail), { loadBalancer: { ingress: [{ ip: "10.101.27.200" }] } });
+    });
+    setGateway({ ...inserted, listenerNames, address: "10.101.27.200" });
+    const mark = site.mark();
+    const { stacks } = await site.run("up sol --only", undefined, { previewFirst: false });
+    assert.match(JSON.stringify(stacks[0]?.failure), /because the Service default\/mail has 10\.101\.27\.200/);
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /^(kubernetes|helm)\./.test(kind)),
+      [],
+    );
+  });
 });
