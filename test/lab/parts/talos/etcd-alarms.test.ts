@@ -140,11 +140,10 @@ describe("the space and the alarms of etcd", () => {
     assert.deepEqual((await summary()).alarms, []);
   });
 
-  it("keeps the node if the alarm outlasts its corrupt member", async () => {
+  it("keeps the node if another alarm follows the removal of its corrupt member", async () => {
     corrupt("node13");
-    const { alarms } = etcd();
-    Object.defineProperty(etcd(), "alarms", { get: () => alarms, set() {} });
-    await assert.rejects(remove("node13"), /node13 was not removed, .* etcd has the alarm CORRUPT/);
+    rig.options.log = () => fill(2 ** 31, 3e8);
+    await assert.rejects(remove("node13"), /node13 was not removed, .* etcd has the alarm NOSPACE/);
     assert.deepEqual(subjects("node.cordon"), []);
   });
 
