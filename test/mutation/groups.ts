@@ -31,6 +31,7 @@ export const groups: Group[] = [
     tests: [
       "test/unit/guards/health.test.ts",
       "test/unit/operations/gate/gate.test.ts",
+      "test/lab/parts/talos/gate-steps.test.ts",
       "test/lab/parts/talos/hung-nodes.test.ts",
       "test/lab/parts/talos/gate.test.ts",
       "test/lab/parts/talos/broken-nodes.test.ts",

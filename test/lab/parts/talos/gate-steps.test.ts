@@ -1,0 +1,208 @@
+import assert from "node:assert/strict";
+import { outage } from "../../../../lab/talos/outages.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { Gate } from "../../../../operations/gate/gate.ts";
+import { quorumReasons, readEtcdHealth } from "../../../../operations/health/health.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("the steps of the gate", () => {
+  let rig: Rig;
+  beforeEach(async () => {
+    rig = await openRig("v1.14.1", [11, 12, 13, 21]);
+  });
+  afterEach(() => rig.close());
+
+  const nodeOf = (name: string) => rig.options.cluster.nodes.find((node) => node.name === name) ?? assert.fail();
+  const withTools = (work) => new ClusterTools(rig.options.cluster).use(work);
+  const powerOff = (name: string) => rig.lab.talos.api.machines.powerOff(rig.machineOf(name).hardware.key);
+  const gateWith = (options = {}) => new Gate({ ...rig.options, healthTimeoutSeconds: 10, ...options });
+  /** Replicas that never recover. */
+  const degraded = { healthChecks: [{ resource: "nodes", condition: "Recovered" }] };
+  const quorum = /only 1 would be healthy \(not healthy: node13\)/;
+
+  function enter(gate: Gate, name: string, update = {}, trial = "none") {
+    const full = { reboot: false, cordoned: false, ...update };
+    return withTools((tools) => gate.enter(nodeOf(name), tools, full, { trial }));
+  }
+
+  it("refuses a node whose new network settings fail their trial, before any drain", async () => {
+    const trial = () => Promise.reject(new Error("no DNS"));
+    await assert.rejects(enter(gateWith(), "node21", { reboot: true }, trial), /node21 was not changed.*no DNS/);
+    assert.deepEqual(rig.events("node.cordon"), []);
+  });
+
+  it("looks at etcd again after a trial, but needs no replicas for a change without a reboot", async () => {
+    await enter(gateWith(degraded), "node12", {}, async () => {});
+    await assert.rejects(
+      enter(gateWith(), "node12", {}, async () => powerOff("node13")),
+      quorum,
+    );
+  });
+
+  it("does not excuse a node that it has refused", async () => {
+    const gate = gateWith(degraded);
+    await assert.rejects(enter(gate, "node21", { reboot: true }), /Recovered/);
+    await assert.rejects(
+      withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false })),
+      /Recovered/,
+    );
+    powerOff("node21");
+    await rig.lab.world.clock.sleep(120_000);
+    await assert.rejects(enter(gate, "node12"), /node21 is not ready/);
+  });
+
+  it("first reboots a control plane node that an interrupted run has left with an untested setting", async () => {
+    const bootSetting = { reboot: true, owesReboot: true };
+    await enter(gateWith(), "node13", bootSetting);
+    await enter(gateWith({ healthTimeoutSeconds: 300 }), "node12", bootSetting);
+    assert.deepEqual(rig.events("node.reboot", "node.drain").slice(-2), ["node.reboot node13", "node.drain node12"]);
+  });
+
+  it("then waits for the replicas that this reboot has interrupted", async () => {
+    const bootSetting = { reboot: true, owesReboot: true };
+    await enter(gateWith(), "node13", bootSetting);
+    const options = { ...rig.options, healthTimeoutSeconds: 300, healthChecks: [] };
+    options.announce = () => options.healthChecks.push(...degraded.healthChecks);
+    await assert.rejects(enter(new Gate(options), "node12", bootSetting), /node12 was not changed.*Recovered/);
+    assert.deepEqual(rig.events("node.reboot"), ["node.reboot node13"]);
+  });
+
+  it("does not wait for the replicas that its own drain has evicted", async () => {
+    const options = { ...rig.options, healthChecks: [] };
+    options.announce = () => options.healthChecks.push(...degraded.healthChecks);
+    const gate = new Gate(options);
+    await enter(gate, "node21", { reboot: true, owesReboot: true });
+    await gate.leave("node21");
+    assert.deepEqual(rig.events("node.reboot"), ["node.reboot node21"]);
+  });
+
+  it("refuses the reboot of a node whose Talos API does not answer, unless the user cuts its power", async () => {
+    await withTools(async ({ kubectl }) => (await kubectl()).nodes());
+    powerOff("node21");
+    await assert.rejects(enter(gateWith(), "node21", { reboot: true }), /node21 was not changed/);
+    assert.deepEqual(rig.events("node.cordon"), []);
+  });
+
+  it("drains a node that is not ready before it cuts its power, if Talos answers", async () => {
+    const machine = { kubelet: { extraConfig: { evictionSoft: { "memory.available": "1Gi" } } } };
+    await assert.rejects(rig.change("node21", { machine }), /the kubelet on node21 is not healthy/);
+    await rig.lab.world.clock.sleep(120_000);
+    await enter(gateWith(), "node21", { reboot: true, cutsPower: true });
+    assert.deepEqual(rig.logged, ["node21 is not ready, so Kubernetes must move its pods"]);
+    powerOff("node12");
+    await rig.lab.world.clock.sleep(120_000);
+    await assert.rejects(enter(gateWith(), "node21", { reboot: true, cutsPower: true }), /node12 is not ready/);
+  });
+
+  it("uncordons a node without a reboot if the work fails", async () => {
+    const work = () => Promise.reject(new Error("the disk is full"));
+    await assert.rejects(gateWith().restart("node21", "was upgraded", work), { message: "the disk is full" });
+    assert.deepEqual(rig.events("node.reboot", "node.uncordon"), ["node.uncordon node21"]);
+  });
+
+  it("also reports a node that the failed work has left unhealthy", async () => {
+    const work = async () => {
+      powerOff("node21");
+      throw new Error("the disk is full");
+    };
+    const expected = /^Error: the disk is full; node21 was upgraded but is not healthy/;
+    await assert.rejects(gateWith().restart("node21", "was upgraded", work), expected);
+  });
+
+  it("waits for a slow boot longer than for the health of a node", async () => {
+    const work = async () => {
+      const happens = outage("crash", [rig.machineOf("node21").hardware.key], 600_000);
+      rig.lab.world.faults.add({ operation: "get", kind: "meanwhile", happens, times: 1 });
+    };
+    await gateWith({ healthTimeoutSeconds: 100 }).restart("node21", "was upgraded", work);
+    assert.deepEqual(rig.events("node.uncordon"), ["node.uncordon node21"]);
+  });
+
+  it("passes the leadership on for another system, but not for a plain reboot", async () => {
+    const gate = gateWith({ healthTimeoutSeconds: 300 });
+    await gate.admit(["node21"]);
+    await assert.rejects(
+      gate.restart("node11", "", () => Promise.reject(new Error("stop")), { staysSame: true }),
+      /stop/,
+    );
+    assert.deepEqual(rig.events("leader.evicted"), []);
+    await gate.admit(["node11"]);
+    assert.equal(rig.events("leader.evicted").length, 2);
+  });
+
+  it("lets no node write another system while etcd or the replicas need it", async () => {
+    await assert.rejects(gateWith(degraded).admit(["node21"]), /node21 was not changed.*Recovered/);
+    powerOff("node13");
+    await assert.rejects(gateWith().admit(["node12"]), quorum);
+  });
+
+  it("only begins a handover early in a healthy cluster", async () => {
+    const begin = (options = {}) => withTools((tools) => gateWith(options).beginHandover(nodeOf("node11"), tools));
+    const handovers = () => rig.calls.filter((call) => call.startsWith("kubectl patch leases")).length;
+    await begin({ requireReady: false });
+    assert.equal(handovers(), 0);
+    await begin();
+    assert.equal(handovers(), 2);
+  });
+
+  it("begins no handover while a member of etcd is down", async () => {
+    powerOff("node13");
+    await withTools((tools) => gateWith().beginHandover(nodeOf("node11"), tools));
+    assert.deepEqual(
+      rig.calls.filter((call) => call.includes("leases")),
+      [],
+    );
+  });
+
+  it("refuses at once during an alarm of etcd, even with `requireReady: false`", async () => {
+    rig.lab.talos.api.etcdOf(rig.machineOf("node11")).alarms = [{ type: "CORRUPT" }];
+    await assert.rejects(
+      enter(gateWith({ requireReady: false }), "node21"),
+      /^Error: node21 was not changed: .*CORRUPT/,
+    );
+  });
+
+  it("counts an offline member as unhealthy even if it answers, also under another address", async () => {
+    const nodes = rig.options.cluster.nodes.filter(({ name }) => name !== "node13");
+    for (const changed of [{ address: "192.0.2.1" }, { name: "renamed" }]) {
+      const cluster = { ...rig.options.cluster, nodes, offline: [{ ...nodeOf("node13"), ...changed }] };
+      await assert.rejects(enter(gateWith({ cluster }), "node12"), /only 1 would be healthy/);
+    }
+  });
+
+  it("keeps the quorum in repairs that cannot use it, also with members that have left the stack file", async () => {
+    const reasons = () =>
+      withTools(async ({ talosctl }) =>
+        quorumReasons(await readEtcdHealth([nodeOf("node11")], talosctl), nodeOf("node11"), talosctl),
+      );
+    assert.deepEqual(await reasons(), []);
+    powerOff("node13");
+    assert.match((await reasons()).join(), quorum);
+    rig.lab.talos.api.etcd.remove(
+      rig.lab.talos.api.etcdOf(rig.machineOf("node11")),
+      rig.machineOf("node13").etcd.memberId,
+    );
+    assert.match((await reasons()).join(), /etcd has 2 members and needs 2/);
+  });
+});
+
+describe("the gate before the only control plane node", () => {
+  let rig: Rig;
+  afterEach(() => rig.close());
+
+  it("does not reboot it without a drain if only the route to Kubernetes is missing", async () => {
+    rig = await openRig("v1.14.1", [11, 21]);
+    rig.lab.world.faults.add({ provider: "kubectl", kind: "error", times: 10_000 });
+    const gate = new Gate({ ...rig.options, healthTimeoutSeconds: 5 });
+    await assert.rejects(gate.reboot("node11"), /node11 was not changed/);
+    assert.deepEqual(rig.events("node.reboot"), []);
+  });
+
+  it("drains it if its API server was only restarting", async () => {
+    rig = await openRig("v1.14.1", [11, 21]);
+    const server = rig.machineOf("node11").staticPods?.["kube-apiserver"] ?? assert.fail();
+    server.readyAtMs = rig.lab.world.clock.nowMs + 30_000;
+    await new Gate({ ...rig.options, healthTimeoutSeconds: 300 }).reboot("node11");
+    assert.deepEqual(rig.events("node.drain", "node.reboot"), ["node.drain node11", "node.reboot node11"]);
+  });
+});
