@@ -65,7 +65,7 @@ export async function mockedCluster(
     providers: groups[0] ? { proxmoxve: groups[0].provider } : {},
     apiContext,
     deployedStack: apiContext.deployed,
-    leftovers: new Leftovers([], apiContext.api),
+    leftovers: new Leftovers([], apiContext.api, () => {}),
     ownVms: new OwnVms(apiContext.api, deployed, []),
     ruleLists: undefined,
     checkComposed: undefined,

@@ -53,6 +53,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     isIndivisible: false,
     isRunning: !isEmpty(state),
     storedKubeconfig: undefined,
+    // This stack has no VM of Orrery.
+    beforeVmDeletion: () => {},
   });
   return guard.around(async () => {
     // Check the stack file against the hosts and the clusters.

@@ -42,13 +42,14 @@ export class Leftovers {
   vms: readonly UnfinishedVm[] = [];
   /** Nodes in the state before this run, and before its refresh. */
   nodes: Deployed["nodes"] = new Map();
-  /** Last step before the provider deletes a VM. @default none */
-  beforeDeletion?: pulumi.ResourceHookFunction;
   private readonly urns: ReadonlySet<string>;
   private readonly api: ProxmoxApi;
 
-  /** @param urns of all resources in the state; without any, nothing is left from an interrupted run */
-  constructor(urns: readonly string[], api: ProxmoxApi) {
+  /**
+   * @param urns of all resources in the state; without any, nothing is left from an interrupted run
+   * @param beforeDeletion the last step before the provider deletes a VM, which can refuse that
+   */
+  constructor(urns: readonly string[], api: ProxmoxApi, beforeDeletion: pulumi.ResourceHookFunction) {
     this.urns = new Set(urns.map(withoutCluster));
     this.api = api;
     const clear = new pulumi.ResourceHook(
@@ -69,7 +70,7 @@ export class Leftovers {
         this.requireSameGroup(name, oldOutputs);
         await this.replaceMissing(name, oldOutputs);
         await requireKeptVolumes(api, urn, oldOutputs);
-        await this.beforeDeletion?.(args);
+        await beforeDeletion(args);
       }),
     );
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));

@@ -76,14 +76,14 @@ export async function beginClusterRun(
     isIndivisible: true,
     isRunning: deployed.isBootstrapped === true,
     storedKubeconfig: deployed.kubeconfig,
+    beforeVmDeletion: async (step) => {
+      await ownVms.requireDeletable(step);
+      await waitForStorage(step);
+    },
   });
   const { apiContext, leftovers } = guard;
   ownVms.registerHooks();
   const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
-  leftovers.beforeDeletion = async (step) => {
-    await ownVms.requireDeletable(step);
-    await waitForStorage(step);
-  };
   const run: ClusterRun = {
     ...purposeOf(options),
     deployed,

@@ -27,6 +27,8 @@ interface Protection {
   isRunning: boolean;
   /** Returns the kubeconfig with which the preflight reaches the cluster. Undefined without a cluster. */
   storedKubeconfig: (() => string) | undefined;
+  /** Runs before the provider deletes a VM, and can refuse that. */
+  beforeVmDeletion: pulumi.ResourceHookFunction;
 }
 
 export interface StackGuard {
@@ -57,7 +59,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   }
   return {
     apiContext: { api: proxmox.api, state, deployed },
-    leftovers: new Leftovers(isEmpty(state) ? [] : urns, proxmox.api),
+    leftovers: new Leftovers(isEmpty(state) ? [] : urns, proxmox.api, protection.beforeVmDeletion),
     around: async (register) => {
       const outputs = await register().catch((error: unknown) => {
         deployed.preflight?.abandon();

@@ -134,7 +134,10 @@ describe("code that deletes", () => {
       };
       await withHooks(
         (watch) => {
-          Object.assign(new Leftovers([urnOf({ project: "orrery", stack: "x" }, [types.secrets], "x")], api), found);
+          Object.assign(
+            new Leftovers([urnOf({ project: "orrery", stack: "x" }, [types.secrets], "x")], api, () => {}),
+            found,
+          );
           watch();
           new pulumi.CustomResource(types.vm, vm.name, vm);
         },

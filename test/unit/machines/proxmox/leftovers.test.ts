@@ -17,7 +17,7 @@ async function requestsBefore(type: string, newInputs: object, reply?: unknown):
   };
   const hooks: pulumi.ResourceHook[] = [];
   const program = async () => {
-    new Leftovers(["another resource"], { call } as ProxmoxApi);
+    new Leftovers(["another resource"], { call } as ProxmoxApi, () => {});
     pulumi.runtime.registerStackTransformation(({ opts }) => void hooks.push(...(opts.hooks?.beforeCreate ?? [])));
     new RulesLegacy("rules", {});
   };
@@ -39,7 +39,7 @@ describe("Leftovers", () => {
     const api = { call: async () => ({}), run: async (_method, _path, change) => changes.push(change) };
     const hooks: pulumi.ResourceHook[] = [];
     const program = async () => {
-      new Leftovers([], api as never);
+      new Leftovers([], api as never, () => {});
       pulumi.runtime.registerStackTransformation(({ opts }) => void hooks.push(...(opts.hooks?.beforeUpdate ?? [])));
       new VmLegacy("vm", { nodeName: "a" });
     };
@@ -56,7 +56,7 @@ describe("Leftovers", () => {
     const call = async (_: string, path: string) => replies[path.replace(/.*\/|\?.*/g, "")];
     const hooks: pulumi.ResourceHook[] = [];
     const program = async () => {
-      new Leftovers([], { call } as ProxmoxApi);
+      new Leftovers([], { call } as ProxmoxApi, () => {});
       pulumi.runtime.registerStackTransformation(({ opts }) => void hooks.push(...(opts.hooks?.beforeDelete ?? [])));
       new VmLegacy("vm", { nodeName: "a" });
     };
