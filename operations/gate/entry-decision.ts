@@ -8,7 +8,7 @@ import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import { owingReboot } from "../health/absence.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
 
-export interface Entry {
+interface Entry {
   node: GateNode;
   update: Pick<NodeUpdate, "reboot" | "owesReboot" | "changesLeaders" | "cutsPower">;
   /** Whether its new network settings are tried out first. */
@@ -20,7 +20,7 @@ export interface Entry {
   seen: KubernetesNode[] | undefined;
 }
 
-export type EntryStep =
+type EntryStep =
   /** Reboots another control plane node, and waits until the cluster tolerates this change again. */
   | { action: "finish-reboot"; node: GateNode }
   /** Waits until the controller manager and the scheduler of another node have worked as leaders. */
@@ -30,7 +30,7 @@ export type EntryStep =
   | { action: "drain" }
   | { action: "check-again" };
 
-export interface EntryPlan {
+interface EntryPlan {
   steps: EntryStep[];
   /** Whether the node only counts as healthy afterwards if both leaders work. */
   checksLeaders: boolean;

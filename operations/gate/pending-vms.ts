@@ -15,7 +15,7 @@ import type { PlannedNode } from "../observed/vm-claims.ts";
 import type { Gate } from "./gate.ts";
 import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
 
-export interface PendingVm extends VmAddress {
+interface PendingVm extends VmAddress {
   node: string;
   keys: string[];
   /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */

@@ -12,7 +12,7 @@ import { type Observation, observe } from "../observed/observation.ts";
 export const bootSeconds = 1800;
 
 /** The situations in which no drain is possible or needed. The caller checks the quorum, if there is one to lose. */
-export type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "not-in-kubernetes";
+type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "not-in-kubernetes";
 
 /** The update that the gate has admitted, or the reason for skipping the gate. */
 type Permission = { update: NodeUpdate; skipsGate?: never } | { skipsGate: GateException; update?: never };

@@ -7,7 +7,7 @@ import { holderLast, vipHolder } from "../health/vip.ts";
 import { Gate } from "./gate.ts";
 import { restartVm } from "./pending-vms.ts";
 
-export interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
+interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
   endpoint: string;
   /** Command that tries again after a failure, for messages. */
   retry: string;

@@ -15,7 +15,7 @@ import { failedWith } from "../clients/errors.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 
-export interface StopOptions {
+interface StopOptions {
   tools: Pick<ClusterTools, "use">;
   vms: VmControl;
   /** Time after which a VM loses its power. */

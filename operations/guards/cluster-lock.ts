@@ -25,7 +25,7 @@ const abandonedMs = 900_000;
 /** Holders in this process, which can run several operations with the Automation API. */
 const running = new Set<string>();
 
-export interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "progress"> {
+interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "progress"> {
   /** Name of this run for others: `reboot`. */
   command: string;
 }

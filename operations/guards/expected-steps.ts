@@ -34,7 +34,7 @@ export async function plannedStep({ type, name, props, opts }: PlannedResource, 
 }
 
 /** @param paths of the option `ignoreChanges`, such as `disks[0].speed` */
-export function withIgnored(inputs: Values, stored: Values, paths: readonly string[]): Values {
+function withIgnored(inputs: Values, stored: Values, paths: readonly string[]): Values {
   if (paths.includes("*")) return stored;
   const keep = (value: unknown, old: unknown, [key, ...rest]: string[]): unknown => {
     if (key === undefined) return old;

@@ -18,7 +18,7 @@ import { rejectUnlessDestroyed } from "./rejection.ts";
 
 const rejection = "preflight";
 
-export interface PreflightArgs {
+interface PreflightArgs {
   state: State;
   storedKubeconfig?: KubeconfigText;
   /** Whether this run empties a node, which a refused `up` would leave empty. @default false */

@@ -13,7 +13,7 @@ export interface ServingNode extends LabeledNode {
   isReady: boolean;
 }
 
-export interface NodeChange {
+interface NodeChange {
   before: readonly ServingNode[];
   /** Returns the nodes after the change; the worst case for the volume if another tool chooses them. */
   after: (volume: RestrictedVolume) => readonly ServingNode[];

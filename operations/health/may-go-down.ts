@@ -59,7 +59,7 @@ export interface Facts extends Partial<SlowFacts> {
   replicas?: Observation<{ reasons: Unmet[]; isOfStorage: boolean }>;
 }
 
-export type Decision =
+type Decision =
   /** `canDrain` is false if there is no Kubernetes API that could move its pods. */
   | { kind: "go"; canDrain: boolean }
   /** `isOfStorage` is true if the first reason is that Ceph or Longhorn has not recovered. */

@@ -26,7 +26,7 @@ export interface Etcd {
 }
 
 /** How a node goes away. */
-export interface Absence {
+interface Absence {
   node: string;
   /** Whether its member stops for certain. */
   interrupts: boolean;

@@ -12,7 +12,7 @@ const diagnosisSeconds = 20;
 export const startMs = 45_000;
 
 /** Returns the causes of a wait's unmet conditions. */
-export type Diagnosis = (unmet: Unmet[]) => Promise<NodeCause[]>;
+type Diagnosis = (unmet: Unmet[]) => Promise<NodeCause[]>;
 
 /** Returns a poll that also returns the causes of its unmet conditions, and treats an error as such a condition. */
 export function withCauses(diagnose: Diagnosis, poll: () => Promise<Unmet[]>): () => Promise<Unmet[]> {

@@ -36,7 +36,7 @@ const attempts = 4;
 /** Number of pods that a warning lists. */
 const namedPods = 8;
 
-export interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" | "lock"> {
+interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" | "lock"> {
   planned: readonly Pick<NodePlan, "name" | "role" | "settings">[];
   /** Whether to also restore what a user has removed, or an earlier release has not set. */
   isRefreshed: boolean;

@@ -61,7 +61,7 @@ interface NodeOperationsArgs
 }
 
 /** What the hooks of machine configurations call. */
-export interface ConfigurationOperations {
+interface ConfigurationOperations {
   /** True if the last successful `up` had another Kubernetes version. */
   isUpgrade: boolean;
   repairFirst: RepairFirst;

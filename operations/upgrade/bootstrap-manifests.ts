@@ -31,7 +31,7 @@ const olderKeys = "network.cni externalCloudProvider extraManifests extraManifes
 const kinds = [...namedKinds, "KubeFlannelCNIConfig", "KubeCoreDNSConfig", "KubeProxyConfig"];
 
 /** Returns the manifests that a configuration adds to Talos' own: their names or URLs, which can be secret. */
-export function manifestsIn(configuration: string): (Place & { name: string })[] {
+function manifestsIn(configuration: string): (Place & { name: string })[] {
   return documentsOf(configuration).flatMap((document) => {
     const at = (path: string, name: unknown) => ({ document, keys: path.split("."), name: String(name) });
     if (namedKinds.includes(String(document.kind))) return [at("name", document.name)];

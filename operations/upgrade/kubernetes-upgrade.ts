@@ -17,7 +17,7 @@ const limits = { timeoutSeconds: 2 * 3600, stallSeconds: 330 };
 const attempts = 4;
 const retrySeconds = 15;
 
-export interface KubernetesUpgrade {
+interface KubernetesUpgrade {
   version: string;
   controlPlanes: NodeAddress[];
   endpoint: string;

@@ -7,7 +7,6 @@ const sources = "stacks,components,catalogue,operations,machines,model,config,cl
 
 /** Forks import the files at the top of the catalogue by their paths. */
 const published = /^catalogue\/[^/]+$/;
-const unchecked = /^operations\/(health|gate|upgrade|guards|nodes|backup\/data|observed\/storage)\//;
 
 const declaration = /(@deprecated(?:(?!\*\/).)*\*\/\n)?^export (?:async |abstract )?\w+\*? (\w+)/gms;
 const namedImport = /\{([^{}]*)\}\s+from\s+"(\.[^"]+)"/g;
@@ -47,7 +46,7 @@ describe("exports", () => {
     const texts = new Map(files.map((file) => [file, readFileSync(join(root, file), "utf8")]));
     const isSource = (file: string) => file.endsWith(".ts") && sources.split(",").includes(file.split("/")[0]);
     assert.deepEqual(
-      unusedExports(texts, (file) => isSource(file) && !published.test(file) && !unchecked.test(file)),
+      unusedExports(texts, (file) => isSource(file) && !published.test(file)),
       [],
     );
   });

@@ -16,7 +16,7 @@ import type { BackupItem, DataContext, Line, RestorePoint } from "./types.ts";
 type Context = Pick<DataContext, "access">;
 
 /** The newest backups of two clusters. `earlier` is from the one that had the item first. */
-export type Lines = Record<Line, RestorePoint>;
+type Lines = Record<Line, RestorePoint>;
 
 /** Returns the backups that an incarnation has seen; undefined if it has no note. @param key of its saved objects */
 export async function readSeen(key: string, { access }: Context): Promise<Set<string> | undefined> {

@@ -19,7 +19,7 @@ import { databaseOf, isTemporary } from "./coverage.ts";
 import { commandToRestore, isPlaceOf, itemId } from "./record.ts";
 import type { BackupItem } from "./types.ts";
 
-export interface Backups {
+interface Backups {
   /** Name of the cluster in commands. */
   cluster: string;
   /** @default none */
@@ -28,7 +28,7 @@ export interface Backups {
 
 const guide = "docs/lost-nodes.md#restore-the-data";
 
-export interface Loss {
+interface Loss {
   cause: Cause;
   /** The item whose restore is the remedy. @default the remedy is another one */
   restore?: BackupItem;

@@ -14,7 +14,7 @@ import { endpointHostIn, vipsIn } from "../../health/vip.ts";
 const leaseSeconds = 60;
 const handOverSeconds = 60;
 
-export interface MemberRemoval {
+interface MemberRemoval {
   node: NodeAddress;
   /** ID of its member. */
   id: string;

@@ -73,7 +73,7 @@ function withoutWitness({ remaining, ownEtcd, areOthersEmpty }: EtcdFacts): Etcd
 }
 
 /** A node whose removal etcd tolerates, and whose data has other copies. */
-export interface Departure {
+interface Departure {
   name: string;
   hasMember: boolean;
   /** Whether its machine keeps running afterwards, as bare metal does. */

@@ -19,7 +19,7 @@ interface BootImagesOptions extends Pick<OperationOptions, "cluster" | "log"> {
   fileIds: Record<string, string>;
 }
 
-export interface NodeVm extends VmAddress {
+interface NodeVm extends VmAddress {
   node: string;
 }
 

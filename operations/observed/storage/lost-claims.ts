@@ -16,7 +16,7 @@ import { listFolder } from "./volume-folders.ts";
 import { readUnmounted } from "./volume-mounts.ts";
 import type { Copy } from "./volume-types.ts";
 
-export interface LostClaim {
+interface LostClaim {
   claim: ClaimObject;
   /** The places of its lost copies. */
   nodes: string[];
@@ -25,7 +25,7 @@ export interface LostClaim {
 }
 
 /** A PVC without a copy that pods can use, whose files can be on a disk that is not mounted. */
-export interface UnmountedClaim {
+interface UnmountedClaim {
   claim: ClaimObject;
   /** Such as `/var/mnt/bulk on lunawk01`. */
   places: string[];

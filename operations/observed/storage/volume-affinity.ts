@@ -6,7 +6,7 @@ import type { Requirement, VolumeObject } from "../../clients/objects.ts";
 
 export const zoneLabel = "topology.kubernetes.io/zone";
 
-export type Affinity = NonNullable<NonNullable<VolumeObject["spec"]["nodeAffinity"]>["required"]>;
+type Affinity = NonNullable<NonNullable<VolumeObject["spec"]["nodeAffinity"]>["required"]>;
 
 /** The volume of a PVC that only some nodes can use, although its data can be elsewhere, such as on their host. */
 export interface RestrictedVolume {

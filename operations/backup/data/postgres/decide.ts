@@ -29,7 +29,7 @@ export interface ScheduleProblem {
 }
 
 /** How the database gets the archiver of this run. */
-export interface Change {
+interface Change {
   archiver: Archiver;
   /** True if the earlier settings work, so that they must be saved first. */
   canUndo: boolean;
@@ -40,7 +40,7 @@ export interface Change {
 }
 
 /** What follows a failed test of the archiver. */
-export interface Fallback {
+interface Fallback {
   action: "undo" | "turn-off" | "keep-trying" | "use-built-in";
   /** For the end of the message. */
   consequence: string;

@@ -7,7 +7,7 @@
  */
 import { Bucket, type BucketAccess } from "../../bucket.ts";
 
-export interface SnapshotFacts {
+interface SnapshotFacts {
   id: string;
   startMs: number;
   endMs: number;
@@ -17,7 +17,7 @@ export interface SnapshotFacts {
   continued: number;
 }
 
-export type Verdicts = ReadonlyMap<string, "complete" | "incomplete">;
+type Verdicts = ReadonlyMap<string, "complete" | "incomplete">;
 
 /** A Job waits 10 seconds after its first failed pod, and twice as long after each further one, up to six minutes. */
 const repetition = { maxPauseMs: 600_000, count: 6, pausesMs: 300_000 };

@@ -18,7 +18,7 @@ export const apiVersion = "volsync.backube/v1alpha1";
 
 export const typeOf = { src: "replicationsources.volsync.backube", dst: "replicationdestinations.volsync.backube" };
 
-export interface Replication extends KubernetesObject {
+interface Replication extends KubernetesObject {
   spec: { trigger?: { manual?: string } };
   status?: {
     lastSyncTime?: string;
