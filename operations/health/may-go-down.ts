@@ -2,8 +2,11 @@
  * Decides whether a node may go down now. Pure functions: `tolerance.ts` observes the cluster, and the gate acts.
  *
  * The rule: etcd must keep its quorum without the node, all other nodes must work, and replicated storage must have
- * recovered from the previous node. If any of that is unknown, the node stays up. The exceptions exist because a
- * broken cluster would otherwise refuse its own repair.
+ * recovered from the previous node. If any of that is unknown, the node stays up. `requireReady: false` leaves only the
+ * check of etcd.
+ *
+ * The exceptions let through a restart or a setting that can repair a cluster. None helps if several members of etcd are
+ * down although their nodes answer: `gate/etcd-repair.ts` handles that.
  */
 
 import type { Unmet } from "../../machines/wait.ts";
@@ -71,7 +74,7 @@ type Decision =
 
 interface Situation extends Request {
   isOnlyControlPlane: boolean;
-  /** No control plane node has a healthy member. */
+  /** No control plane node has a healthy member. Without a quorum, none counts as healthy. */
   etcdIsDown: boolean;
   /** The request to Kubernetes has failed. */
   apiFails: boolean;
@@ -91,6 +94,7 @@ interface Exception {
 
 export function mayGoDown(request: Request, facts: Facts): Decision {
   const situation = situationOf(request, facts);
+  // A fact that was not observed yet can still confirm an exception.
   const exception = exceptionsIn(situation).find(({ proof }) => proof.every((fact) => facts[fact] !== false));
   if (!exception) return byTheRule(situation, facts);
   const { proof, needsQuorum, canDrain } = exception;
@@ -99,7 +103,7 @@ export function mayGoDown(request: Request, facts: Facts): Decision {
   return (needsQuorum ? quorumObstacle(request, facts) : undefined) ?? { kind: "go", canDrain };
 }
 
-/** Returns the exceptions that fit. The first one that its proof confirms decides. */
+/** Returns the exceptions that fit, in the order in which they are tried. */
 function exceptionsIn(situation: Situation): Exception[] {
   const { node, interrupts, cutsPower, requireReady, isOnlyControlPlane, etcdIsDown, apiFails, isNotReady } = situation;
   const all: Exception[] = [
@@ -118,21 +122,22 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // The same, if only its API server is down.
+      // Or its etcd works and its API server is down, so a reboot cannot begin with a drain.
       applies: !requireReady && isOnlyControlPlane && interrupts,
       proof: ["apiStaysSilent"],
       needsQuorum: true,
       canDrain: false,
     },
     {
-      // The only control plane node hangs, and the user restarts its VM. Its etcd has no quorum to lose.
+      // The user restarts the VM of the only control plane node, which hangs. No other node could confirm that, so
+      // the request is enough. Its etcd has no quorum to lose.
       applies: apiFails && isOnlyControlPlane && cutsPower && etcdIsDown,
       proof: ["apiStaysSilent"],
       needsQuorum: false,
       canDrain: false,
     },
     {
-      // The same, but its etcd answers, and can list members that have left the stack file.
+      // Its etcd answers, so the quorum counts: a node that has left the stack file can still be a member.
       applies: apiFails && isOnlyControlPlane && cutsPower,
       proof: ["apiStaysSilent"],
       needsQuorum: true,
@@ -146,7 +151,7 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // A reboot needs more: Talos must confirm the fault, because the network can also be the cause.
+      // For any other change of that node, Talos must confirm the fault, because the network can also be the cause.
       applies: apiFails && isOnlyControlPlane,
       proof: ["apiServerIsStopped"],
       needsQuorum: true,
@@ -154,6 +159,7 @@ function exceptionsIn(situation: Situation): Exception[] {
     },
     {
       // A hung node serves no pod, so other nodes that hang must not keep the user from restarting its VM.
+      // Kubernetes answers, so the gate decides about the drain.
       applies: cutsPower && isNotReady,
       proof: ["nodeHangs"],
       needsQuorum: true,
@@ -168,7 +174,7 @@ function situationOf(request: Request, { etcd, kubernetes }: Facts): Situation {
   return {
     ...request,
     isOnlyControlPlane: controlPlanesOf(planned).every(({ name }) => name === node.name),
-    // The members can only be unknown if a healthy one was asked for them.
+    // Only a healthy member is asked for the list, so etcd is up if that request has failed.
     etcdIsDown: etcd.isKnown && !etcd.value.planned.some(({ healthy }) => healthy),
     apiFails: kubernetes?.isKnown === false,
     isNotReady: kubernetes?.isKnown === true && !isReadyIn(kubernetes.value, node.name),
@@ -178,9 +184,10 @@ function situationOf(request: Request, { etcd, kubernetes }: Facts): Situation {
 function byTheRule(situation: Situation, facts: Facts): Decision {
   const { kubernetes, crashingKubelets } = facts;
   const quorum = quorumObstacle(situation, facts);
+  // `requireReady: false`
   if (!kubernetes) return quorum ?? { kind: "go", canDrain: true };
   if (!kubernetes.isKnown) return quorum ?? { kind: "unknown", failure: kubernetes };
-  // Replicas on a node that is down cannot recover before it is repaired.
+  // A node that is not ready serves no replica, and those on it cannot recover before it is repaired.
   const replicas = situation.isNotReady ? undefined : facts.replicas;
   if (replicas?.isKnown === false) return { kind: "unknown", failure: replicas };
   if (quorum?.kind === "unknown") return quorum;
@@ -214,7 +221,7 @@ function otherNodesReasons(
   // An earlier run can have stopped a static pod. Its node stays ready, and the same change would stop the next one.
   const stoppedPods = pods ? controlPlanesOf(joined).flatMap(({ name }) => staticPodReasons(name, pods)) : [];
   // Kubernetes shows a node as ready for a minute after its kubelet has crashed.
-  const crashing = crashingKubelets.filter(({ name }) => isReadyIn(kubernetes, name));
+  const crashing = crashingKubelets.filter(({ name }) => !changing.has(name) && isReadyIn(kubernetes, name));
   return waitReasons("readiness", [
     ...unready.map(({ name, message }) => `${name} is not ready${message ? `: ${message}` : ""}`),
     ...stoppedPods,
