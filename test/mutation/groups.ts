@@ -30,11 +30,13 @@ export const groups: Group[] = [
     sources: ["operations/health/tolerance.ts", "operations/health/health.ts", "operations/gate/gate.ts"],
     tests: [
       "test/unit/guards/health.test.ts",
+      "test/unit/operations/health/tolerance.test.ts",
       "test/unit/operations/gate/gate.test.ts",
       "test/lab/parts/talos/gate-steps.test.ts",
       "test/lab/parts/talos/hung-nodes.test.ts",
       "test/lab/parts/talos/gate.test.ts",
       "test/lab/parts/talos/broken-nodes.test.ts",
+      "test/lab/parts/talos/recovery.test.ts",
     ],
   },
   {

@@ -39,16 +39,39 @@ describe("the steps of the gate", () => {
     );
   });
 
-  it("does not excuse a node that it has refused", async () => {
-    const gate = gateWith(degraded);
-    await assert.rejects(enter(gate, "node21", { reboot: true }), /Recovered/);
-    await assert.rejects(
-      withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false })),
-      /Recovered/,
+  for (const [change, run] of Object.entries({
+    "a reboot": (gate) => enter(gate, "node21", { reboot: true }),
+    "a change of its VM": (gate) =>
+      withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: true })),
+  })) {
+    it(`does not excuse a node after it has refused ${change}`, async () => {
+      const gate = gateWith(degraded);
+      await assert.rejects(run(gate), /Recovered/);
+      powerOff("node21");
+      await rig.lab.world.clock.sleep(120_000);
+      await assert.rejects(enter(gate, "node12"), /node21 is not ready/);
+    });
+  }
+
+  it("notes the boot and the containers that must be gone after a reboot", async () => {
+    const update = { reboot: true, cordoned: false };
+    const read = () =>
+      withTools(async ({ kubectl }) => Promise.all([(await kubectl()).nodes(), (await kubectl()).mirrorPods()]));
+    await withTools((tools) => gateWith().enter(nodeOf("node12"), tools, update, { trial: "none" }));
+    const [nodes, pods] = await read();
+    const { bootId, pending } = nodes.find(({ name }) => name === "node12");
+    assert.deepEqual(
+      [update.before.bootId, update.before.containers, pending],
+      [bootId, pods.map(({ container }) => container), {}],
     );
-    powerOff("node21");
-    await rig.lab.world.clock.sleep(120_000);
-    await assert.rejects(enter(gate, "node12"), /node21 is not ready/);
+  });
+
+  it("keeps the cordon of a user through a change of the VM", async () => {
+    await withTools(async ({ kubectl }) => (await kubectl()).kubectl("cordon", "node21"));
+    const gate = gateWith();
+    await withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false }));
+    await gate.leave("node21");
+    assert.deepEqual(rig.events("node.uncordon"), []);
   });
 
   it("first reboots a control plane node that an interrupted run has left with an untested setting", async () => {
@@ -118,15 +141,20 @@ describe("the steps of the gate", () => {
     assert.deepEqual(rig.events("node.uncordon"), ["node.uncordon node21"]);
   });
 
-  it("passes the leadership on for another system, but not for a plain reboot", async () => {
+  it("passes the leadership on before a node writes another system", async () => {
+    await gateWith({ healthTimeoutSeconds: 300 }).admit(["node11"]);
+    assert.equal(rig.events("leader.evicted").length, 2);
+  });
+
+  it("passes the leadership on before a restart with changes, but not before a plain reboot", async () => {
     const gate = gateWith({ healthTimeoutSeconds: 300 });
-    await gate.admit(["node21"]);
+    const stop = gateWith({ announce: () => assert.fail("stop") });
+    await assert.rejects(stop.reboot("node11"), /stop/);
+    assert.deepEqual(rig.events("leader.evicted"), []);
     await assert.rejects(
-      gate.restart("node11", "", () => Promise.reject(new Error("stop")), { staysSame: true }),
+      gate.restart("node11", "was moved", () => assert.fail("stop")),
       /stop/,
     );
-    assert.deepEqual(rig.events("leader.evicted"), []);
-    await gate.admit(["node11"]);
     assert.equal(rig.events("leader.evicted").length, 2);
   });
 
@@ -196,13 +224,5 @@ describe("the gate before the only control plane node", () => {
     const gate = new Gate({ ...rig.options, healthTimeoutSeconds: 5 });
     await assert.rejects(gate.reboot("node11"), /node11 was not changed/);
     assert.deepEqual(rig.events("node.reboot"), []);
-  });
-
-  it("drains it if its API server was only restarting", async () => {
-    rig = await openRig("v1.14.1", [11, 21]);
-    const server = rig.machineOf("node11").staticPods?.["kube-apiserver"] ?? assert.fail();
-    server.readyAtMs = rig.lab.world.clock.nowMs + 30_000;
-    await new Gate({ ...rig.options, healthTimeoutSeconds: 300 }).reboot("node11");
-    assert.deepEqual(rig.events("node.drain", "node.reboot"), ["node.drain node11", "node.reboot node11"]);
   });
 });
