@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { CustomResource } from "@pulumi/pulumi";
+import { CustomResource, type ResourceHook, runtime } from "@pulumi/pulumi";
 import { deployedOf } from "../../../cli/state/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
 import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
-import { apiWith, testGuard, withHooks } from "../../support/guards.ts";
+import { apiWith, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 
 const uuid = "7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
 const ours = { smbios1: `uuid=${uuid}`, net0: "virtio=BC:24:11:05:00:21" };
@@ -139,6 +139,44 @@ describe("the guards of each step on a VM ID", () => {
     await assert.rejects(change(planned, []), /its ID 100 is used/);
   });
 
+  it("takes no other step on an ID that the token cannot see, even for a VM that the plan has not checked", async () => {
+    const hidden = { nextid: new Error("VM 100 already exists") };
+    for (const [type, event] of [[types.vm, "beforeDelete"], [types.firewallRules, "beforeCreate"]])
+      await assert.rejects(run(type, event, {}, hidden, "xwk09"), /may lack VM.Audit/);
+  });
+
+  it("judges the VM at the endpoint of the step, if standalone hosts have the same ID", async () => {
+    const groups = ["pve", "other"].map((node) => ({
+      ...apiWith({ "/nodes": [{ node }], resources: [{ type: "qemu", vmid: 100, node }] }),
+      hosts: [node],
+    }));
+    const api = { ...apiWith({ "pve/qemu/100/config": ours, "other/qemu/100/config": nas }), groups };
+    const remove = (nodeName: string) =>
+      new OwnVms(api, deployedWith(), []).requireDeletable({ urn: urn(types.vm), type: types.vm, name: "xwk01", oldOutputs: { ...vm, nodeName } });
+    await remove("pve");
+    await assert.rejects(remove("other"), /is used by the VM "nas" on host other/);
+  });
+
+  describe("without a record", () => {
+    const replies = toolReplies();
+    function withRunningNode(configs: object): OwnVms {
+      replies.set(/systeminformation/, { metadata: { id: "systeminformation" }, spec: { uuid } });
+      const nodes = new Map([["xwk01", { address: "10.50.0.21", role: "worker", vmId: 100 }]]);
+      const deployed = { ...deployedWith({}), nodes, release: { talos: "v1.13.9" }, talosconfig: () => "context: x" };
+      return new OwnVms(proxmoxWith(configs), deployed, [{ name: "xwk01", vmId: 100, macAddress: record.macAddress }]);
+    }
+
+    it("lets the node identify a VM with another MAC address", () =>
+      callHooks(withRunningNode({ 100: { name: "xwk01", smbios1: ours.smbios1 } }), "beforeUpdate", { oldOutputs: vm }));
+
+    it("does not take a VM with its MAC address as ours if the node runs in another one", async () => {
+      const ownVms = withRunningNode({ 100: { ...nas, net0: ours.net0 }, 777: ours });
+      const guests = [100, 777].map((vmId) => ({ vmId, host: "pve", isVm: true }));
+      const { owned } = await ownVms.observe({ isKnown: true, value: { hosts: [], guests } });
+      assert.equal(owned[0].ownership.reason, "the node runs in VM 777");
+    });
+  });
+
   it("creates no VM while one with the node's name, which can be its backup, cannot be read", async () => {
     const resources = [{ type: "qemu", vmid: 777, node: "pve", name: "xwk01" }];
     await assert.rejects(run(types.vm, "beforeCreate", { 777: new Error("busy") }, { resources }), /can be its backup/);
@@ -229,6 +267,23 @@ describe("the record of a VM after its step", () => {
       assert.deepEqual(await ownVms.recordsAtEnd(), { revision: 2, vms });
     });
   }
+
+  it("does not replace that of a VM which was created at the same time", async () => {
+    const ownVms = new OwnVms(proxmoxWith({ 100: config, 101: nas }), deployedWith({}), []);
+    ownVms.begin({ revision: 1, vms: {} }, new Map());
+    await withHooks(() => {
+      ownVms.registerHooks();
+      let hook: ResourceHook;
+      runtime.registerStackTransformation(({ opts }) => {
+        [hook] = opts.hooks.afterCreate;
+      });
+      new CustomResource(types.vm, "xwk01", vm);
+      const create = (name: string, vmId: number) =>
+        hook.callback({ urn: urn(types.vm, name), type: types.vm, name, newOutputs: { ...vm, vmId } });
+      return Promise.all([create("xwk01", 100), create("xwk02", 101)]);
+    }, "none");
+    assert.deepEqual(Object.keys((await ownVms.recordsAtEnd()).vms).sort(), ["xwk01", "xwk02"]);
+  });
 
   it("is only stored by a stack that has or had VMs", async () => {
     const recordsOf = async (revision: number, type: string) => {

@@ -71,6 +71,12 @@ describe("Orrery's rules among those of an administrator", () => {
     assert.equal(await updateProblem(list, []), undefined);
   });
 
+  it("are all that a VM loses, because its list is no group", async () => {
+    const api = { call: async (_: string, path: string) => (path.endsWith("/rules") ? [{ ...office, enable: 1 }] : []) };
+    const { changes, warnings } = await planRemoval({ api, owner: { host: "a", vmId: 7 }, planned: [office] }, () => false);
+    assert.deepEqual([changes.map(({ text }) => text), warnings], [["- rule of VM 7: IN ACCEPT (office)"], undefined]);
+  });
+
   it("are finished by the next run after an interruption", async () => {
     const fault: FaultRule = { operation: "PUT /cluster/firewall/groups/{group}/{pos}", kind: "error", times: 1 };
     const { list, comments } = await groupWith([first, office, ping], [fault]);

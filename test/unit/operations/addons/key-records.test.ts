@@ -88,7 +88,7 @@ describe("the record of an encryption key", () => {
     ["an accepted key that the run refuses", "new", { ...stored("old"), records, allowDataLoss }, "old"],
     ["an add-on whose removal can fail", undefined, { ...stored("old"), records }, "old"],
     ["a removed add-on", undefined, { records }, undefined],
-    ["a key that only other objects have", "old", { objects: [{ kind: "Secret" }, ...lookalikes] }, undefined],
+    ["a key that only other objects have", "old", { objects: [...lookalikes, { kind: "Secret" }] }, undefined],
     ["a key beside a field that another tool has written", "old", { objects: [annotated] }, "old"],
   ];
   for (const [title, key, context, expected] of rows) {
