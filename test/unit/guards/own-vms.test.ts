@@ -141,7 +141,10 @@ describe("the guards of each step on a VM ID", () => {
 
   it("takes no other step on an ID that the token cannot see, even for a VM that the plan has not checked", async () => {
     const hidden = { nextid: new Error("VM 100 already exists") };
-    for (const [type, event] of [[types.vm, "beforeDelete"], [types.firewallRules, "beforeCreate"]])
+    for (const [type, event] of [
+      [types.vm, "beforeDelete"],
+      [types.firewallRules, "beforeCreate"],
+    ])
       await assert.rejects(run(type, event, {}, hidden, "xwk09"), /may lack VM.Audit/);
   });
 
@@ -152,7 +155,12 @@ describe("the guards of each step on a VM ID", () => {
     }));
     const api = { ...apiWith({ "pve/qemu/100/config": ours, "other/qemu/100/config": nas }), groups };
     const remove = (nodeName: string) =>
-      new OwnVms(api, deployedWith(), []).requireDeletable({ urn: urn(types.vm), type: types.vm, name: "xwk01", oldOutputs: { ...vm, nodeName } });
+      new OwnVms(api, deployedWith(), []).requireDeletable({
+        urn: urn(types.vm),
+        type: types.vm,
+        name: "xwk01",
+        oldOutputs: { ...vm, nodeName },
+      });
     await remove("pve");
     await assert.rejects(remove("other"), /is used by the VM "nas" on host other/);
   });
@@ -167,7 +175,9 @@ describe("the guards of each step on a VM ID", () => {
     }
 
     it("lets the node identify a VM with another MAC address", () =>
-      callHooks(withRunningNode({ 100: { name: "xwk01", smbios1: ours.smbios1 } }), "beforeUpdate", { oldOutputs: vm }));
+      callHooks(withRunningNode({ 100: { name: "xwk01", smbios1: ours.smbios1 } }), "beforeUpdate", {
+        oldOutputs: vm,
+      }));
 
     it("does not take a VM with its MAC address as ours if the node runs in another one", async () => {
       const ownVms = withRunningNode({ 100: { ...nas, net0: ours.net0 }, 777: ours });

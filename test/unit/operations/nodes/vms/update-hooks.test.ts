@@ -59,7 +59,7 @@ function hooksIn({ old: stored, inputs, next: change, config: more, gates = {}, 
     empty: async () => "timeoutShutdownVm" in newInputs && !newInputs.started && take("empty").then(() => true),
     diskGate: { before: () => take("detach volumes"), after: () => take("allow volumes") },
     changes: {
-      beforeMachine: (_: string, isDrained: boolean) => take(isDrained ? "drain" : "check health"),
+      beforeMachine: (_: string, { isDrained }) => take(isDrained ? "drain" : "check health"),
       after: () => take("wait for the node"),
     },
   };
