@@ -14,9 +14,9 @@ import { type MutatedFiles, scoreLines, scoreOf, survivorLines } from "./report.
 import { selectGroups } from "./select.ts";
 import { mutate } from "./stryker.ts";
 
-try {
-  await main();
-} catch (error) {
+await main().catch(fail);
+
+function fail(error: unknown): void {
   console.error(`error: ${messageOf(error)}`);
   process.exitCode = 1;
 }
@@ -33,7 +33,7 @@ async function main(): Promise<void> {
   if (selected.length === 0) return console.log(`No selected guard has changed since ${values.since}.`);
 
   const results = await mutateAll(selected, Number(values.jobs));
-  console.log(["", ...scoreLines(results)].join("\n"));
+  if (Object.keys(results).length > 0) console.log(["", ...scoreLines(results)].join("\n"));
   const isComplete = paths.length === 0 && values.since === undefined;
   if (isComplete && scoreOf(results) < minimumScore)
     throw new Error(`the tests catch ${scoreOf(results)}% of the mutations, and must catch ${minimumScore}%`);
@@ -50,7 +50,12 @@ async function mutateAll(selected: Group[], jobs: number): Promise<MutatedFiles>
     const results: MutatedFiles = {};
     for (const group of selected) {
       console.log(`== ${group.name} (at ${Math.round(process.uptime())}s)`);
-      const files = await mutate(group, { folder, strykerPackages, jobs, signal: stopped.signal });
+      const files = await mutate(group, { folder, strykerPackages, jobs, signal: stopped.signal }).catch((error) => {
+        stopped.signal.throwIfAborted();
+        // The other groups still get their scores.
+        fail(error);
+        return {};
+      });
       for (const line of survivorLines(files)) console.log(line);
       Object.assign(results, files);
     }

@@ -72,8 +72,13 @@ describe("Orrery's rules among those of an administrator", () => {
   });
 
   it("are all that a VM loses, because its list is no group", async () => {
-    const api = { call: async (_: string, path: string) => (path.endsWith("/rules") ? [{ ...office, enable: 1 }] : []) };
-    const { changes, warnings } = await planRemoval({ api, owner: { host: "a", vmId: 7 }, planned: [office] }, () => false);
+    const api = {
+      call: async (_: string, path: string) => (path.endsWith("/rules") ? [{ ...office, enable: 1 }] : []),
+    };
+    const { changes, warnings } = await planRemoval(
+      { api, owner: { host: "a", vmId: 7 }, planned: [office] },
+      () => false,
+    );
     assert.deepEqual([changes.map(({ text }) => text), warnings], [["- rule of VM 7: IN ACCEPT (office)"], undefined]);
   });
 
