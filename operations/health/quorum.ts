@@ -41,12 +41,14 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   if (!planned.some(({ healthy }) => healthy))
     return [alarmReason(planned) ?? "no control plane has a healthy etcd member"];
   const voters = members.filter(({ learner }) => !learner);
-  const others = voters.filter(({ name }) => shortName(name) !== shortName(node));
   // Once the learners vote, the cluster survives the absence of its first member.
   if (voters.length === 1) {
-    const awaited = others.length === 0 ? members.filter(({ learner }) => learner) : [];
+    // Only a voting member is healthy. Its name in etcd can differ from that of its node.
+    const isTheVoter = planned.every((each) => !each.healthy || each.node.name === node);
+    const awaited = isTheVoter ? members.filter(({ learner }) => learner) : [];
     return awaited.map(({ name, id }) => `${name || id} is still an etcd learner`);
   }
+  const others = voters.filter(({ name }) => shortName(name) !== shortName(node));
   const needed = quorumOf(voters);
   const remaining = others.length - unhealthyIn(others).length;
   if (remaining >= needed) return [];

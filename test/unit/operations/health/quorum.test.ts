@@ -57,6 +57,15 @@ describe("whether etcd keeps its quorum", () => {
     }
   }
 
+  it("not if the only voting member has another name than its node, while another joins", () => {
+    const planned = [
+      { node: { name: "cp1" }, healthy: true },
+      { node: { name: "cp2" }, healthy: false },
+    ];
+    const etcd = { planned, members: membersOf("former cp2:learner") };
+    assert.deepEqual(reasonsAgainstAbsence(etcd, { node: "cp1", interrupts: true }), ["cp2 is still an etcd learner"]);
+  });
+
   it("not if a healthy node lists no member", () => {
     const etcd = { planned: [{ node: { name: "cp1" }, healthy: true }], members: [] };
     assert.match(reasonsAgainstAbsence(etcd, { node: "cp1", interrupts: true }).join(), /has 0 members and needs 1/);
