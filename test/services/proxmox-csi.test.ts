@@ -19,6 +19,7 @@ import { DiskGate } from "../../operations/gate/disk-gate.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { Client, type Open } from "../proxmox/support/client.ts";
 import { target as findTarget, type Target } from "../proxmox/support/target.ts";
+import { alone } from "../support/plain-operations.ts";
 import { folder, named, replaced, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { render } from "./support/controllers.ts";
@@ -58,7 +59,7 @@ const workload = {
 class LocalGate extends DiskGate {
   constructor(kubeconfig: string) {
     const cluster = { name: "sol", talos: sol.facts.release.talos, nodes: [], talosconfig: async () => "" };
-    super({ cluster, healthTimeoutSeconds: 60, drainTimeoutSeconds: 200, log: () => {}, rejoin: async () => {} });
+    super({ ...alone, cluster, healthTimeoutSeconds: 60, drainTimeoutSeconds: 200, log: () => {} });
     this.tools.use = (work) => work({ kubectl: async () => new KubernetesNodes(kubectlFor(kubeconfig)) } as Tools);
   }
 }
