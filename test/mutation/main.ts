@@ -14,6 +14,8 @@ import { type MutatedFiles, scoreLines, scoreOf, survivorLines } from "./report.
 import { selectGroups } from "./select.ts";
 import { mutate } from "./stryker.ts";
 
+const usage = "usage: npm run test:mutation -- [files or folders] [--since <commit>] [--jobs <number>]";
+
 await main().catch(fail);
 
 function fail(error: unknown): void {
@@ -24,8 +26,13 @@ function fail(error: unknown): void {
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { since: { type: "string" }, jobs: { type: "string", default: String(availableParallelism()) } },
+    options: {
+      since: { type: "string" },
+      jobs: { type: "string", default: String(availableParallelism()) },
+      help: { type: "boolean", short: "h" },
+    },
   });
+  if (values.help) return console.log(usage);
   if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error(`--jobs must be 1 or more, got "${values.jobs}"`);
   // npm changes to the project folder, but paths on the command line refer to the user's.
   const paths = positionals.map((path) => relative(projectFolder, resolve(process.env.INIT_CWD ?? "", path)));

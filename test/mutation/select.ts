@@ -8,7 +8,8 @@ import type { Group } from "./groups.ts";
  * @throws Error if a path has no source of a group
  */
 export function selectGroups(groups: Group[], paths: string[], changed: string[] | undefined): Group[] {
-  const isIn = (source: string, path: string): boolean => source === path || source.startsWith(`${path}/`);
+  const isIn = (source: string, path: string): boolean =>
+    path === "" || source === path || source.startsWith(`${path}/`);
   const unknown = paths.find((path) => !groups.some(({ sources }) => sources.some((source) => isIn(source, path))));
   if (unknown !== undefined)
     throw new Error(`"${unknown}" is in no group; add it to test/mutation/groups.ts, with the tests that cover it`);

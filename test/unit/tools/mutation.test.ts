@@ -23,6 +23,7 @@ describe("the mutation tests", () => {
       selectGroups(some, paths, changed).map(({ sources }) => sources);
     assert.deepEqual(selected([]), [["vm/a.ts", "vms/b.ts"], ["etcd/c.ts"]]);
     assert.deepEqual(selected(["vm", "etcd/c.ts"]), [["vm/a.ts"], ["etcd/c.ts"]]);
+    assert.deepEqual(selected([""]), selected([]), "the project folder");
     assert.deepEqual(selected([], ["README.md", "vms/b.ts"]), [["vms/b.ts"]]);
     assert.deepEqual(selected(["etcd"], ["vms/b.ts"]), []);
     assert.throws(() => selected(["vm/z.ts"]), /"vm\/z.ts" is in no group; add it to test\/mutation\/groups.ts/);
