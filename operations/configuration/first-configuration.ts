@@ -20,12 +20,12 @@ const discoverySeconds = 15;
 
 /**
  * Returns what the first configuration will do to bare metal. Never throws, and does not wait for the machine.
- * @param isRecorded whether an earlier run has sent a configuration. @default false
+ * @param options.isRecorded whether an earlier run has sent a configuration. @default false
  */
 export async function previewInstallation(
   node: GateNode,
   cluster: RunningCluster,
-  isRecorded = false,
+  { isRecorded = false } = {},
 ): Promise<PlannedChange | undefined> {
   const inspect = async ({ talosctl }: Tools): Promise<Inspection | undefined> => {
     // After the installation, another machine can wait at `maintenanceAddress`.

@@ -71,6 +71,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       if (isEdited)
         throw new Error(
           `${name} was not changed: cannot record its taints and labels: ${messageOf(error)}; run \`up\` again`,
+          { cause: error },
         );
     });
   }
@@ -115,7 +116,9 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     const nodes = seen?.length === 0 ? [] : this.candidates(seen ?? []);
     if (nodes.length === 0) return;
     const failed = (error: unknown): Promise<never> =>
-      Promise.reject(new Error(`cannot set the taints and labels of nodes: ${messageOf(error)}; run \`up\` again`));
+      Promise.reject(
+        new Error(`cannot set the taints and labels of nodes: ${messageOf(error)}; run \`up\` again`, { cause: error }),
+      );
     await this.tools.use(async (tools) => {
       const due = await this.findDue(nodes, tools).catch(failed);
       if (due.length === 0) return;

@@ -158,7 +158,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
       }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
-        const problem = await this.machineProblem(node, tools, true).catch(() => undefined);
+        const problem = await this.machineProblem(node, tools, { isPreview: true }).catch(() => undefined);
         if (problem) return [{ node, remedy: "configure", problem }];
         const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
         const absences = remedy ? [await withDisk({ node, remedy }, tools)] : await idle(node);
@@ -174,7 +174,9 @@ export class Rejoin extends Operation<RejoinOptions> {
   private async refusedAttempts(): Promise<Absence[]> {
     const { cluster } = this.options;
     const asked = cluster.nodes.map(async (node): Promise<Absence[]> => {
-      const change = this.isRecordedMetal(node) ? await previewInstallation(node, cluster, true) : undefined;
+      const change = this.isRecordedMetal(node)
+        ? await previewInstallation(node, cluster, { isRecorded: true })
+        : undefined;
       return change?.refusal ? [{ node, remedy: "configure", problem: change.detail }] : [];
     });
     return (await Promise.all(asked)).flat();
@@ -230,7 +232,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     return macAddresses !== undefined && !this.options.created.configurations.has(name);
   }
 
-  private async machineProblem(node: GateNode, tools: Tools, isPreview = false): Promise<string | undefined> {
+  private async machineProblem(node: GateNode, tools: Tools, { isPreview = false } = {}): Promise<string | undefined> {
     if (!this.isRecordedMetal(node)) return undefined;
     const { kind } = await answerOf(node, tools.talosctl);
     if (kind === "running") return undefined;

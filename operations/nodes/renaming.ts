@@ -26,7 +26,7 @@ interface RenamingOptions extends OperationOptions {
 export class Renaming extends Operation<RenamingOptions> {
   /** Returns the effect for a preview; undefined if no running machine gets another name. */
   async describe(): Promise<PlannedChange | undefined> {
-    const found = await this.tools.use((tools) => this.inspect(tools, true)).catch(messageOf);
+    const found = await this.tools.use((tools) => this.inspect(tools, { isPreview: true })).catch(messageOf);
     const what = `name ${this.options.former} -> ${this.options.node.name}`;
     // Previews often run without access to the nodes.
     if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
@@ -57,7 +57,10 @@ export class Renaming extends Operation<RenamingOptions> {
   }
 
   /** Returns undefined if the machine already has its name, or if an empty one takes the place of the former node. */
-  private async inspect(tools: Tools, isPreview = false): Promise<{ next: string; problem?: string } | undefined> {
+  private async inspect(
+    tools: Tools,
+    { isPreview = false } = {},
+  ): Promise<{ next: string; problem?: string } | undefined> {
     const { node, former, cluster, removal } = this.options;
     const { talosctl } = tools;
     const stage = await talosctl.stage(node).catch(() => undefined);

@@ -12,6 +12,8 @@ export async function installProblem(facts: ClusterFacts, deployed: Deployed): P
   );
   if (nodes.length === 0) return "";
   const cluster = { ...clusterInState(deployed), talos: facts.release.talos };
-  const changes = await Promise.all(nodes.map((node) => previewInstallation(node, cluster, isRecorded(node.name))));
+  const changes = await Promise.all(
+    nodes.map((node) => previewInstallation(node, cluster, { isRecorded: isRecorded(node.name) })),
+  );
   return changes.flatMap((change) => change?.refusal?.error ?? []).join("\n");
 }
