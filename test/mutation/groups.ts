@@ -8,7 +8,7 @@ export interface Group {
 }
 
 /** In percent, for all groups together. */
-export const minimumScore = 70;
+export const minimumScore = 90;
 
 export const groups: Group[] = [
   {

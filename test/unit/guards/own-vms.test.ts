@@ -165,6 +165,20 @@ describe("the guards of each step on a VM ID", () => {
     await assert.rejects(remove("other"), /is used by the VM "nas" on host other/);
   });
 
+  it("reads an HA rule at the endpoint of the nodes that have HA", async () => {
+    const ofGroup = proxmoxWith({ 200: nas }, { "rules/rule": { resources: "vm:200" } });
+    const api = { ...proxmoxWith({}), of: (host: string) => (host === "other" ? ofGroup : undefined) };
+    const nodes = new Map([
+      ["xcp01", { host: "pve" }],
+      ["xcp02", { host: "other", haSettings: {} }],
+    ]);
+    const ownVms = new OwnVms(api, { ...deployedWith(), nodes }, []);
+    await assert.rejects(
+      callHooks(ownVms, "beforeDelete", { type: types.haRule, name: "rule" }),
+      /also applies to vm:200/,
+    );
+  });
+
   describe("without a record", () => {
     const replies = toolReplies();
     function withRunningNode(configs: object): OwnVms {

@@ -83,7 +83,7 @@ describe("the guards of single steps", () => {
     const deleteVm = (name: string, { isRegistered = true, isProtected = false, stack = new DeployedStack() }) =>
       callHook(
         () => {
-          const { hook, registered } = machineGuard("x", [{ name: "xcp01" }], isProtected, stack);
+          const { hook, registered } = machineGuard("x", [{ name: "xcp01" }, { name: "xcp02" }], isProtected, stack);
           if (isRegistered) registered.add(name);
           return hook;
         },

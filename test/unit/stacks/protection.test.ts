@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+// biome-ignore lint/correctness/noUnresolvedImports: missing from the type declarations
+import { withLocalStorage } from "@pulumi/pulumi/runtime/state.js";
 import { types } from "../../../model/resource-types.ts";
+import { startRecord } from "../../../operations/hooks/preview-record.ts";
 import { Protection } from "../../../stacks/cluster/protection.ts";
 import { logged } from "../../support/logged.ts";
 
@@ -39,9 +42,28 @@ describe("the protection of a cluster", () => {
     const inFile = (options: object) => protection(options, { inSettings: true });
     assert.deepEqual(await logged(() => inFile(lab).addComponent("Network")), warning("Pulumi.sol.yaml"));
     assert.deepEqual(await logged(() => protection(lab).addComponent("Network")), warning("the options of Network"));
+    assert.deepEqual(await logged(() => inFile(lab)), warning("Pulumi.sol.yaml"));
     const quiet = () => [protection(lab), inFile({ destroying: true }), inFile({ unprotected: true })];
     assert.deepEqual(await logged(quiet), []);
   });
+
+  for (const [situation, protect, guard, isOutdated] of [
+    ["the option is new", true, {}, true],
+    ["the option was removed", false, { protectedByComponent: true }, true],
+    ["the option is recorded", true, { protectedByComponent: true }, false],
+    ["the stack is new, and has no option", false, undefined, false],
+  ] as const) {
+    it(`${isOutdated ? "needs" : "needs no"} \`up\` for its record if ${situation}`, () =>
+      withLocalStorage(async () => {
+        const { reports } = startRecord();
+        const state = {
+          vm: { type: types.vm, outputs: {} },
+          ...(guard && { guard: { type: types.deletionGuard, outputs: guard } }),
+        };
+        protection({ own: { protect } }).recordAfter(state);
+        assert.deepEqual(reports, isOutdated ? [{ report: { kind: "outdated-records" } }] : []);
+      }));
+  }
 
   it("records the option of a component for the commands that do not run the program", () => {
     const state = { guard: { type: types.deletionGuard, outputs: {} } } as never;
