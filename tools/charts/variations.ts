@@ -66,6 +66,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     { gatewayApi: false, hubble: false, announcePods: false, router: { address: "10.0.60.1", asn: 65000 } },
     { l2Announcements: false, router: { address: "fd00::1", asn: 65000, localAsn: 65001 } },
     { l2Announcements: true },
+    { l2Announcements: true, l2NodeSelector: { "example.net/edge": "true" } },
   ],
   cloudflared: [
     {
@@ -80,7 +81,11 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   "cluster-api-operator": [{ infrastructure: ["proxmox", "harvester", "tinkerbell"] }],
   coredns: [{ ...one, cacheSeconds: 0 }],
   crossplane: [{ replicas: 2, functions: { "function-other": "xpkg.example.net/functions/other:v1.0.0" } }],
-  "envoy-gateway": [{ replicas: 1, proxies: 1, gateway: { hostnames: [host], issuer: "vault" } }],
+  "envoy-gateway": [
+    { replicas: 1, proxies: 1, gateway: { hostnames: [host], issuer: "vault" } },
+    { gateway: { hostnames: [host], address: "10.101.27.10", listenerNames: { [host]: "web" } } },
+    { gateway: { address: ["10.101.27.10", "fd00:101:1b::10"] } },
+  ],
   "external-dns-cloudflare": [{ ...records, policy: "upsert-only", zoneIds: ["0123456789abcdef0123456789abcdef"] }],
   "external-dns-pihole": [{ ...records, policy: "sync", url: "https://pihole.example.net", insecure: true }],
   "external-dns-powerdns": [
