@@ -39,7 +39,7 @@ export function usedPoolsHook(name: string, kubeconfig: pulumi.Output<string>): 
     const removed = removedPools(before.values, after.values);
     const config = removed.length > 0 ? await configuration(step) : undefined;
     if (config === undefined) return undefined;
-    const change = `cannot remove ${removed.map((pool) => pool.name).join(" and ")} from add-on ${after.name}`;
+    const change = `cannot remove ${[...new Set(removed.map((pool) => pool.name))].join(" and ")} from add-on ${after.name}`;
     const volumes = await readVolumes(config, change);
     const lost = volumes.filter((volume) => removed.some((pool) => isInPool(volume, pool)));
     // Deleting such a PersistentVolume would leave its image in the pool.

@@ -27,10 +27,12 @@ export const cephPoolKeys: readonly string[] = Object.keys(lists);
 export function cephPoolsIn(values: unknown): CephPool[] {
   return Object.entries(lists).flatMap(([key, { parameter, suffix }]) => {
     const entries: unknown = Object(values)[key];
-    return (Array.isArray(entries) ? entries : []).map((entry): CephPool => {
+    return (Array.isArray(entries) ? entries : []).flatMap((entry): CephPool[] => {
       const { name, storageClass: given } = Object(entry);
       const pool = { name, parameter, value: `${name}${suffix}` };
-      if (!given?.enabled) return pool;
+      // An entry for erasure coding creates two pools.
+      const data = suffix ? [{ ...pool, value: name }] : [];
+      if (!given?.enabled) return [pool, ...data];
       const storageClass = {
         ...given,
         reclaimPolicy: given.reclaimPolicy || "Delete",
@@ -39,7 +41,7 @@ export function cephPoolsIn(values: unknown): CephPool[] {
         ...(parameter === "fsName" && { pool: given.pool || "data0" }),
         parameters: { [parameter]: pool.value, ...given.parameters },
       };
-      return { ...pool, storageClass };
+      return [{ ...pool, storageClass }, ...data];
     });
   });
 }
@@ -52,13 +54,17 @@ export function removedPools(before: unknown, after: unknown): CephPool[] {
   );
 }
 
-/** A volume records its pool, and keeps it when its class is renamed or gets another one. */
+/**
+ * A volume records its pools, and keeps them when its class is renamed or gets another one. Rook deletes a `dataPool` that
+ * is in use, because it only counts images, and those are in `pool`: `IsPoolEmpty` in pkg/daemon/ceph/client/pool.go.
+ */
 export function isInPool(
   { driver, storageClass, attributes }: Pick<Volume, "driver" | "storageClass" | "attributes">,
   pool: CephPool,
 ): boolean {
-  const { pool: blockPool, fsName } = attributes ?? {};
+  const { pool: blockPool, dataPool, fsName } = attributes ?? {};
   if (!blockPool && !fsName) return storageClass !== undefined && storageClass === pool.storageClass?.name;
+  const used = pool.parameter === "pool" ? [blockPool, dataPool] : [fsName];
   // A driver without the prefix of Rook's namespace belongs to another Ceph cluster.
-  return /\.(rbd|cephfs|nfs)\.csi\.ceph\.com$/.test(driver) && attributes?.[pool.parameter] === pool.value;
+  return /\.(rbd|cephfs|nfs)\.csi\.ceph\.com$/.test(driver) && used.includes(pool.value);
 }

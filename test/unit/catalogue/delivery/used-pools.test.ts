@@ -70,6 +70,12 @@ describe("pools of Ceph", () => {
     });
   }
 
+  it("refuse the removal of a pool that only has the data of a volume, as with erasure coding", async () => {
+    const [fast, bulk] = [{ name: "fast" }, { name: "bulk" }];
+    const run = change({ blockPools: [fast, bulk] }, { blockPools: [fast] }, {}, { pool: "fast", dataPool: "bulk" });
+    await assert.rejects(run, /cannot remove bulk .* shop\/data/);
+  });
+
   it("name the step for a retained volume, whose claim cannot be deleted", async () => {
     phase = "Lost";
     await assert.rejects(change({ blockPools: [{ name: "fast" }] }, {}), /set its reclaim policy to Delete$/);
