@@ -23,11 +23,11 @@ export interface LabeledNode {
   unknownLabels?: readonly string[];
 }
 
+/** Kubernetes only compares the labels of a node with a volume, so every node meets `matchFields`. */
 export function canUse(node: LabeledNode, { nodeSelectorTerms = [] }: Affinity): boolean {
   return nodeSelectorTerms.some(
     ({ matchExpressions = [], matchFields = [] }) =>
       matchExpressions.length + matchFields.length > 0 &&
-      matchFields.every((field) => isMet(field, node.name)) &&
       matchExpressions.every((each) => node.unknownLabels?.includes(each.key) || isMet(each, node.labels[each.key])),
   );
 }
@@ -42,10 +42,7 @@ function isMet({ operator, values = [] }: Requirement, value: string | undefined
 
 /** Returns the end of "a node ...": `in the zone pve02`, or `with rack=a`. */
 export function describePlace({ nodeSelectorTerms = [] }: Affinity): string {
-  const terms = nodeSelectorTerms.map(({ matchExpressions = [], matchFields = [] }) => [
-    ...matchFields,
-    ...matchExpressions,
-  ]);
+  const terms = nodeSelectorTerms.map(({ matchExpressions = [] }) => matchExpressions);
   const zones = terms.map((term) => term.find(({ key, operator }) => key === zoneLabel && operator === "In")?.values);
   if (zones.every(Boolean)) return `in the zone ${[...new Set(zones.flat())].join(" or ")}`;
   const textOf = ({ key, operator, values = [] }: Requirement): string =>

@@ -10,7 +10,7 @@ import { strandedVolumes } from "../../../operations/guards/stranded-volumes.ts"
 import type { StorageNode } from "../../../operations/observed/storage/volume-types.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { schedulingWarnings } from "../settings/immutable-settings.ts";
-import { formerHosts, plannedLabels } from "./planned-labels.ts";
+import { formerHosts, plannedLabels, setsTopology } from "./planned-labels.ts";
 
 /**
  * Checks that the planned nodes meet the needs of the storage add-ons.
@@ -24,7 +24,9 @@ export async function checkStorageFit(
   live: Pick<LiveFacts, "volumeCopies">,
 ): Promise<StorageFit> {
   const storages = storagesOf(plan, deployed);
-  const isAsked = deployed.isBootstrapped && (storages.length > 0 || canLoseNodes(plan, deployed));
+  // The state does not have the labels, so any run can be the one that changes them.
+  const canRelabel = plan.facts.nodes.some((node) => setsTopology(node, plan));
+  const isAsked = deployed.isBootstrapped && (storages.length > 0 || canRelabel || canLoseNodes(plan, deployed));
   const seen = isAsked ? await live.volumeCopies(offlineNames(splitOffline(plan.facts.nodes))) : undefined;
   const { holdings = [], nodes: running = [], restricted = [] } = seen instanceof Error || !seen ? {} : seen;
   const nodes = plan.facts.nodes.map((node) => fitNode(node, plan, running));
@@ -32,12 +34,14 @@ export async function checkStorageFit(
   if (seen instanceof Error && (storages.length > 0 || hasHostVolumes(plan)) && canLoseNodes(plan, deployed))
     fit.warnings.push(`cannot check whether the storage fits the planned nodes: ${seen.message}`);
   const after = plan.facts.nodes.map((node, index) => {
-    const labeled = plannedLabels(node, plan.facts.nodes, running, deployed);
+    const labeled = plannedLabels(node, plan, running, deployed);
     return { ...labeled, taints: nodes[index]?.taints ?? [], isReady: !node.isOffline };
   });
+  // Nodes that another tool has added stay as they are.
+  const others = running.filter(({ name }) => !deployed.nodes.has(name) && !after.some((node) => node.name === name));
   const stranded = strandedVolumes(restricted, {
     before: running,
-    after: () => after,
+    after: () => [...after, ...others],
     trustedVolumeDrivers: plan.config.rollout.trustedVolumeDrivers,
     isReserved: plan.config.machine.scheduleOnControlPlanes === false,
   });

@@ -42,6 +42,11 @@ describe("the node affinity of a volume", () => {
       assert.equal(canUse(node, { nodeSelectorTerms: [{}, { matchExpressions }] }), expected);
     });
   }
+
+  it("ignores the fields of a term, as Kubernetes does for volumes", () => {
+    const matchFields = [{ key: "metadata.name", operator: "In", values: ["b"] }];
+    assert.equal(canUse(node, { nodeSelectorTerms: [{ matchFields }] }), true);
+  });
 });
 
 describe("a volume that only some nodes can use", () => {
@@ -60,10 +65,16 @@ describe("a volume that only some nodes can use", () => {
     ...more,
   });
 
-  async function findings(before: Values, after: Values, spec: object, down = ""): Promise<string> {
+  async function findings(
+    before: Values,
+    after: Values,
+    spec: object,
+    down = "",
+    others: object[] = [],
+  ): Promise<string> {
     const { facts } = check(before).plan;
     const nodes = facts.nodes.map(({ name, role, vm, settings }) => ({
-      metadata: { name, labels: { [region]: "proxmox", [zone]: vm?.host, ...settings.labels } },
+      metadata: { name, labels: { [region]: "proxmox", [zone]: vm?.host, ...(before.addons ? {} : settings.labels) } },
       spec: {
         taints:
           role === "worker" || facts.podsOnControlPlanes
@@ -73,7 +84,7 @@ describe("a volume that only some nodes can use", () => {
       status: { conditions: [{ type: "Ready", status: name === down ? "Unknown" : "True" }] },
     }));
     const objects: Record<string, object[]> = {
-      nodes,
+      nodes: [...nodes, ...others],
       persistentvolumes: [volume(spec)],
       persistentvolumeclaims: [{ metadata: { name: "library", namespace: "photos" }, spec: { volumeName: "pv" } }],
     };
@@ -93,6 +104,17 @@ describe("a volume that only some nodes can use", () => {
   const tainted = { hosts: ["pve2"], taints: [{ key: "gpu", effect: "NoSchedule" }] };
   const rack = { hosts: ["pve2"], labels: { rack: "2" } };
   const inRack = { csi: { driver: "csi.example.net" }, nodeAffinity: requiring({ rack: "2" }) };
+  const patched = (nodeLabels: Values) => ({ hosts: ["pve2"], patches: [{ machine: { nodeLabels } }] });
+  const inRoom = site({ a: "pve", b: { hosts: ["pve2"], labels: { [zone]: "cellar" } } });
+  const withPlugin = {
+    ...inRoom,
+    machine: { scheduleOnControlPlanes: false },
+    addons: {
+      "proxmox-csi": {
+        settings: { url: "https://pve.example.net:8006", storageClasses: [{ name: "fast", storage: "lvm" }] },
+      },
+    },
+  };
   const none = /^$/;
   const table: [what: string, before: Values, after: Values, expected: RegExp, spec?: object, down?: string][] = [
     ["the last node of its host is removed", both, one, refusal],
@@ -157,12 +179,30 @@ describe("a volume that only some nodes can use", () => {
       inRack,
     ],
     ["a new node has that label", site({ a: "pve", b: rack }), site({ a: "pve", c: rack }), none, inRack],
+    [
+      "a patch sets that label",
+      site({ a: "pve", b: rack }),
+      site({ a: "pve", c: patched({ rack: "2" }) }),
+      none,
+      inRack,
+    ],
+    ["only the zone label changes", both, inRoom, refusal],
+    ["a patch changes it", both, site({ a: "pve", b: patched({ [zone]: "cellar" }) }), refusal],
+    ["proxmox-csi overrides the zone label of the pool", withPlugin, withPlugin, none],
   ];
   for (const [what, before, after, expected, spec = onHost, down] of table) {
     it(`gets ${expected === none ? "no" : "a"} finding if ${what}`, async () => {
       assert.match(await findings(before, after, spec, down), expected);
     });
   }
+
+  it("keeps a node that another tool has added to the cluster", async () => {
+    const other = {
+      metadata: { name: "edge", labels: { rack: "2" } },
+      status: { conditions: [{ type: "Ready", status: "True" }] },
+    };
+    assert.equal(await findings(both, one, inRack, "", [other]), "");
+  });
 
   it("is reported by `status` if no node matches, unless its data was on a node", async () => {
     const subjects = async (spec: object, host: string) => {
