@@ -178,7 +178,8 @@ export function describeAbsence({ node: { name, address }, remedy, problem, disk
     return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again${disk ? `; ${disk}` : ""}`;
   if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
   if (remedy === "wipe" || remedy === "wipe-etcd") {
-    const [label, more] = remedy === "wipe" ? ["EPHEMERAL", ", and all volumes on its system disk"] : ["ETCD", ""];
+    const volumes = ", and all volumes on its system disk, so back those up first";
+    const [label, more] = remedy === "wipe" ? ["EPHEMERAL", volumes] : ["ETCD", ""];
     return (
       `${name} is not an etcd member in cluster ${cluster}, and cannot join with its old data: ` +
       `\`${cli("talosctl")} -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +

@@ -174,7 +174,10 @@ describe("nodes that come back into a cluster of the lab", () => {
     etcd.remove(etcd.at(machine) ?? assert.fail(), machine.etcd?.memberId ?? "");
     const [absence] = await (await rejoin()).preview();
     assert.equal(absence?.remedy, "wipe");
-    await assert.rejects((await rejoin()).run(), /node13 is not an etcd member.* --system-labels-to-wipe EPHEMERAL/);
+    await assert.rejects(
+      (await rejoin()).run(),
+      /node13 is not an etcd member.* --system-labels-to-wipe EPHEMERAL.* back those up first/,
+    );
     assert.ok(machine.etcd);
   });
 
