@@ -35,6 +35,8 @@ export class NodeLifecycle {
   /** Refuses to delete the VM of a node that is still planned. */
   readonly machineGuard: ReturnType<typeof machineGuard>;
   readonly publicRecords: PublicRecords;
+  /** Secret text of each node's machine configuration. */
+  readonly texts: ReadonlyMap<string, pulumi.Output<string>>;
   /** After {@link settle} in a preview: healthy nodes whose settings in Proxmox VE an update corrects. */
   pendingNodes: readonly string[] = [];
 
@@ -46,6 +48,7 @@ export class NodeLifecycle {
   constructor(cluster: ClusterContext, { secrets, talosconfig, snapshotPassword, configurations }: NodeInputs) {
     const { name, parent, facts, config, deployed, deployedStack } = cluster;
     this.cluster = cluster;
+    this.texts = configurations;
     this.machineGuard = machineGuard(name, facts.nodes, config.protect, deployedStack);
     this.publicRecords = new PublicRecords(cluster);
     this.hooks = new NodeHooks(parent, name, {

@@ -25,6 +25,8 @@ export interface RemainingOptions {
   deployed?: Deployed;
   /** Has the configurations that the nodes were given. @default these are not compared */
   state?: Deployed;
+  /** Returns the configuration that a node must have. Only called if its hash differs. @default the one in `state` */
+  configurationOf?: (node: string) => Promise<string | undefined>;
   /** `sol/media` for a downstream cluster. */
   stack: string;
   cluster: RunningCluster;
@@ -45,7 +47,8 @@ export const nodeChecks: readonly NodeCheck[] = [
   ({ object, configuration }, { stack }) => metadataFindings(stack, object, configuration),
   ({ node, plan, configuration, talosctl }, { stack }) =>
     diskFindings(stack, { ...node, hasInstallDisk: Boolean(plan?.metal && !plan.isKept) }, configuration, talosctl),
-  (node, { stack }, { state }) => (state ? configurationFindings(stack, node, state) : []),
+  (node, { stack }, { state, configurationOf }) =>
+    state ? configurationFindings(stack, node, state, configurationOf) : [],
   hostNameFindings,
   nameServerFindings,
   kubeProxyFindings,

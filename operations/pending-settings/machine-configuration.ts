@@ -16,23 +16,36 @@ import type { Finding } from "./finding.ts";
 
 const shownPaths = 5;
 
-export function configurationFindings(
+/** @param configurationOf returns the text that a node must have. @default the one in the state */
+export async function configurationFindings(
   stack: string,
   { node: { name }, configuration }: Pick<NodeView, "node" | "configuration">,
   state: Deployed,
-): Finding[] {
+  configurationOf = async (node: string) => storedConfiguration(state, node),
+): Promise<Finding[]> {
   const hash = state.nodes.get(name)?.configurationHash;
   if (hash === undefined || hash === sha256(configuration)) return [];
-  // An unfinished upgrade and another version of Kubernetes have their own reports, with other steps.
+  // An unfinished upgrade or rotation and another version of Kubernetes have their own reports, with other steps.
   if (storedSystem(state, name)?.kubernetes !== versionsIn(configuration).kubernetes) return [];
-  // The text is encrypted during `up`, and gone after a refresh.
-  const stored = state.resources?.().find((each) => each.type === types.configurationApply && each.name === name)
-    ?.inputs?.machineConfigurationInputWo;
-  const paths = typeof stored === "string" && stored ? changedPathsOf(stored, configuration) : undefined;
-  if (paths?.length === 0) return [];
-  const where = paths ? ` in ${joinTruncated(paths, shownPaths)}` : "";
+  if (state.resources?.().some(({ type }) => type === types.rotation)) return [];
+  const finding = { node: name, kind: "machine-configuration" } as const;
+  const wanted = await configurationOf(name);
+  if (!wanted) {
+    // Only the format can differ, and a rotation cannot update the hash without the text.
+    const reason = "the machine configuration may differ from the deployed one, of which the state only has a hash";
+    return [{ ...finding, reason, next: () => `run \`${orrery(`up ${stack}`)}\`, which compares them` }];
+  }
+  const paths = changedPathsOf(wanted, configuration);
+  if (paths.length === 0) return [];
   const next = (nodes: readonly string[]): string =>
     `keep a manual edit as a patch, or run \`${toolFor("kubectl", stack)} annotate node ${nodes.join(" ")} ${catchUpMark}=true\`, then \`${orrery(`up ${stack} --refresh`)}\`, which can reboot the node`;
-  const reason = `the machine configuration differs from the deployed one${where}, as after a VM rollback or a manual edit`;
-  return [{ node: name, kind: "machine-configuration", reason, next }];
+  const reason = `the machine configuration differs from the deployed one in ${joinTruncated(paths, shownPaths)}, as after a VM rollback, a manual edit or a failed \`up\``;
+  return [{ ...finding, reason, next }];
+}
+
+/** Returns the configuration that a node was given; undefined if it is encrypted, or after a refresh or an import. */
+export function storedConfiguration(state: Deployed, node: string): string | undefined {
+  const resource = state.resources?.().find(({ type, name }) => type === types.configurationApply && name === node);
+  const text = resource?.inputs?.machineConfigurationInputWo;
+  return typeof text === "string" ? text : undefined;
 }

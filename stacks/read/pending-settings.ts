@@ -10,7 +10,8 @@ import type { Remaining } from "../../operations/pending-settings/finding.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { expectedPlatform } from "./expected-platform.ts";
 
-export interface RemainingRequest extends Pick<RemainingOptions, "stack" | "cluster" | "vms" | "state"> {
+export interface RemainingRequest
+  extends Pick<RemainingOptions, "stack" | "cluster" | "vms" | "state" | "configurationOf"> {
   /** @default the stack has no valid stack file */
   plan?: ClusterPlan;
   /** @default an `up` has just deployed `plan` */

@@ -9,12 +9,13 @@ import { readyAmong } from "./platform.ts";
 /**
  * Sets `summary.remaining`, and warns of its entries. They do not count for the health of the cluster.
  * @param state after an `up`, as that has left it
+ * @param afterUp access to the configurations that are encrypted in that state. @default no `up` has run
  */
 export async function addRemaining(
   { stack, plan, outcome, fleet }: StackRun,
   running: RemainingOptions["cluster"],
   state: Deployed,
-  { isAfterUp = false } = {},
+  afterUp?: Pick<RemainingOptions, "configurationOf">,
 ): Promise<void> {
   const { summary, warnings } = outcome;
   if (summary?.kind !== "cluster" || !summary.nodes.some(({ name }) => readyAmong(summary.nodes)(name))) return;
@@ -29,8 +30,16 @@ export async function addRemaining(
   const name = plan?.facts.name ?? running.name;
   // `up` reads the state without its secrets.
   const cluster = { ...running, name, talosconfig: () => readFile(summary.talosconfig, "utf8") };
-  const deployed = isAfterUp ? undefined : state;
-  const remaining = await readRemaining({ stack, cluster, plan, deployed, state, vms: api && new VmControl(api) });
+  const deployed = afterUp ? undefined : state;
+  const remaining = await readRemaining({
+    stack,
+    cluster,
+    plan,
+    deployed,
+    state,
+    ...afterUp,
+    vms: api && new VmControl(api),
+  });
   if (remaining.length > 0) summary.remaining = remaining;
   const hasRun = fleet.request.verb === "up" && !outcome.upToDate;
   warnings.push(...remaining.filter((each) => !hasRun || !isWarnedByProgram(each)).map(describeRemaining));

@@ -1,5 +1,7 @@
 /** The last steps of `up`, which add the health and the warnings of a cluster to the outcome. */
 import { join } from "node:path";
+import type { Deployed } from "../../../model/facts.ts";
+import { revealed } from "../../../model/secret-marks.ts";
 import { describeWait } from "../../../operations/downstream/control-plane-waits.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { abandonRestore, restoreRecordIn } from "../../../operations/restore/restore-record.ts";
@@ -36,9 +38,15 @@ async function reportCluster(run: StackRun, stack: EngineStack): Promise<void> {
   const { engine, request } = run.fleet;
   const state = run.touched ? await engine.readState(run.stack) : undefined;
   const deployed = state ? deployedOf(state) : stack.deployed;
+  let decrypted: Promise<Deployed> | undefined;
+  const configurationOf = async (node: string): Promise<string | undefined> => {
+    const { storedConfiguration } = await import("../../../operations/pending-settings/machine-configuration.ts");
+    decrypted ??= stack.state.read({ showSecrets: true }).then((each) => deployedOf(revealed(each)));
+    return storedConfiguration(await decrypted, node);
+  };
   await Promise.all([
     addPlatform(run, stack, deployed),
-    addRemaining(run, clusterInState(deployed), deployed, { isAfterUp: true }),
+    addRemaining(run, clusterInState(deployed), deployed, { configurationOf }),
   ]);
   if (!request.push) await reportGit(run);
 }

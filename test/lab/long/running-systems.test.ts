@@ -174,6 +174,11 @@ describe("nodes that run something else than the state has stored", () => {
     const status = await warnings("status luna");
     assert.match(status, /lunawk01: the machine configuration differs from the deployed one in .*max_map_count/);
     assert.match(await warnings("up luna --only --refresh"), differs);
+    let output = "";
+    await withPulumi(site, "luna", async (stack, options) => {
+      output = (await stack.up({ ...options, refresh: true })).stdout;
+    });
+    assert.match(output, differs);
     assert.match(await warnings("status luna"), differs);
     const [annotate = ""] = status.match(/annotate node [^`]+/) ?? [];
     await byHand(site, "luna", ({ shell }) => shell(`kubectl ${annotate}`));

@@ -11,30 +11,43 @@ describe("the machine configuration that a node runs", () => {
   const applied = text("  sysctls: { vm.swappiness: secret }\n");
   const node = { name: "xcp01", role: "controlplane", address: "" } as const;
 
-  function reasons(configuration: string, stored: unknown, more: Partial<Deployed> = {}): string {
+  async function reasons(configuration: string, stored: unknown, more: Partial<Deployed> = {}, wanted?: string) {
     const deployed = deploy({});
     const nodes = new Map([[node.name, { ...deployed.nodes.get(node.name), configurationHash: sha256(applied) }]]);
     const inputs = { machineConfigurationInputWo: stored };
     const resources = () => [{ urn: "", name: node.name, type: types.configurationApply, inputs, outputs: {} }];
-    const found = configurationFindings("x", { node, configuration }, { ...deployed, nodes, resources, ...more });
-    return found.map(({ reason }) => reason).join();
+    const state = { ...deployed, nodes, resources, ...more };
+    const found = await configurationFindings(
+      "x",
+      { node, configuration },
+      state,
+      wanted ? async () => wanted : undefined,
+    );
+    return found.map(({ reason, next }) => `${reason}; ${next([node.name])}`).join();
   }
 
-  it("is reported with the paths that differ, and without values", () => {
-    assert.match(reasons(text(), applied), /differs from the deployed one in machine.sysctls/);
-    assert.doesNotMatch(reasons(text(), applied), /secret/);
+  it("is reported with the paths that differ, and without values", async () => {
+    assert.match(await reasons(text(), applied), /differs from the deployed one in machine.sysctls/);
+    assert.doesNotMatch(await reasons(text(), applied), /secret/);
   });
 
-  it("is compared by its hash if the state has no readable text", () => {
+  it("gets no advice to reboot if the state only has its hash", async () => {
     for (const stored of [undefined, { ciphertext: "a" }]) {
-      assert.match(reasons(text(), stored), /differs from the deployed one,/);
-      assert.equal(reasons(applied, stored), "");
+      assert.match(await reasons(text(), stored), /may differ .* up x`, which compares them$/);
+      assert.equal(await reasons(applied, stored), "");
     }
   });
 
-  it("is not reported for another format, another Kubernetes, or during an upgrade", () => {
-    assert.equal(reasons(`# edited\n${applied}`, applied), "");
-    assert.equal(reasons(text("", "1.36.8"), applied), "");
-    assert.equal(reasons(text(), applied, { upgradingTo: deploy({}).release }), "");
+  it("is compared with the text that the caller has", async () => {
+    assert.match(await reasons(text(), undefined, {}, applied), /differs from the deployed one in machine.sysctls/);
+    assert.equal(await reasons(text(), undefined, {}, text()), "");
+  });
+
+  it("is not reported for another format, another Kubernetes, or during an upgrade or a rotation", async () => {
+    assert.equal(await reasons(`# edited\n${applied}`, applied), "");
+    assert.equal(await reasons(text("", "1.36.8"), applied), "");
+    assert.equal(await reasons(text(), applied, { upgradingTo: deploy({}).release }), "");
+    const resources = () => [{ urn: "", name: "rotation", type: types.rotation, outputs: {} }];
+    assert.equal(await reasons(text(), applied, { resources }), "");
   });
 });
