@@ -13,6 +13,7 @@ import { newVolumeProblem } from "../observed/storage/volume-disks.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
+import { etcdDiskProblem } from "./etcd-disk.ts";
 import { hostNameProblem } from "./host-name.ts";
 import { rangeProblem } from "./subnet-changes.ts";
 import { growthProblem } from "./volume-growth.ts";
@@ -35,6 +36,7 @@ export async function configurationProblem(
     systemMountProblem(mainDocumentOf(running), mainDocumentOf(next), node.role) ??
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
+    (await etcdDiskProblem(node, running, next, talosctl)) ??
     (await growthProblem(node, running, next, talosctl)) ??
     (await newVolumeProblem(node, running, next, talosctl)) ??
     (await endpointNameProblem(node, running, next)) ??

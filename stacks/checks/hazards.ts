@@ -22,6 +22,7 @@ import { usesSiteBucket } from "../plan/backups/settings.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
 import { isNewValue } from "./addons/hazards.ts";
 import { clusterApiProblems } from "./downstream/cluster-api-versions.ts";
+import { newDownstreamMounts } from "./downstream/system-mounts.ts";
 import { balancerEdgeHazards } from "./network/load-balancer-ranges.ts";
 import { volumeOwnerHazards } from "./storage/csi-vm-id.ts";
 
@@ -30,7 +31,7 @@ interface Planned {
   addons: readonly AddonPlan[];
   config: ClusterConfig;
   shared: SharedConfig;
-  downstream?: { addons: Record<string, readonly AddonPlan[]> };
+  downstream?: { addons: Record<string, readonly AddonPlan[]>; delivery?: string };
 }
 
 export interface Hazard {
@@ -80,6 +81,7 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
     ...balancerEdgeHazards(plan.facts, deployed),
     ...threadHazards(plan, stored),
     ...patchHazards(plan, deployed),
+    ...downstreamMountHazards(plan, deployed),
     ...volumeOwnerHazards(plan, deployed),
   ];
 }
@@ -164,6 +166,11 @@ function patchHazards({ facts, config }: Planned, deployed?: MaybeObserved): Haz
   const entriesOf = (nodes: ClusterFacts["nodes"]) => new Map(nodes.flatMap(harmful).map((each) => [each.path, each]));
   const known = entriesOf(facts.nodes.filter(({ name, isKept }) => isKept || deployed.nodes.get(name)?.address));
   return [...entriesOf(facts.nodes)].flatMap(([path, problem]) => (known.has(path) ? [] : { problem, isNew: true }));
+}
+
+function downstreamMountHazards({ config, downstream }: Planned, deployed?: MaybeObserved): Hazard[] {
+  if (!deployed || downstream?.delivery === "git") return [];
+  return newDownstreamMounts(config, deployed).map((problem) => ({ problem, isNew: true }));
 }
 
 /** A VM that already has its cores shows that the number of threads in the stack file can be wrong. */

@@ -73,6 +73,11 @@ function systemMountsIn(document: Plain, role: Role): SystemMount[] {
   return [...ofDisks, ...ofKubelet];
 }
 
+/** Returns the mount of a configuration that has the data of etcd. */
+export function etcdMountOf(main: Plain, role: Role): SystemMount | undefined {
+  return systemMountsIn(main, role).find(({ folder }) => folder === etcdFolder);
+}
+
 /** Returns the mounts over system folders in the patches of a stack file. */
 export function systemMountEntries(patches: readonly PlacedPatch[], role: Role): Problem[] {
   return patches.filter(isWritten).flatMap(({ path, content }) =>
@@ -104,6 +109,6 @@ export function systemMountProblem(running: Plain, next: Plain, role: Role): str
   const removed = before.filter(({ folder }) => folder === etcdFolder).find(lacking(after));
   return (
     removed &&
-    `etcd would start without its data, which is on ${removed.source}; restore the mount at ${removed.point}, or replace the node`
+    `etcd would start without its data, which is on ${removed.source}; restore the mount at ${removed.point}, or remove it from one node at a time and replace that node`
   );
 }

@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
+import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { readStackFiles } from "../../../../config/load.ts";
 import { systemMountProblem } from "../../../../machines/config/checks/system-mounts.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+import type { Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { configurationProblem } from "../../../../operations/configuration/configuration-problem.ts";
+import { etcdDiskProblem } from "../../../../operations/configuration/etcd-disk.ts";
+import { checkCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { fleet } from "../../../support/fleet.ts";
+import { platformConfig } from "../../../support/platform.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
 import { check, deploy } from "../../stacks/plan/images/site.ts";
 
 describe("a mount over a folder of Talos", () => {
@@ -58,4 +67,46 @@ describe("a mount over a folder of Talos", () => {
     assert.deepEqual(problems, []);
     assert.match(String(plan.patchWarnings), finding);
   });
+
+  it("cannot move the data of etcd to an empty disk, but can name its disk differently", async () => {
+    const talosctl = {
+      disks: async () => [{ dev_path: "/dev/sdb", symlinks: ["/dev/disk/by-id/fast"] }, { dev_path: "/dev/sdc" }],
+      volumes: async () => [
+        { disk: "/dev/sdb", format: "xfs", index: 1 },
+        { disk: "/dev/sdc", format: "" },
+      ],
+      partitionedDisks: async () => ["/dev/sdb"],
+    } as unknown as Talosctl;
+    const text = JSON.stringify(disk("/var/lib/etcd"));
+    const node = { name: "a", role: "controlplane", address: "" } as const;
+    const moveTo = (device: string) => etcdDiskProblem(node, text, text.replace("/dev/sdb", device), talosctl);
+    assert.match((await moveTo("/dev/sdc")) ?? "", /^etcd would start without its data, which is on \/dev\/sdb/);
+    assert.equal(await moveTo("/dev/disk/by-id/fast"), undefined);
+  });
+
+  for (const settings of [{}, { crossplane: true, writeAs: "tenant-cluster" }]) {
+    it(`is only refused if it is new to a downstream cluster, with ${JSON.stringify(settings)}`, () => {
+      const shared = { ...testShared(), releases: readStackFiles(fleet).shared.releases };
+      const plan = (patches: object[], deployed?: Deployed) => {
+        const downstream = { clusters: { dev: { id: 2, patches } }, ...settings };
+        const sol = testCluster(platformConfig(downstream, { crossplane: true }));
+        return checkCluster("sol", { shared, clusters: { sol } }, { deployed });
+      };
+      const stateWith = (patches: object[]): Deployed => {
+        const objects = repositoryObjects(plan(patches).plan?.downstream);
+        return {
+          ...deployedIn({}),
+          resources: () => objects.map((outputs) => ({ urn: "", name: "", type: "", outputs })),
+        };
+      };
+      const mount = [disk("/var/lib/etcd")];
+      const refused = (deployed: Deployed) =>
+        plan(mount, deployed).problems.flatMap(({ path, message }) => (message.startsWith("hides") ? path : []));
+      const path = "orrery:cluster.downstream.clusters.dev.patches[0].machine.disks[0].partitions[0].mountpoint";
+      assert.deepEqual(refused(deployedIn({})), [path]);
+      assert.deepEqual(refused(stateWith([])), [path]);
+      assert.deepEqual(refused(stateWith(mount)), []);
+      assert.deepEqual(refused({ ...deployedIn({}), hasSecrets: true }), []);
+    });
+  }
 });
