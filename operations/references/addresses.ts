@@ -66,13 +66,17 @@ function addressesOf(service: KubernetesObject): string[] {
   return requested.length > 0 ? requested : ingress.flatMap(({ ip = "" }) => (isIP(ip) ? ip : []));
 }
 
-function offers(pool: KubernetesObject, { metadata }: KubernetesObject, address: string): boolean {
-  const labels = {
+/** Cilium's selectors also see the name and the namespace of a Service as labels. */
+export function selectsService(selector: Selector, { metadata }: KubernetesObject): boolean {
+  return selects(selector, {
     ...metadata.labels,
     "io.kubernetes.service.name": metadata.name,
     "io.kubernetes.service.namespace": metadata.namespace ?? "",
-  };
-  const isSelected = selects(specOf(pool).serviceSelector ?? {}, labels);
+  });
+}
+
+function offers(pool: KubernetesObject, service: KubernetesObject, address: string): boolean {
+  const isSelected = selectsService(specOf(pool).serviceSelector ?? {}, service);
   return isSelected && rangesOf(pool).some((range) => contains(range, parseRange(address)));
 }
 

@@ -3,7 +3,7 @@ import type { KubernetesObject } from "../../model/facts.ts";
 
 /** What the cluster has after a change. */
 export interface Remainder {
-  /** All objects of the provider's kind, whoever creates them. */
+  /** All objects of the provider's kind and of its alternatives that are in effect, whoever creates them. */
   providers: readonly KubernetesObject[];
   namespaces: readonly KubernetesObject[];
 }
@@ -22,6 +22,10 @@ export interface Rule {
   loses: string;
   /** Completes "first ...". */
   remedy: string;
+  /** Other kinds of the group that can serve the same users. @default none */
+  alternatives?: readonly string[];
+  /** The value of a chart that must be true for the providers to have an effect. @default they always have one */
+  enabledBy?: { addon: string; path: readonly string[] };
   /** Returns the resource types that {@link Rule.lossOf} needs. */
   typesFor(provider: KubernetesObject): readonly string[];
   /** Returns whether an update can take something from a user. If not, the cluster is not asked. */

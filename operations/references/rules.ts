@@ -1,6 +1,7 @@
 /** The list of everything that an add-on can provide to users' objects, by its kind. */
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { poolRule } from "./addresses.ts";
+import { announcementRules } from "./announcements.ts";
 import { controllerRule } from "./controllers.ts";
 import { namedRules } from "./names.ts";
 import { gatewayRule } from "./routes.ts";
@@ -10,6 +11,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   CiliumLoadBalancerIPPool: poolRule,
   Controller: controllerRule,
   Gateway: gatewayRule,
+  ...announcementRules,
   ...namedRules,
 };
 
@@ -21,8 +23,8 @@ export function ruleOf({ apiVersion, kind }: KubernetesObject): Rule | undefined
   return rule && (rule.group ?? "") === groupOf(apiVersion) ? rule : undefined;
 }
 
-/** Returns the resource type of a provider; undefined if the API server has no such objects. */
-export function typeOfProvider(provider: KubernetesObject): string | undefined {
-  const group = ruleOf(provider)?.group;
-  return group && `${provider.kind.toLowerCase()}.${group}`;
+/** Returns the resource types of a provider and of its alternatives; none if the API server has no such objects. */
+export function typesOfProvider(provider: KubernetesObject): string[] {
+  const { group, alternatives = [] } = ruleOf(provider) ?? {};
+  return group ? [provider.kind, ...alternatives].map((kind) => `${kind.toLowerCase()}.${group}`) : [];
 }

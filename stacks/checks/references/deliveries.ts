@@ -17,6 +17,8 @@ export interface Delivered {
   name: string;
   /** @default unknown */
   namespace?: string | undefined;
+  /** Version of its chart. @default unknown */
+  version?: string | undefined;
   /** @default it has no chart, or the values are unknown */
   values?: Values | undefined;
   objects: readonly KubernetesObject[];
@@ -85,7 +87,8 @@ export function isObject(value: unknown): value is KubernetesObject {
 }
 
 function planned({ name, namespace, chart, values, objectsBefore, objects }: AddonPlan): Delivered {
-  return { name, namespace: namespace.name, values: chart && values, objects: [...objectsBefore, ...objects] };
+  const ofChart = chart && { version: chart.version, values };
+  return { name, namespace: namespace.name, ...ofChart, objects: [...objectsBefore, ...objects] };
 }
 
 function storedDeliveries(cluster: string, deployed: Deployed): Delivered[] {

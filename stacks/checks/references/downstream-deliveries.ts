@@ -3,6 +3,7 @@
  * templates, so they only differ if the add-on changes. Pure functions.
  */
 import { loadBalancerPool } from "../../../catalogue/addons/cilium/announcements.ts";
+import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
 import { downstreamAnnotations } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { compositionValues } from "../../../components/downstream-clusters/new-machines.ts";
@@ -41,6 +42,7 @@ export function downstreamChanges(
       return {
         name: addon,
         namespace: addons.find(({ name }) => name === addon)?.namespace.name,
+        version: objectsOfAddon(source, { addon, cluster }, "-values").map(chartVersionIn).find(Boolean),
         values: valuesOf(source, { addon, cluster }),
         hasNoHooks: true,
         objects: addon === "cilium" ? withPool(objects, pool) : objects,

@@ -18,7 +18,7 @@ interface Context {
   allowDataLoss: readonly string[];
 }
 
-const shownUsers = 20;
+export const shownUsers = 20;
 
 export function judge(
   withdrawal: Withdrawal,

@@ -1,6 +1,6 @@
 /**
  * The guard for everything that users' objects refer to.
- * It only asks a cluster if a change takes something from it, or requests an address.
+ * It only asks a cluster if a change takes something from it, edits a range or requests an address.
  */
 import type { Deployed } from "../../../model/facts.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
@@ -12,6 +12,7 @@ import { withdrawnPools } from "./ceph-pools.ts";
 import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
 import { downstreamChanges } from "./downstream-deliveries.ts";
 import { type Finding, judge } from "./findings.ts";
+import { editedPools, judgeReassignment } from "./reassigned-addresses.ts";
 import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
 import { typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
@@ -33,7 +34,11 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
   const { isPreview, warn, inGit, read = liveReader(clusterInState(deployed, plan.facts.name)) } = options;
   const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
   const findings = await Promise.all(
-    changes.flatMap((change) => [findingsOf(change, plan.config.allowDataLoss, read), takenAddresses(change, read)]),
+    changes.flatMap((change) => [
+      findingsOf(change, plan.config.allowDataLoss, read),
+      takenAddresses(change, read),
+      reassignedAddresses(change, read),
+    ]),
   );
   const texts = (...kinds: Finding["kind"][]): string[] =>
     findings.flat().flatMap(({ kind, text }) => (kinds.includes(kind) ? text : []));
@@ -65,4 +70,13 @@ async function takenAddresses(change: PlatformChange, read: LiveReader): Promise
     const holders = live.isKnown ? { ...live, value: holdersOf(request, change, live.value) } : live;
     return judgeRequest(request, holders, change.cluster);
   });
+}
+
+async function reassignedAddresses(change: PlatformChange, read: LiveReader): Promise<Finding[]> {
+  const pools = editedPools(change);
+  if (pools.length === 0) return [];
+  const live = await observe(() => read(["services"], change.cluster));
+  if (!live.isKnown)
+    return [{ kind: "warning", text: `cannot check whether Services keep their addresses: ${live.reason}` }];
+  return pools.flatMap((pool) => judgeReassignment(pool, live.value.get("services") ?? [], change.cluster));
 }

@@ -11,9 +11,9 @@ import { requestedAddresses } from "../../../operations/references/addresses.ts"
 import type { Live } from "../../../operations/references/read.ts";
 import { gatewayGroup } from "../../../operations/references/routes.ts";
 import type { Loss } from "../../../operations/references/rule.ts";
-import { typeOfProvider } from "../../../operations/references/rules.ts";
+import { typesOfProvider } from "../../../operations/references/rules.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
-import { providersOf, type Withdrawal } from "./withdrawals.ts";
+import { isInEffect, providersOf, type Withdrawal } from "./withdrawals.ts";
 
 export interface User extends Loss {
   object: KubernetesObject;
@@ -29,23 +29,22 @@ const derivedKinds: Record<string, RegExp> = {
 };
 
 export function typesFor(withdrawals: readonly Withdrawal[]): string[] {
-  return withdrawals.flatMap(({ object, rule }) => [
-    ...rule.typesFor(object),
-    ...[typeOfProvider(object) ?? []].flat(),
-  ]);
+  return withdrawals.flatMap(({ object, rule }) => [...rule.typesFor(object), ...typesOfProvider(object)]);
 }
 
 export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Live): User[] {
   const { object: provider, rule, isDeclared } = withdrawal;
+  const kinds = [provider.kind, ...(rule.alternatives ?? [])];
   const ofKind = (addons: readonly Delivered[]): KubernetesObject[] =>
-    providersOf(addons).flatMap(({ object }) => (object.kind === provider.kind ? object : []));
-  const existing = live.get(typeOfProvider(provider) ?? "") ?? [];
+    providersOf(addons).flatMap(({ object }) => (kinds.includes(object.kind) ? object : []));
+  const existing = typesOfProvider(provider).flatMap((type) => live.get(type) ?? []);
   // What is already gone or narrowed, as after an interrupted run, takes nothing from anyone.
   const current = isDeclared ? provider : existing.find((each) => idOfObject(each) === idOfObject(provider));
   if (!current) return [];
   const planned = ofKind(change.after);
   const replaced = new Set([...ofKind(change.before), ...planned].map(idOfObject));
-  const providers = [...planned, ...existing.filter((each) => !replaced.has(idOfObject(each)))];
+  const left = [...planned, ...existing.filter((each) => !replaced.has(idOfObject(each)))];
+  const providers = left.filter((each) => isInEffect(each, change.after));
   const remainder = { providers, namespaces: live.get("namespaces") ?? [] };
   const fateOf = fates(change);
 

@@ -2,6 +2,7 @@
 import type { ProvidedClass } from "../../../catalogue/addon.ts";
 import { classPolicies } from "../../../catalogue/plan/chart-classes.ts";
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 import { controllerOf } from "../../../operations/references/controllers.ts";
@@ -46,13 +47,21 @@ export function withdrawalsOf({ before, after, provided }: PlatformChange): With
   });
   return earlier.flatMap((provider): Withdrawal | [] => {
     const { object, rule } = provider;
+    if (!isInEffect(object, before)) return [];
     const next = planned.get(idOfObject(object));
-    if (next) return rule.narrows(object, next) ? { ...provider, isRemoved: false } : [];
+    if (next) return rule.narrows(object, next) || !isInEffect(next, after) ? { ...provider, isRemoved: false } : [];
     // Another tool can take the place of a whole add-on. `provided` can also name a manifest that is now deleted.
     const isOfRemoved = provider.isDeclared && !after.some(({ name }) => name === provider.addon);
     const isReplaced = isOfRemoved && provided.includes(`${capabilityKinds[object.kind]}:${object.metadata.name}`);
     return isReplaced ? [] : { ...provider, isRemoved: true };
   });
+}
+
+/** Returns false if the values of a chart turn a provider off. */
+export function isInEffect(provider: KubernetesObject, addons: readonly Delivered[]): boolean {
+  const { addon, path = [] } = ruleOf(provider)?.enabledBy ?? {};
+  const values = addons.find(({ name }) => name === addon)?.values;
+  return values === undefined || valueAt(values, [...path]) === true;
 }
 
 export function providersOf(addons: readonly Delivered[]): Provider[] {

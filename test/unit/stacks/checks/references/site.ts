@@ -11,9 +11,14 @@ import { deployedAddons } from "../../../../../stacks/read/deployed-addons.ts";
 import { externalNetwork } from "../../../../support/site.ts";
 import { check } from "../../plan/images/site.ts";
 
-export function planOf(addons: object = {}, range = "192.168.7.200-192.168.7.220", others: object = {}): ClusterPlan {
+export function planOf(
+  addons: object = {},
+  range = "192.168.7.200-192.168.7.220",
+  others: object = {},
+  release?: Record<string, unknown>,
+): ClusterPlan {
   const network = { ...externalNetwork, loadBalancerRanges: [range] };
-  const { plan, problems } = check({ domain: "x.example.net", addons, network, ...others });
+  const { plan, problems } = check({ domain: "x.example.net", addons, network, ...others }, release);
   assert.deepEqual(problems, []);
   return plan;
 }

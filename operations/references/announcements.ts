@@ -1,0 +1,73 @@
+/**
+ * Services depend on the objects that make Cilium announce their addresses, with ARP or with BGP. Pure functions.
+ * Source: github.com/cilium/cilium, v1.20.5: pkg/l2announcer/l2announcer.go (`upsertSvc`),
+ * pkg/bgp/manager/reconciler/service.go.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../model/facts.ts";
+import type { Selector, ServiceObject } from "../clients/objects.ts";
+import { isLoadBalancer, selectsService } from "./addresses.ts";
+import type { Rule } from "./rule.ts";
+
+interface Method {
+  /** Part of Cilium's values, without which its objects have no effect. */
+  feature: string;
+  /** The only `loadBalancerClass` that it accepts. */
+  className: string;
+  selectorsIn: (spec: unknown) => Selector[];
+}
+
+interface Advertisement {
+  advertisementType: string;
+  service?: { addresses?: string[] };
+  selector?: Selector;
+}
+
+const methods: Record<string, Method> = {
+  CiliumBGPAdvertisement: {
+    feature: "bgpControlPlane",
+    className: "io.cilium/bgp-control-plane",
+    selectorsIn: (spec) =>
+      ((valueAt(spec, ["advertisements"]) ?? []) as Advertisement[]).flatMap(
+        ({ advertisementType, service, selector }) =>
+          advertisementType === "Service" && service?.addresses?.includes("LoadBalancerIP") ? (selector ?? []) : [],
+      ),
+  },
+  CiliumL2AnnouncementPolicy: {
+    feature: "l2announcements",
+    className: "io.cilium/l2-announcer",
+    selectorsIn: (spec) => (valueAt(spec, ["loadBalancerIPs"]) ? [valueAt(spec, ["serviceSelector"]) ?? {}] : []),
+  },
+};
+
+export const announcementRules: Record<string, Rule> = Object.fromEntries(
+  Object.entries(methods).map(([kind, method]) => [kind, ruleFor(kind, method)]),
+);
+
+function ruleFor(kind: string, { feature, selectorsIn }: Method): Rule {
+  return {
+    group: "cilium.io",
+    loses: "announcement",
+    remedy: "announce these addresses in another way, with Cilium's setting l2Announcements or router",
+    alternatives: Object.keys(methods).filter((each) => each !== kind),
+    enabledBy: { addon: "cilium", path: [feature, "enabled"] },
+    typesFor: () => ["services"],
+    narrows: (before, after) =>
+      selectorsIn(before.spec).some((old) => !selectorsIn(after.spec).some((each) => isDeepStrictEqual(old, each))),
+    lossOf(service, provider, { providers }) {
+      const { ingress = [] } = (service as ServiceObject).status?.loadBalancer ?? {};
+      if (!isLoadBalancer(service) || ingress.length === 0 || !announces(provider, service)) return undefined;
+      const left = providers.filter((each) => announces(each, service));
+      if (left.some((each) => each.kind === kind)) return undefined;
+      // The other method reaches other clients: those in the address's own subnet need ARP, and the rest need a route.
+      return { detail: ingress.flatMap(({ ip }) => ip ?? []).join(", "), isPartial: left.length > 0 };
+    },
+  };
+}
+
+function announces({ kind, spec }: KubernetesObject, service: KubernetesObject): boolean {
+  const method = methods[kind];
+  if (!method || (valueAt(service.spec, ["loadBalancerClass"]) ?? method.className) !== method.className) return false;
+  return method.selectorsIn(spec).some((selector) => selectsService(selector, service));
+}
