@@ -45,7 +45,8 @@ export default defineAddon({
   classes: (values) => {
     const at = (...path: string[]): unknown => valueAt(values, ["controller", ...path]);
     const name = String(at("ingressClassResource", "name") ?? "nginx");
-    return [{ kind: "IngressClass", name, isDefault: at("watchIngressWithoutClass") === true }];
+    const legacyName = String(at("ingressClass") ?? "nginx");
+    return [{ kind: "IngressClass", name, legacyName, isDefault: at("watchIngressWithoutClass") === true }];
   },
   workloads: () => [{ kind: "Deployment", name: "ingress-nginx-controller" }],
   selectedBy: [{ "ingress-controller": "true" }],

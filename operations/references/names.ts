@@ -1,4 +1,9 @@
-/** Rules for what users refer to by its name alone: classes, issuers, secret stores and network attachments. Pure functions. */
+/**
+ * Rules for what users refer to by its name alone: classes, issuers, secret stores and network attachments. Pure functions.
+ * Source: cert-manager/cert-manager, pkg/controller/certificate-shim/sync.go; external-secrets/external-secrets, apis/;
+ * backube/volsync, api/; cloudnative-pg/cloudnative-pg, api/v1/cluster_types.go; k8snetworkplumbingwg/multus-cni,
+ * pkg/k8sclient/k8sclient.go; kubernetes/ingress-nginx, charts/ingress-nginx/templates/_params.tpl.
+ */
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { gatewayGroup } from "./routes.ts";
@@ -8,6 +13,7 @@ import type { Rule } from "./rule.ts";
 type Names = (user: KubernetesObject) => unknown[];
 
 export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
+export const legacyClassAnnotation = "kubernetes.io/ingress.class";
 
 const [ingresses, gateways] = ["ingresses.networking.k8s.io", `gateways.${gatewayGroup}`];
 const workloads = [
@@ -20,7 +26,7 @@ const databases = "clusters.postgresql.cnpg.io";
 const secrets = ["external", "clusterexternal", "push", "clusterpush"].map(
   (each) => `${each}secrets.external-secrets.io`,
 );
-const certificates = ["certificates.cert-manager.io", ingresses, gateways];
+const certificates = ["certificates.cert-manager.io", ingresses, gateways, `listenersets.${gatewayGroup}`];
 
 export const namedRules: Record<string, Rule> = {
   APIService: byName("apiregistration.k8s.io", "metrics", ["horizontalpodautoscalers.autoscaling"], (scaler) => {
@@ -38,11 +44,15 @@ export const namedRules: Record<string, Rule> = {
   GatewayClass: byName(gatewayGroup, "controller", [gateways], (user) => at(user, "spec.gatewayClassName")),
   IngressClass: {
     ...byName("networking.k8s.io", "controller", [ingresses], () => []),
-    narrows: (before, after) => isDefault(before) && !isDefault(after),
+    narrows: (before, after) =>
+      (isDefault(before) && !isDefault(after)) || legacyNameOf(before) !== legacyNameOf(after),
     lossOf(ingress, provider, { providers }) {
-      const name =
-        ingress.metadata.annotations?.["kubernetes.io/ingress.class"] ?? at(ingress, "spec.ingressClassName")[0];
-      const serves = (each: KubernetesObject): boolean => (name ? each.metadata.name === name : isDefault(each));
+      const [name] = at(ingress, "spec.ingressClassName");
+      const legacyName = ingress.metadata.annotations?.[legacyClassAnnotation];
+      const serves = (each: KubernetesObject): boolean => {
+        if (name) return each.metadata.name === name;
+        return legacyName ? legacyNameOf(each) === legacyName : isDefault(each);
+      };
       return ingress.kind === "Ingress" && serves(provider) && !providers.some(serves) ? {} : undefined;
     },
   },
@@ -58,19 +68,19 @@ export const namedRules: Record<string, Rule> = {
     ["persistentvolumeclaims", ...workloads, ...replications, databases],
     (user) => [
       ...(at(user, "spec.volumeName").length > 0 ? [] : at(user, "spec.storageClassName")),
-      ...at(
-        user,
-        "spec.volumeClaimTemplates.spec.storageClassName",
-        "spec.storage.storageClass",
-        "spec.walStorage.storageClass",
+      ...at(user, "spec.volumeClaimTemplates.spec.storageClassName"),
+      ...at(user, "spec.storage", "spec.walStorage", "spec.tablespaces.storage").flatMap((storage) =>
+        at(storage, "storageClass", "pvcTemplate.storageClassName").slice(0, 1),
       ),
-      ...at(user, "spec.*.storageClassName", "spec.*.cacheStorageClassName"),
+      ...at(user, "spec.ephemeralVolumeSource.volumeClaimTemplate.spec.storageClassName"),
+      ...at(user, "spec.*.storageClassName", "spec.*.cacheStorageClassName", "spec.*.configStorageClassName"),
       ...at(podOf(user), "spec.volumes.ephemeral.volumeClaimTemplate.spec.storageClassName"),
     ],
   ),
-  VolumeSnapshotClass: byName("snapshot.storage.k8s.io", "class", [...replications, databases], (user) =>
-    at(user, "spec.*.volumeSnapshotClassName", "spec.backup.volumeSnapshot.className"),
-  ),
+  VolumeSnapshotClass: byName("snapshot.storage.k8s.io", "class", [...replications, databases], (user) => [
+    ...at(user, "spec.*.volumeSnapshotClassName"),
+    ...at(at(user, "spec.backup.volumeSnapshot")[0], "className", "walClassName", "tablespaceClassName.*"),
+  ]),
 };
 
 function byName(group: string | undefined, loses: string, types: readonly string[], namesIn: Names): Rule {
@@ -107,7 +117,11 @@ function isDefault({ metadata }: KubernetesObject): boolean {
   return metadata.annotations?.[defaultClassAnnotation] === "true";
 }
 
-/** cert-manager creates the Certificates of an Ingress or a Gateway that has one of these annotations. */
+function legacyNameOf({ metadata }: KubernetesObject): string {
+  return metadata.annotations?.[legacyClassAnnotation] ?? metadata.name;
+}
+
+/** cert-manager creates the Certificates of an Ingress, a Gateway or a ListenerSet that has one of these annotations. */
 function issuersOf({ metadata: { annotations = {} }, spec }: KubernetesObject, wanted: string): unknown[] {
   const annotated = (key: string): string | undefined => annotations[`cert-manager.io/${key}`];
   const references = [

@@ -1,7 +1,9 @@
 /** Reads what the add-ons of a stack's own cluster deliver before and after a change. Pure functions. */
 import type { AddonPlan, Values } from "../../../catalogue/addon.ts";
+import { archivePath } from "../../../catalogue/charts/archive.ts";
 import { addonOfResource } from "../../../catalogue/delivery/object-names.ts";
 import { hasSameValues, inputsField } from "../../../catalogue/delivery/stored-inputs.ts";
+import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
@@ -9,6 +11,7 @@ import { idOfObject, isPruneDisabled } from "../../../operations/observed/gitops
 import { chartsOf } from "../../../operations/observed/owner-inventory.ts";
 import { gitChartStates } from "../../charts/changed-releases.ts";
 import { chartIn } from "../../charts/delivered-addons.ts";
+import { isSameVersion, storedCharts } from "../../charts/stored-charts.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 
@@ -36,8 +39,8 @@ export interface PlatformChange {
   after: readonly Delivered[];
   /** Capabilities that other tools and the planned add-ons provide. */
   provided: readonly string[];
-  /** Returns whether the chart of a planned add-on gets other values. */
-  hasNewValues: (addon: string) => boolean;
+  /** Returns whether the chart of a planned add-on gets other values, or is another one of the user's charts. */
+  hasNewChart: (addon: string) => boolean;
   /** IDs of the stack's other objects: those of Orrery's components, and those of the user's program. @default none */
   stored?: { ofOrrery: ReadonlySet<string>; ofProgram: ReadonlySet<string> };
 }
@@ -63,7 +66,8 @@ export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): Platfo
     before,
     after,
     provided: [...plan.config.provided, ...plan.addons.flatMap(({ provides }) => provides)],
-    hasNewValues(addon) {
+    hasNewChart(addon) {
+      if (isOtherChart(plan, deployed, addon)) return true;
       const [old, next] = [before, after].map((all) => all.find(({ name }) => name === addon)?.values);
       if (old === undefined) return gitChartStates(plan, deployed)(addon) === "changed";
       // Unlike the chart's resource, the record has no secrets and no template expressions.
@@ -79,6 +83,16 @@ export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): Platfo
       };
     },
   };
+}
+
+/** The user's own charts can have routes and addresses in their templates. Those of the catalogue take them from values. */
+function isOtherChart({ addons }: Plan, deployed: Deployed, addon: string): boolean {
+  const { chart } = addons.find(({ name }) => name === addon) ?? {};
+  if (!chart || entryOf(addon)) return false;
+  const archive = deployed.chartOf?.(addon)?.resource?.chart;
+  if (chart.local && typeof archive === "string") return archive !== archivePath(chart);
+  const version = storedCharts(deployed)({ addon });
+  return version !== undefined && !isSameVersion(version, chart.version);
 }
 
 export function isObject(value: unknown): value is KubernetesObject {

@@ -6,6 +6,7 @@ import { loadBalancerPool } from "../../../catalogue/addons/cilium/announcements
 import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
 import { downstreamAnnotations } from "../../../catalogue/delivery/sveltos-downstream.ts";
+import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import { compositionValues } from "../../../components/downstream-clusters/new-machines.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
@@ -55,13 +56,16 @@ export function downstreamChanges(
       if (!planned) return [];
       return planned.objects.length > 0 ? old : { ...old, objects: [] };
     });
-    const valuesIn = (side: Delivered[], addon: string): unknown => side.find(({ name }) => name === addon)?.values;
+    const chartOf = (side: Delivered[], addon: string): unknown => {
+      const { values, version } = side.find(({ name }) => name === addon) ?? {};
+      return { values, version: entryOf(addon) ? undefined : version };
+    };
     return {
       cluster,
       before,
       after,
       provided: [...(config.downstream?.provided ?? []), ...addons.flatMap(({ provides }) => provides)],
-      hasNewValues: (addon) => !hasSameValues(valuesIn(before, addon), valuesIn(after, addon)),
+      hasNewChart: (addon) => !hasSameValues(chartOf(before, addon), chartOf(after, addon)),
     };
   });
 }

@@ -11,11 +11,12 @@ import type { ServiceObject } from "../../../operations/clients/objects.ts";
 import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import { isLoadBalancer, requestedAddresses } from "../../../operations/references/addresses.ts";
+import { gatewayOf, serviceAnnotationsOf } from "../../../operations/references/gateway-services.ts";
 import type { Live } from "../../../operations/references/read.ts";
 import { gatewayGroup } from "../../../operations/references/routes.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
 import type { Finding } from "./findings.ts";
-import { fates, gatewayOf, serviceAnnotationsOf, type User } from "./users.ts";
+import { fates, type User } from "./users.ts";
 
 /** An address that a Gateway or a Service of an add-on asks for. */
 interface AddressRequest {

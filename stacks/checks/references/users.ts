@@ -1,15 +1,15 @@
 /** Finds the live objects that depend on what a change takes away. Pure functions. */
+import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
 import { applicationOf, isRendered } from "../../../catalogue/ownership/owners.ts";
 import { userTools } from "../../../catalogue/ownership/user-objects.ts";
+import { builtInNamespaces } from "../../../catalogue/plan/own-addons.ts";
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
-import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { isProvider } from "../../../model/field-managers.ts";
 import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 import { type LiveObject, managersOf } from "../../../operations/observed/owner-inventory.ts";
-import { requestedAddresses } from "../../../operations/references/addresses.ts";
+import { gatewayOf, withPlannedRequest } from "../../../operations/references/gateway-services.ts";
 import type { Live } from "../../../operations/references/read.ts";
-import { gatewayGroup } from "../../../operations/references/routes.ts";
 import type { Loss } from "../../../operations/references/rule.ts";
 import { typesOfProvider } from "../../../operations/references/rules.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
@@ -24,7 +24,7 @@ export interface User extends Loss {
 /** Controllers create these for an object that is itself checked. */
 const derivedKinds: Record<string, RegExp> = {
   Pod: /^(ReplicaSet|StatefulSet|DaemonSet)$/,
-  Certificate: /^(Ingress|Gateway)$/,
+  Certificate: /^(Ingress|Gateway|ListenerSet)$/,
   ExternalSecret: /^ClusterExternalSecret$/,
 };
 
@@ -68,9 +68,22 @@ export function fates(change: PlatformChange): (object: LiveObject) => Pick<User
     ...providersOf(addons).map(({ object }) => object),
   ];
   const planned = new Map(objectsOf(after).map((object) => [idOfObject(object), object]));
-  const earlier = new Set(objectsOf(before).map(idOfObject));
+  const earlier = new Map(objectsOf(before).map((object) => [idOfObject(object), object]));
   const isLeaving = (id: string): boolean => earlier.has(id) && !planned.has(id);
   const isIn = (addons: readonly Delivered[], addon?: string): boolean => addons.some(({ name }) => name === addon);
+  const isEdited = (id: string): boolean =>
+    earlier.has(id) && planned.has(id) && !hasSameValues(earlier.get(id)?.spec, planned.get(id)?.spec);
+  // An operator updates its objects after their owner, which is a manifest or can be part of the chart beside them.
+  const followsOwner = (object: LiveObject): boolean => {
+    const { namespace = "", ownerReferences = [] } = object.metadata;
+    if (ownerReferences.length === 0 || gatewayOf(object)) return false;
+    const neighbors = builtInNamespaces.includes(namespace)
+      ? []
+      : before.filter((each) => each.namespace === namespace);
+    return (
+      ownersOf(object).some(isEdited) || neighbors.some(({ name }) => !isIn(after, name) || change.hasNewChart(name))
+    );
+  };
 
   return (object) => {
     const id = idOfObject(object);
@@ -78,9 +91,12 @@ export function fates(change: PlatformChange): (object: LiveObject) => Pick<User
     if (next) return { object: { ...next, status: object.status }, mayChange: false };
     if (earlier.has(id) || stored?.ofOrrery.has(id) || ownersOf(object).some(isLeaving)) return undefined;
     const addon = addonOf(object, cluster);
-    if (isIn(after, addon)) return { object, mayChange: change.hasNewValues(addon ?? "") };
+    if (isIn(after, addon)) return { object, mayChange: change.hasNewChart(addon ?? "") };
     if (isIn(before, addon) || isRendered(object)) return undefined;
-    return { object: withPlannedRequest(object, planned), mayChange: stored?.ofProgram.has(id) ?? false };
+    return {
+      object: withPlannedRequest(object, planned),
+      mayChange: stored?.ofProgram.has(id) || followsOwner(object),
+    };
   };
 }
 
@@ -114,31 +130,4 @@ function ownersOf(object: LiveObject): string[] {
     ),
   );
   return [...owners, gatewayOf(object)];
-}
-
-/** Returns the ID of the Gateway for which a controller has created an object; empty if there is none. */
-export function gatewayOf({ metadata }: LiveObject): string {
-  const { labels = {} } = metadata;
-  const name = labels["gateway.envoyproxy.io/owning-gateway-name"] ?? labels[`${gatewayGroup}/gateway-name`];
-  const namespace = labels["gateway.envoyproxy.io/owning-gateway-namespace"] ?? metadata.namespace;
-  return name ? idOfObject({ apiVersion: `${gatewayGroup}/v1`, kind: "Gateway", metadata: { name, namespace } }) : "";
-}
-
-function withPlannedRequest(service: LiveObject, planned: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
-  const gateway = planned.get(gatewayOf(service));
-  if (service.kind !== "Service" || !gateway) return service;
-  const next = { ...service, metadata: { ...service.metadata, annotations: serviceAnnotationsOf(gateway, planned) } };
-  return requestedAddresses(next).length > 0 ? next : service;
-}
-
-/** Returns the annotations that the Service of a Gateway gets from that, or from its EnvoyProxy. @param planned by ID */
-export function serviceAnnotationsOf(
-  gateway: KubernetesObject,
-  planned: ReadonlyMap<string, KubernetesObject>,
-): Record<string, string> {
-  const { annotations: ofGateway, parametersRef } = Object(valueAt(gateway.spec, ["infrastructure"]));
-  const metadata = { name: parametersRef?.name, namespace: gateway.metadata.namespace };
-  const proxy = planned.get(idOfObject({ apiVersion: "gateway.envoyproxy.io/v1alpha1", kind: "EnvoyProxy", metadata }));
-  const ofProxy = valueAt(proxy?.spec, ["provider", "kubernetes", "envoyService", "annotations"]);
-  return { ...ofGateway, ...Object(ofProxy) };
 }

@@ -6,7 +6,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 import { controllerOf } from "../../../operations/references/controllers.ts";
-import { defaultClassAnnotation } from "../../../operations/references/names.ts";
+import { defaultClassAnnotation, legacyClassAnnotation } from "../../../operations/references/names.ts";
 import type { Rule } from "../../../operations/references/rule.ts";
 import { ruleOf, rules } from "../../../operations/references/rules.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
@@ -28,11 +28,12 @@ export interface Withdrawal extends Provider {
 const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "SecretStore"];
 
 /** The capabilities in `provided` and `provides`, by kind. */
-const capabilityKinds: Record<string, string> = {
-  Controller: "crd",
-  GatewayClass: "gateway-class",
-  IngressClass: "ingress-class",
-  StorageClass: "storage-class",
+const capabilities: Record<string, (name: string) => string> = {
+  APIService: () => "metrics",
+  Controller: (group) => `crd:${group}`,
+  GatewayClass: (name) => `gateway-class:${name}`,
+  IngressClass: (name) => `ingress-class:${name}`,
+  StorageClass: (name) => `storage-class:${name}`,
 };
 
 export function withdrawalsOf({ before, after, provided }: PlatformChange): Withdrawal[] {
@@ -52,7 +53,7 @@ export function withdrawalsOf({ before, after, provided }: PlatformChange): With
     if (next) return rule.narrows(object, next) || !isInEffect(next, after) ? { ...provider, isRemoved: false } : [];
     // Another tool can take the place of a whole add-on. `provided` can also name a manifest that is now deleted.
     const isOfRemoved = provider.isDeclared && !after.some(({ name }) => name === provider.addon);
-    const isReplaced = isOfRemoved && provided.includes(`${capabilityKinds[object.kind]}:${object.metadata.name}`);
+    const isReplaced = isOfRemoved && provided.includes(capabilities[object.kind]?.(object.metadata.name) ?? "");
     return isReplaced ? [] : { ...provider, isRemoved: true };
   });
 }
@@ -87,9 +88,9 @@ function providerOf(addon: string, given: KubernetesObject, isDeclared: boolean)
   return rule ? [{ addon, object, rule, isDeclared }] : [];
 }
 
-function objectOf({ kind, name, isDefault }: ProvidedClass): KubernetesObject {
+function objectOf({ kind, name, isDefault, legacyName = name }: ProvidedClass): KubernetesObject {
   const group = rules[kind]?.group;
-  const annotations = { [defaultClassAnnotation]: String(isDefault === true) };
+  const annotations = { [defaultClassAnnotation]: String(isDefault === true), [legacyClassAnnotation]: legacyName };
   return { apiVersion: group ? `${group}/v1` : "v1", kind, metadata: { name, annotations } };
 }
 

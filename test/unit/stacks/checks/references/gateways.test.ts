@@ -100,6 +100,41 @@ describe("the guard of used objects, for a fixed address", () => {
   });
 });
 
+describe("the guard of used objects, for `spec.addresses` of a Gateway", () => {
+  function plan(gatewayClassName: string, value: string, range?: string): ClusterPlan {
+    const spec = {
+      gatewayClassName,
+      addresses: [{ value }],
+      listeners: [{ name: "http", protocol: "HTTP", port: 80 }],
+    };
+    const gateway = { apiVersion: "gateway.networking.k8s.io/v1", kind: "Gateway", metadata: { name: "edge" }, spec };
+    return planOf({ shop: { manifests: [gateway] } }, range);
+  }
+  const labels = { "gateway.networking.k8s.io/gateway-name": "edge" };
+  const services = {
+    cilium: service("shop/edge", ip(215), { labels, annotations: { "io.cilium/lb-ipam-ips": ip(215) } }),
+    istio: service("shop/edge", ip(215), { labels }, { loadBalancerIP: ip(215) }),
+  };
+  const short = `${ip(200)}-${ip(210)}`;
+
+  for (const [name, own] of Object.entries(services)) {
+    it(`follows the address of the class ${name}`, async () => {
+      const live = [own, service("shop/mail", ip(200))];
+      const refusalFor = async (suffix: number) =>
+        (await judge(plan(name, ip(215)), plan(name, ip(suffix), short), live)).refusal;
+      assert.equal(await refusalFor(205), "");
+      assert.match(await refusalFor(215), /Service shop\/edge .* would lose its address/);
+      assert.match(await refusalFor(200), /the Service shop\/mail has/);
+    });
+  }
+
+  it("does not count it for Envoy Gateway", async () => {
+    const live = [service("shop/edge", ip(215), { labels })];
+    const { refusal } = await judge(plan("envoy", ip(215)), plan("envoy", ip(205), short), live);
+    assert.match(refusal, /Service shop\/edge/);
+  });
+});
+
 describe("the guard of used objects, for kept listeners and a second gateway", () => {
   function edited(before: ClusterPlan, hostnames: string[]): ClusterPlan {
     const plan = planWith({ hostnames });

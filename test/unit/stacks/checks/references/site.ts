@@ -1,5 +1,6 @@
 /** Runs the guard of used objects on the state that a plan leaves, with given live objects. */
 import assert from "node:assert/strict";
+import { archivePath } from "../../../../../catalogue/charts/archive.ts";
 import { objectResourceName } from "../../../../../catalogue/delivery/object-names.ts";
 import { clusterObjects, sharedObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { groupOf } from "../../../../../model/facts.ts";
@@ -59,8 +60,8 @@ export function stateOf({ facts, addons, downstream }: ClusterPlan, others: obje
   const ofDownstream = downstream ? [...downstream.clusters.flatMap(clusterObjects), ...sharedObjects(downstream)] : [];
   const resources = [
     ...addons.flatMap((addon) => {
-      const { name, values, chart, namespace, objects } = addon;
-      const release = { name, namespace: namespace.name, values };
+      const { name, version, values, chart, namespace, objects } = addon;
+      const release = { name, version, chart: chart && archivePath(chart), namespace: namespace.name, values };
       return [
         ...(chart ? [resource(types.platformAddons, types.helmRelease, `${facts.name}-${name}`, release)] : []),
         ...objects.map((each) =>

@@ -205,6 +205,42 @@ describe("the guard of used objects", () => {
       assert.deepEqual([removed.refusal, removed.warnings], ["", []]);
     });
 
+    const chart = (version: string) => ({ chart: { repository: "https://charts.example.net", name: "blog", version } });
+
+    it("only warns about the objects of an own chart with another version or other templates", async () => {
+      const user = route({}, undefined, ofRelease("blog"));
+      const plan = (addons: object, version: string, hash?: string) => {
+        const each = planOf({ ...addons, blog: chart(version) });
+        if (hash) each.addons.find(({ name }) => name === "blog").chart.local = { hash };
+        return each;
+      };
+      const run = async (before, after) => {
+        const { refusal, warnings } = await judge(plan(envoy({}), ...before), plan(renamed, ...after), [user]);
+        return [refusal !== "", warnings.length];
+      };
+      assert.deepEqual(await run(["1.0.0"], ["1.0.0"]), [true, 0]);
+      assert.deepEqual(await run(["1.0.0"], ["1.1.0"]), [false, 1]);
+      assert.deepEqual(await run(["1.0.0", "a"], ["1.0.0", "a"]), [true, 0]);
+      assert.deepEqual(await run(["1.0.0", "a"], ["1.0.0", "b"]), [false, 1]);
+    });
+
+    it("only warns about an operator's Service if its owner can change", async () => {
+      const queue = (ip: string) => own(manifest(object("example.net/v1/Queue", "shop/jobs", { ip })));
+      const ownerReferences = [{ apiVersion: "example.net/v1", kind: "Queue", name: "jobs" }];
+      const run = async (namespace: string, before: object, after: object) => {
+        const [plan, user] = [planOf(before), service(`${namespace}/jobs`, "192.168.7.215", { ownerReferences })];
+        const state = { ...stateOf(plan), namespaceOf: (addon: string) => addon };
+        const { refusal, warnings } = await judge(plan, planOf(after, short), [user], { state });
+        return [refusal !== "", warnings.length];
+      };
+      const blog = { blog: chart("1.0.0") };
+      assert.deepEqual(await run("shop", queue("215"), queue("215")), [true, 0]);
+      assert.deepEqual(await run("shop", queue("215"), queue("205")), [false, 1]);
+      assert.deepEqual(await run("blog", blog, blog), [true, 0]);
+      assert.deepEqual(await run("blog", blog, {}), [false, 1]);
+      assert.deepEqual(await run("shop", blog, {}), [true, 0]);
+    });
+
     it("only warns about a resource of the user's program", async () => {
       const plan = planOf(envoy({}));
       const { refusal, warnings } = await judge(plan, planOf(renamed), [route()], { state: stateOf(plan, [route()]) });
@@ -220,6 +256,7 @@ describe("the guard of used objects", () => {
     const workload = (spec: object, metadata?: object) =>
       object("apps/v1/Deployment", "shop/user", { template: { metadata, spec } });
     const claim = (spec: object) => object("v1/PersistentVolumeClaim", "shop/user", spec);
+    const database = (spec: object) => object("postgresql.cnpg.io/v1/Cluster", "shop/user", spec);
     const provider = (type: string, place: string) => own(manifest(object(type, place)));
     const nginx = (defaultClass: boolean) => ({ "ingress-nginx": { settings: { defaultClass } } });
     const [withCa, withoutCa] = [{ "cert-manager": true }, { "cert-manager": { settings: { clusterCa: false } } }];
@@ -246,8 +283,48 @@ describe("the guard of used objects", () => {
         "an IngressClass that values rename",
         nginx(false),
         { "ingress-nginx": { values: { controller: { ingressClassResource: { name: "inner" } } } } },
+        ingress({ ingressClassName: "nginx" }),
         ingress({}, { annotations: { "kubernetes.io/ingress.class": "nginx" } }),
-        ingress({ ingressClassName: "inner" }),
+      ],
+      [
+        "the class in the annotation",
+        nginx(false),
+        { "ingress-nginx": { values: { controller: { ingressClass: "inner" } } } },
+        ingress({}, { annotations: { "kubernetes.io/ingress.class": "nginx" } }),
+        ingress({ ingressClassName: "nginx" }),
+      ],
+      [
+        "the issuer of a ListenerSet",
+        withCa,
+        withoutCa,
+        object(
+          "gateway.networking.k8s.io/v1/ListenerSet",
+          "shop/user",
+          {},
+          { annotations: { "cert-manager.io/cluster-issuer": "cluster-ca" } },
+        ),
+        ingress({}),
+      ],
+      [
+        "the storage class in a database's template",
+        openebs("fast"),
+        openebs("local"),
+        database({ storage: { pvcTemplate: { storageClassName: "fast" } } }),
+        database({ storage: { storageClass: "other", pvcTemplate: { storageClassName: "fast" } } }),
+      ],
+      [
+        "the snapshot class of a tablespace",
+        snapshots({ name: "nightly", driver: "csi.example.net" }),
+        snapshots(),
+        database({ backup: { volumeSnapshot: { tablespaceClassName: { archive: "nightly" } } } }),
+        database({ backup: { volumeSnapshot: { className: "other" } } }),
+      ],
+      [
+        "a GPU plugin",
+        { "cert-manager": true, "intel-device-plugins": true },
+        withCa,
+        workload({ containers: [{ resources: { limits: { "gpu.intel.com/i915": 1 } } }] }),
+        workload({ containers: [{ resources: { limits: { "nvidia.com/gpu": 1, memory: "1Gi" } } }] }),
       ],
       [
         "Cilium's GatewayClass",
@@ -354,6 +431,12 @@ describe("the guard of used objects", () => {
       ];
       for (const way of ways)
         assert.equal((await judge(planOf(nginx(false)), planOf({}, undefined, way), users)).refusal, "");
+    });
+
+    it("accepts metrics from another tool", async () => {
+      const before = planOf({ "metrics-server": true, "kubelet-csr-approver": true });
+      const after = planOf({ "metrics-server": false }, undefined, { provided: ["metrics"] });
+      assert.equal((await judge(before, after, [scaler("Resource")])).refusal, "");
     });
 
     it("accepts an override for an own add-on that is gone", async () => {
