@@ -142,6 +142,26 @@ describe("edits that would break the user's objects", function () {
       });
       assert.match(await refusalOf(site, "up x --only"), /in downstream cluster media: Service default\/broker/);
     });
+
+    it("include turning off the announcements", async () => {
+      site.edit("x", ({ downstream }) => {
+        downstream.clusters.media.network.loadBalancerRanges = ownRanges.loadBalancerRanges;
+        downstream.clusters.media.addons = { cilium: { settings: { l2Announcements: false } } };
+      });
+      const refusal = await refusalOf(site, "up x --only");
+      assert.match(refusal, /in downstream cluster media: Service default\/broker \S+ would lose its announcement/);
+    });
+
+    it("leave a warning in `status` if they are made by hand", async () => {
+      site.edit("x", ({ downstream }) => delete downstream.clusters.media.addons);
+      await byHand(site, "x", ({ api: { world } }) => {
+        const media = new ClusterApi(world, Object.values(world.state.parts.kubernetes.clusters)[1]);
+        media.setStatus(media.live(broker), { loadBalancer: {} });
+      });
+      const { stacks } = await runCommand(site, 0, "status", "x", "--strict");
+      const warning = /downstream cluster media: no load balancer address: Service default\/broker/;
+      assert.match(stacks[0].warnings.join("\n"), warning);
+    });
   });
 
   describe("in the first run on a state of version 1.7", () => {
