@@ -49,21 +49,28 @@ function ruleFor(kind: string, { feature, selectorsIn }: Method): Rule {
   return {
     group: "cilium.io",
     loses: "announcement",
-    remedy: "announce these addresses in another way, with Cilium's setting l2Announcements or router",
+    remedy: "announce these addresses in another way, with Cilium's settings l2Announcements, l2NodeSelector or router",
     alternatives: Object.keys(methods).filter((each) => each !== kind),
     enabledBy: { addon: "cilium", path: [feature, "enabled"] },
-    typesFor: () => ["services"],
+    typesFor: () => ["services", "nodes"],
     narrows: (before, after) =>
+      Object.entries(nodeLabelsOf(after)).some(([key, value]) => nodeLabelsOf(before)[key] !== value) ||
       selectorsIn(before.spec).some((old) => !selectorsIn(after.spec).some((each) => isDeepStrictEqual(old, each))),
-    lossOf(service, provider, { providers }) {
+    lossOf(service, provider, { providers, hasNodeWith = () => true }) {
+      const serves = (each: KubernetesObject): boolean => announces(each, service) && hasNodeWith(nodeLabelsOf(each));
       const { ingress = [] } = (service as ServiceObject).status?.loadBalancer ?? {};
-      if (!isLoadBalancer(service) || ingress.length === 0 || !announces(provider, service)) return undefined;
-      const left = providers.filter((each) => announces(each, service));
+      if (!isLoadBalancer(service) || ingress.length === 0 || !serves(provider)) return undefined;
+      const left = providers.filter(serves);
       if (left.some((each) => each.kind === kind)) return undefined;
       // The other method reaches other clients: those in the address's own subnet need ARP, and the rest need a route.
       return { detail: ingress.flatMap(({ ip }) => ip ?? []).join(", "), isPartial: left.length > 0 };
     },
   };
+}
+
+/** Returns the labels of `l2NodeSelector`. Orrery's own expressions follow the nodes, so they always select one. */
+function nodeLabelsOf({ spec }: KubernetesObject): Record<string, string> {
+  return Object(valueAt(spec, ["nodeSelector", "matchLabels"]) ?? {});
 }
 
 function announces({ kind, spec }: KubernetesObject, service: KubernetesObject): boolean {

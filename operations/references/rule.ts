@@ -6,6 +6,8 @@ export interface Remainder {
   /** All objects of the provider's kind and of its alternatives that are in effect, whoever creates them. */
   providers: readonly KubernetesObject[];
   namespaces: readonly KubernetesObject[];
+  /** Returns whether a node has some labels, or can get them in this run. @default true */
+  hasNodeWith?: (labels: Readonly<Record<string, string>>) => boolean;
 }
 
 export interface Loss {

@@ -58,7 +58,7 @@ export function announcingNodeWarnings(facts: ClusterFacts, chosen: Labels | und
 }
 
 /** Kubernetes and Orrery set more labels in the domain `kubernetes.io`, such as the zone. They count as matching. */
-function canMatch({ name, role, settings }: NodePlan, selector: Labels): boolean {
+export function canMatch({ name, role, settings }: NodePlan, selector: Labels): boolean {
   const labels: Record<string, string | undefined> = {
     [controlPlaneLabel]: role === "controlplane" ? "" : undefined,
     [hostnameLabel]: name,

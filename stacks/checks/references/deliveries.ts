@@ -1,5 +1,5 @@
 /** Reads what the add-ons of a stack's own cluster deliver before and after a change. Pure functions. */
-import type { AddonPlan, Values } from "../../../catalogue/addon.ts";
+import type { AddonPlan, NodePlan, Values } from "../../../catalogue/addon.ts";
 import { archivePath } from "../../../catalogue/charts/archive.ts";
 import { addonOfResource } from "../../../catalogue/delivery/object-names.ts";
 import { hasSameValues, inputsField } from "../../../catalogue/delivery/stored-inputs.ts";
@@ -37,6 +37,8 @@ export interface PlatformChange {
   cluster?: string;
   before: readonly Delivered[];
   after: readonly Delivered[];
+  /** The planned nodes. */
+  nodes: readonly NodePlan[];
   /** Capabilities that other tools and the planned add-ons provide. */
   provided: readonly string[];
   /** Returns whether the chart of a planned add-on gets other values, or is another one of the user's charts. */
@@ -65,6 +67,7 @@ export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): Platfo
   return {
     before,
     after,
+    nodes: plan.facts.nodes,
     provided: [...plan.config.provided, ...plan.addons.flatMap(({ provides }) => provides)],
     hasNewChart(addon) {
       if (isOtherChart(plan, deployed, addon)) return true;

@@ -64,6 +64,7 @@ export function downstreamChanges(
       cluster,
       before,
       after,
+      nodes: downstream.addonFacts[cluster]?.nodes ?? [],
       provided: [...(config.downstream?.provided ?? []), ...addons.flatMap(({ provides }) => provides)],
       hasNewChart: (addon) => !hasSameValues(chartOf(before, addon), chartOf(after, addon)),
     };

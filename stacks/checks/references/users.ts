@@ -1,4 +1,5 @@
 /** Finds the live objects that depend on what a change takes away. Pure functions. */
+import { canMatch } from "../../../catalogue/addons/cilium/announcing-nodes.ts";
 import { hasSameValues } from "../../../catalogue/delivery/stored-inputs.ts";
 import { applicationOf, isRendered } from "../../../catalogue/ownership/owners.ts";
 import { userTools } from "../../../catalogue/ownership/user-objects.ts";
@@ -6,6 +7,7 @@ import { builtInNamespaces } from "../../../catalogue/plan/own-addons.ts";
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { isProvider } from "../../../model/field-managers.ts";
+import { selects } from "../../../operations/clients/label-selector.ts";
 import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 import { type LiveObject, managersOf } from "../../../operations/observed/owner-inventory.ts";
 import { gatewayOf, withPlannedRequest } from "../../../operations/references/gateway-services.ts";
@@ -45,7 +47,11 @@ export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Li
   const replaced = new Set([...ofKind(change.before), ...planned].map(idOfObject));
   const left = [...planned, ...existing.filter((each) => !replaced.has(idOfObject(each)))];
   const providers = left.filter((each) => isInEffect(each, change.after));
-  const remainder = { providers, namespaces: live.get("namespaces") ?? [] };
+  const hasNodeWith = (matchLabels: Record<string, string>): boolean =>
+    Object.keys(matchLabels).length === 0 ||
+    change.nodes.some((node) => canMatch(node, matchLabels)) ||
+    (live.get("nodes") ?? []).some(({ metadata }) => selects({ matchLabels }, metadata.labels ?? {}));
+  const remainder = { providers, namespaces: live.get("namespaces") ?? [], hasNodeWith };
   const fateOf = fates(change);
 
   return rule

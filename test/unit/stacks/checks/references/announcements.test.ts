@@ -17,6 +17,8 @@ describe("the guard of used objects, for announcements", () => {
     values: { l2announcements: { enabled: true } },
     manifests: [JSON.parse(JSON.stringify(policy(namespace)))],
   });
+  const onNodes = (l2NodeSelector: object) => ({ settings: { l2NodeSelector } });
+  const labeled = object("v1/Node", "box", {}, { labels: { edge: "yes" } });
   const ofClass = (loadBalancerClass: string) => service("home/broker", "192.168.7.215", {}, { loadBalancerClass });
 
   const table: [string, object, object, object[], "refuses" | "warns about" | "allows"][] = [
@@ -30,6 +32,16 @@ describe("the guard of used objects, for announcements", () => {
       [broker],
       "refuses",
     ],
+    ["a selector for no node", arp, onNodes({ edge: "yes" }), [broker], "refuses"],
+    ["a selector for a node that another tool has labeled", arp, onNodes({ edge: "yes" }), [broker, labeled], "allows"],
+    [
+      "a selector for a planned node",
+      arp,
+      onNodes({ "node-role.kubernetes.io/control-plane": "" }),
+      [broker],
+      "allows",
+    ],
+    ["replacing a selector that matched no node", onNodes({ edge: "yes" }), off, [broker], "allows"],
     ["turning ARP off without Services", arp, off, [], "allows"],
     ["turning ARP off beside another load balancer", arp, off, [ofClass("metallb")], "allows"],
     ["turning ARP off while a Service has no address", arp, off, [{ ...broker, status: {} }], "allows"],

@@ -34,6 +34,26 @@ describe("the guard of used objects, with other deliveries", () => {
     });
   }
 
+  const deliveries = ["direct", "argocd", "flux"];
+  for (const [from, to] of deliveries.flatMap((one) =>
+    deliveries.flatMap((other) => (one === other ? [] : [[one, other]])),
+  )) {
+    it(`asks nothing if add-ons move from ${from} to ${to}, but refuses to rename the gateway on the way`, async () => {
+      const engines = { argocd: { settings: { repository } }, flux: { settings: { repository } } };
+      const plan = (delivery: string, name = "public") =>
+        planOf({
+          ...engines,
+          ...envoy({ name, address: "192.168.7.220" }, { delivery }),
+          "ingress-nginx": { delivery },
+        });
+      const before = plan(from);
+      const state = stateOf({ ...before, addons: before.addons.filter(({ fromGit }) => !fromGit) });
+      const run = (after: ClusterPlan) => judge(before, after, [route()], { state, inGit: inGitOf(before, after) });
+      assert.deepEqual((await run(plan(to))).asked, []);
+      assert.match((await run(plan(to, "internal"))).refusal, /HTTPRoute shop\/web/);
+    });
+  }
+
   it("refuses a commit that removes a Ceph pool with a volume, which no hook would see", async () => {
     const plan = (...names: string[]) => {
       const ceph = {
