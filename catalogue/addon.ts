@@ -73,7 +73,7 @@ export interface ProvidedClass {
   name: string;
   /** True for an IngressClass whose controller also serves Ingresses without a class. @default false */
   isDefault?: boolean;
-  /** What the controller of an IngressClass accepts in the annotation `kubernetes.io/ingress.class`. @default `name` */
+  /** The value that the controller of an IngressClass accepts in the annotation `kubernetes.io/ingress.class`. @default `name` */
   legacyName?: string;
 }
 

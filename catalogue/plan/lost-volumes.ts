@@ -218,7 +218,7 @@ export function allowDataLossProblems(
     // The plan of the machines checks the disks.
     if (name.startsWith(downstreamData("")) || /^[^/]+\/scsi\d+$/.test(name)) return [];
     const [, addon = "", kind] = /^([^/]+)\/([a-z\d]+)\/[^/]+$/.exec(name) ?? [];
-    // An own add-on that has provided the object can be gone from the stack file.
+    // A custom add-on that has provided the object can be gone from the stack file.
     if (known.includes(addon) || providerKinds.some((each) => each.toLowerCase() === kind)) return [];
     if (!known.includes(name)) {
       const hint = suggestion(name, known);

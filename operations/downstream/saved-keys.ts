@@ -1,6 +1,6 @@
 /**
  * Saves the keys of each downstream cluster with backups in the state, and puts them back.
- * They open its snapshots of etcd.
+ * They open its etcd snapshots.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: controllers/secrets.go (it only generates
  * keys if the Secret `<name>-talos` does not exist, and derives `<name>-ca` and the talosconfig from them).
  */

@@ -37,7 +37,7 @@ import { UplinkTrial } from "./uplink-trial.ts";
 /** Time for a new VM to start from its boot image. */
 const bootSeconds = 180;
 
-/** What runs before a node passes the gate. Each can reject the change. */
+/** The steps before a node passes the gate. Each can reject the change. */
 export interface ChangeGuards {
   /** Restores absent nodes first, because the cluster may not tolerate another one. */
   rejoin: (change: "machines" | "configurations") => Promise<void>;

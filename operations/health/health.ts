@@ -31,7 +31,7 @@ async function stateOf(member: EtcdMember, talosctl: Talosctl, asked: EtcdHealth
   return { name: planned?.node.name ?? name, healthy };
 }
 
-/** Adds their health to the members of etcd. A node that is no longer planned is a member until it is removed. */
+/** Adds their health to the etcd members. A node that is no longer planned is a member until it is removed. */
 export function withHealth(listed: EtcdMember[], talosctl: Talosctl, asked: EtcdHealth[]): Promise<Member[]> {
   return Promise.all(
     listed.map(async (member): Promise<Member> => {

@@ -5,7 +5,7 @@
  * recovered from the previous node. If any of that is unknown, the node stays up. `requireReady: false` leaves only the
  * check of etcd.
  *
- * The exceptions let through a restart or a setting that can repair a cluster. None helps if several members of etcd are
+ * The exceptions let through a restart or a setting that can repair a cluster. None helps if several etcd members are
  * down although their nodes answer: `gate/etcd-repair.ts` handles that.
  */
 
@@ -51,14 +51,14 @@ export interface KubernetesState {
   pods?: MirrorPod[];
 }
 
-/** What was seen of the cluster. */
+/** The observed state of the cluster. */
 export interface Facts extends Partial<SlowFacts> {
   etcd: Observation<Etcd>;
   /** Not read with `requireReady: false`. */
   kubernetes?: Observation<KubernetesState>;
   /** Other nodes on which Talos reports an unhealthy kubelet. */
   crashingKubelets: { name: string; reason: Unmet }[];
-  /** What Ceph, Longhorn and `rollout.healthChecks` still lack. Only read if the change interrupts the node. */
+  /** Unmet conditions of Ceph, Longhorn and `rollout.healthChecks`. Only read if the change interrupts the node. */
   replicas?: Observation<{ reasons: Unmet[]; isOfStorage: boolean }>;
 }
 
@@ -85,7 +85,7 @@ interface Situation extends Request {
 /** A case in which the other nodes and the replicas are not checked. */
 interface Exception {
   applies: boolean;
-  /** What must also be seen, in this order. */
+  /** Slow facts that must also be true, in this order. */
   proof: (keyof SlowFacts)[];
   /** Whether etcd must still keep its quorum without the node. */
   needsQuorum: boolean;
@@ -174,7 +174,7 @@ function situationOf(request: Request, { etcd, kubernetes }: Facts): Situation {
   return {
     ...request,
     isOnlyControlPlane: controlPlanesOf(planned).every(({ name }) => name === node.name),
-    // Only a healthy member is asked for the list, so etcd is up if that request has failed.
+    // Only a healthy member is queried for the list, so etcd is up if that request has failed.
     etcdIsDown: etcd.isKnown && !etcd.value.planned.some(({ healthy }) => healthy),
     apiFails: kubernetes?.isKnown === false,
     isNotReady: kubernetes?.isKnown === true && !isReadyIn(kubernetes.value, node.name),

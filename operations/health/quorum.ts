@@ -17,7 +17,7 @@ export interface Member {
   learner: boolean;
 }
 
-/** What was seen of etcd. */
+/** The observed state of etcd. */
 export interface Etcd {
   /** The control plane nodes in the stack file. */
   planned: EtcdHealth[];

@@ -108,7 +108,7 @@ export class Tolerance {
       case "apiStaysSilent":
         return staysSilent(tools.kubectl);
       case "apiServerIsStopped":
-        // Talos is asked first, so that a single failed request or a missing route starts no wait.
+        // Talos is queried first, so that a single failed request or a missing route starts no wait.
         return (
           (await isApiServerStopped(node, tools.talosctl)) && (await findWithoutApi(this.options, tools)).length > 0
         );

@@ -60,7 +60,7 @@ interface NodeOperationsArgs
   measured: (times: UpgradeTimes) => void;
 }
 
-/** What the hooks of machine configurations call. */
+/** The operations that the hooks of machine configurations call. */
 interface ConfigurationOperations {
   /** True if the last successful `up` had another Kubernetes version. */
   isUpgrade: boolean;
@@ -167,7 +167,7 @@ function optionsOf(args: NodeOperationsArgs): OperationOptions {
   return { ...config.rollout, cluster, machineConfiguration, log, announce, progress, lock };
 }
 
-/** Creates the operations that bring nodes into the cluster, and need no gate. */
+/** Creates the operations for new and absent nodes, which need no gate. */
 function createRepairs(
   { facts, deployed, image, systems, proxmox: api, beforeRepair }: NodeOperationsArgs,
   options: OperationOptions,

@@ -20,7 +20,7 @@ interface NodePreviewsArgs {
   describeAlarm: () => Promise<unknown>;
 }
 
-/** What the previews of all nodes share, so that a run reports each thing once. */
+/** The reports that the previews of all nodes share, so that each appears once. */
 export class NodePreviews {
   private readonly args: NodePreviewsArgs;
   private readonly budgets: BudgetPreview;

@@ -1,9 +1,9 @@
 /** The form of the rules that say how users' objects depend on an object that an add-on provides. */
 import type { KubernetesObject } from "../../model/facts.ts";
 
-/** What the cluster has after a change. */
+/** The objects that the cluster has after a change. */
 export interface Remainder {
-  /** All objects of the provider's kind and of its alternatives that are in effect, whoever creates them. */
+  /** All objects of the provider's kind and of its alternatives that are in effect, including those of the user. */
   providers: readonly KubernetesObject[];
   namespaces: readonly KubernetesObject[];
   /** Returns whether a node has some labels, or can get them in this run. @default true */
@@ -11,7 +11,7 @@ export interface Remainder {
 }
 
 export interface Loss {
-  /** What the user refers to, if the provider's name does not say it: an address, or a host name. @default nothing */
+  /** The value that the user refers to, if the provider's name does not say it: an address, or a host name. @default nothing */
   detail?: string;
   /** True if another provider still serves the user. @default false */
   isPartial?: boolean;
@@ -20,7 +20,7 @@ export interface Loss {
 export interface Rule {
   /** API group of the providers, because other projects also have a `Gateway`. Absent for kinds that Orrery defines. */
   group?: string;
-  /** What the users lose: `their address`. */
+  /** The users' loss: `their address`. */
   loses: string;
   /** Completes "first ...". */
   remedy: string;

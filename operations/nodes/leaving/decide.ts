@@ -1,6 +1,6 @@
 /**
  * Decides whether a node may leave its cluster, and in which steps. Pure functions: `../removal.ts` observes and acts.
- * A deleted control plane node that is still a member of etcd would eventually cost the quorum, and the cluster.
+ * A deleted control plane node that is still an etcd member would eventually cost the quorum, and the cluster.
  */
 
 import { rolloutSetting } from "../../../config/rollout.ts";

@@ -40,7 +40,7 @@ import {
   stateRejection,
 } from "./update-decisions.ts";
 
-/** What the hooks of VMs do to a running node. */
+/** The operations that the hooks of VMs call for a running node. */
 export interface VmOperations {
   diskGate: DiskGate;
   changes: Pick<NodeChanges, "beforeMachine" | "after">;

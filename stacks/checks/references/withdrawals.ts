@@ -15,7 +15,7 @@ interface Provider {
   addon: string;
   object: KubernetesObject;
   rule: Rule;
-  /** True if only the catalogue says that it exists. The cluster need not have an object for it. */
+  /** True if only the catalogue lists it. The cluster need not have an object for it. */
   isDeclared: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface Withdrawal extends Provider {
   isRemoved: boolean;
 }
 
-/** Kinds whose objects have a namespace. An own add-on also gives its namespace to the others. */
+/** Kinds whose objects have a namespace. A custom add-on also gives its namespace to the others. */
 const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "SecretStore"];
 
 /** The capabilities in `provided` and `provides`, by kind. */

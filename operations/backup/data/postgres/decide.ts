@@ -39,7 +39,7 @@ interface Change {
   untested?: ScheduleProblem;
 }
 
-/** What follows a failed test of the archiver. */
+/** The step after a failed test of the archiver. */
 interface Fallback {
   action: "undo" | "turn-off" | "keep-trying" | "use-built-in";
   /** For the end of the message. */
