@@ -98,7 +98,11 @@ const planGuards = {
   "chart-versions": async ({ stack, plan, deployed, warn }) =>
     refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   hazards: checkHazards,
-  "used-objects": ({ plan, deployed, isPreview, warn }) => checkUsedObjects(plan, deployed, { isPreview, warn }),
+  "used-objects": async ({ plan, deployed, isPreview, warn, run: { recovery } }) =>
+    // Before etcd is restored, no add-on changes.
+    recovery?.awaitsEtcd
+      ? allowed
+      : checkUsedObjects(plan, deployed, { isPreview, warn, isRecovery: recovery !== undefined }),
   storage: checkStorage,
   disks: async (context) => refusedIf(await diskProblem(context)),
   // A preview reports the disk, or this refusal, with the step of each node.

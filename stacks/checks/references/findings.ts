@@ -16,6 +16,8 @@ interface Context {
   /** Name of a downstream cluster; undefined for the stack's own. */
   cluster: string | undefined;
   allowDataLoss: readonly string[];
+  /** Whether a recovery makes the change, which must not stop halfway for it. */
+  isRecovery: boolean;
 }
 
 export const shownUsers = 20;
@@ -23,7 +25,7 @@ export const shownUsers = 20;
 export function judge(
   withdrawal: Withdrawal,
   users: Observation<User[]>,
-  { cluster, allowDataLoss }: Context,
+  { cluster, allowDataLoss, isRecovery }: Context,
 ): Finding[] {
   const { addon, object, rule } = withdrawal;
   const entry = chartData(addon, object, cluster);
@@ -32,7 +34,7 @@ export function judge(
   const override = `or accept that with \`allowDataLoss: [${entry}]\` in ${settingsPlace()}`;
   if (!users.isKnown) {
     const text = `cannot check which objects break if you ${step}: ${users.reason}; retry when the cluster answers, ${override}`;
-    return isAllowed ? [] : [{ kind: "unknown", text }];
+    return isAllowed || isRecovery ? [] : [{ kind: "unknown", text }];
   }
 
   const groups = Map.groupBy(users.value, ({ isPartial, mayChange }) => {
@@ -45,6 +47,7 @@ export function judge(
     if (group === "partial") return warning(`if you ${step}, only another ${rule.loses} is left for ${list}`);
     if (group === "changing") return warning(`if you ${step}, ${loss}, unless your other edits prevent that`);
     if (isAllowed) return warning(`allowDataLoss lets you ${step}, although ${loss}`);
+    if (isRecovery) return warning(`the recovery has to ${step}, although ${loss}`);
     return { kind: "refusal", text: `cannot ${step}: ${loss}; revert the edit, or first ${rule.remedy}, ${override}` };
   });
 }

@@ -21,6 +21,8 @@ interface UsedObjectsOptions {
   /** A preview can run without access to the cluster. */
   isPreview: boolean;
   warn: (text: string) => void;
+  /** Whether `recover` has started the run. @default false */
+  isRecovery?: boolean;
   /** @default Git does not change */
   inGit?: InGit;
   /** @default asks the running clusters */
@@ -31,11 +33,17 @@ type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
 
 export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: UsedObjectsOptions): Promise<Verdict> {
   if (!deployed.isBootstrapped) return allowed;
-  const { isPreview, warn, inGit, read = liveReader(clusterInState(deployed, plan.facts.name)) } = options;
+  const {
+    isPreview,
+    isRecovery = false,
+    warn,
+    inGit,
+    read = liveReader(clusterInState(deployed, plan.facts.name)),
+  } = options;
   const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
   const findings = await Promise.all(
     changes.flatMap((change) => [
-      findingsOf(change, plan.config.allowDataLoss, read),
+      findingsOf(change, { allowDataLoss: plan.config.allowDataLoss, isRecovery }, read),
       takenAddresses(change, read),
       reassignedAddresses(change, read),
     ]),
@@ -50,15 +58,18 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
 
 async function findingsOf(
   change: PlatformChange,
-  allowDataLoss: readonly string[],
+  { allowDataLoss, isRecovery }: { allowDataLoss: readonly string[]; isRecovery: boolean },
   read: LiveReader,
 ): Promise<Finding[]> {
-  const withdrawals = [...withdrawalsOf(change), ...withdrawnPools(change)];
+  const pools = withdrawnPools(change);
+  const withdrawals = [...withdrawalsOf(change), ...pools];
   if (withdrawals.length === 0) return [];
   const live = await observe(() => read(typesFor(withdrawals), change.cluster));
   return withdrawals.flatMap((withdrawal) => {
     const users = live.isKnown ? { ...live, value: usersOf(withdrawal, change, live.value) } : live;
-    return judge(withdrawal, users, { cluster: change.cluster, allowDataLoss });
+    // Not even a recovery deletes a pool with its data.
+    const context = { cluster: change.cluster, allowDataLoss, isRecovery: isRecovery && !pools.includes(withdrawal) };
+    return judge(withdrawal, users, context);
   });
 }
 

@@ -75,6 +75,8 @@ describe("the guard of used objects, with other deliveries", () => {
       return (await judge(before, after, [volume], options)).refusal;
     };
     assert.match(await refusalFor("slow"), /CephPool slow.*\(PVC shop\/data\) would lose its data/);
+    const inRecovery = { state, inGit: inGitOf(before, after), isRecovery: true };
+    assert.match(await refusalFor("slow", inRecovery), /would lose its data/);
     assert.deepEqual([await refusalFor("fast"), await refusalFor("slow", {})], ["", ""]);
   });
 

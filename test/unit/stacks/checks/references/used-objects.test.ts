@@ -74,6 +74,14 @@ describe("the guard of used objects", () => {
       assert.equal((await judge(before, planOf({}, short, { allowDataLoss }), silence)).verdict.kind, "allowed");
     });
 
+    it("does not stop a recovery, which can need other addresses, but names the Services", async () => {
+      const [before, after, options] = [planOf(), planOf({}, short), { isRecovery: true }];
+      assert.equal((await judge(before, after, new Error("timeout"), options)).verdict.kind, "allowed");
+      const { verdict, warnings } = await judge(before, after, [broker], options);
+      assert.equal(verdict.kind, "allowed");
+      assert.match(warnings[0], /^the recovery has to change the CiliumLoadBalancerIPPool .* would lose its address$/);
+    });
+
     it("follows the address that a planned Gateway gives its Service", async () => {
       const gateway = (infrastructure?: object) => {
         const spec = {
