@@ -66,6 +66,35 @@ describe("the steps of the gate", () => {
     );
   });
 
+  it("notes the containers of the last check, because they can restart during the drain", async () => {
+    async function containersWith(formerName: string) {
+      const update = { reboot: true, cordoned: false, formerName };
+      await withTools(async (tools) => {
+        const api = await tools.kubectl();
+        const [pods, names] = [await api.mirrorPods(), ["first", "second"]];
+        api.mirrorPods = async (container = names.shift()) => pods.map((pod) => ({ ...pod, container }));
+        await gateWith().enter(nodeOf("node12"), tools, update, { trial: "none" });
+      });
+      return [...new Set(update.before.containers)];
+    }
+    // A node that Kubernetes does not know is not drained.
+    assert.deepEqual([await containersWith("unknown"), await containersWith("node12")], [["first"], ["second"]]);
+  });
+
+  it("waits for a new report of Ceph after a change of a VM", async () => {
+    const clusters = rig.lab.talos.kubernetes() ?? assert.fail();
+    const [list, times] = [clusters.list.bind(clusters), ["first"]];
+    const report = () => ({
+      metadata: {},
+      status: { ceph: { lastChecked: times.shift() ?? "last", health: "HEALTH_OK" } },
+    });
+    clusters.list = (id, type) => (type === "cephclusters.ceph.rook.io" ? [report()] : list(id, type));
+    const gate = gateWith({ storageChecks: true });
+    await withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false }));
+    await gate.leave("node21");
+    await assert.rejects(gate.reboot("node12"), /Rook has not checked Ceph cluster .* since last/);
+  });
+
   it("keeps the cordon of a user through a change of the VM", async () => {
     await withTools(async ({ kubectl }) => (await kubectl()).kubectl("cordon", "node21"));
     const gate = gateWith();
