@@ -84,12 +84,27 @@ export function pinnedNode() {
 }
 
 /**
- * Returns the version of the Pulumi CLI, which is that of the oldest SDK that `package.json` allows.
+ * Returns the tested version of Pulumi's CLI and SDK, which Orrery installs.
  * @returns {string} such as `3.259.0`
  */
 export function pinnedPulumi() {
-  const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
-  return manifest.peerDependencies["@pulumi/pulumi"].replace("^", "");
+  return pulumiIn("devDependencies");
+}
+
+/**
+ * Returns the oldest version of Pulumi's CLI and SDK that a site can keep.
+ * @returns {string}
+ */
+export function oldestPulumi() {
+  return pulumiIn("peerDependencies").replace("^", "");
+}
+
+/**
+ * @param {string} section of `package.json`
+ * @returns {string}
+ */
+function pulumiIn(section) {
+  return JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"))[section]["@pulumi/pulumi"];
 }
 
 /**

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { buildFromModule, downloadModules } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
-import { pinnedPulumi, pulumiBinary, toolModule } from "./places.js";
+import { oldestPulumi, pinnedPulumi, pulumiBinary, toolModule } from "./places.js";
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
 import { builtInstead, downloadAsset, isUnavailable } from "./release.js";
 import { runQuietly } from "./run-quietly.js";
@@ -20,7 +20,7 @@ import { isAtLeast } from "./versions.js";
 export async function planPulumi(env, project) {
   const version = pinnedPulumi();
   const onPath = findOnPath("pulumi", env);
-  if (onPath && isAtLeast(await versionOf(onPath, ["version"], env, project), version)) return {};
+  if (onPath && isAtLeast(await versionOf(onPath, ["version"], env, project), oldestPulumi())) return {};
   const target = pulumiBinary(env, version);
   const folder = path.dirname(target);
   if (isRunnable(target)) return { folder };
@@ -97,6 +97,6 @@ function sourceOf(version) {
     module: toolModule("pulumi"),
     package: "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",
     ldflags: `-X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=v${version}`,
-    alternative: `put pulumi >= ${version} on the PATH`,
+    alternative: `put pulumi >= ${oldestPulumi()} on the PATH`,
   };
 }

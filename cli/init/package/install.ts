@@ -5,7 +5,7 @@ import { join, normalize } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { pinnedPulumi, projectFolder } from "../../../setup/places.js";
+import { oldestPulumi, pinnedPulumi, projectFolder } from "../../../setup/places.js";
 import { runQuietly } from "../../../setup/run-quietly.js";
 import { runNpm } from "./npm.ts";
 import type { Tarball } from "./pack.ts";
@@ -74,7 +74,7 @@ function isInstalled(site: string, integrity: string): boolean {
 function sdkToInstall(site: string): string[] {
   const spec = dependenciesOf(site)[sdk];
   const version = lockedPackages(site)[`node_modules/${sdk}`]?.version ?? semver.valid(spec);
-  return (version ? semver.lt(version, pinnedPulumi()) : !spec) ? [`${sdk}@${pinnedPulumi()}`] : [];
+  return (version ? semver.lt(version, oldestPulumi()) : !spec) ? [`${sdk}@${pinnedPulumi()}`] : [];
 }
 
 async function installIn(copy: string, specs: string[], signal: AbortSignal): Promise<void> {

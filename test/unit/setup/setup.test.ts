@@ -20,7 +20,14 @@ import { mock } from "node:test";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { dependenciesTask } from "../../../setup/dependencies.js";
 import { buildFromModule } from "../../../setup/go.js";
-import { exampleFolder, frrFolder, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
+import {
+  exampleFolder,
+  frrFolder,
+  oldestPulumi,
+  pinnedPulumi,
+  projectFolder,
+  toolModule,
+} from "../../../setup/places.js";
 import { findOnPath, versionOf } from "../../../setup/programs.js";
 import { duration, runTasks, statusLine } from "../../../setup/progress.js";
 import { planPulumi } from "../../../setup/pulumi.js";
@@ -175,7 +182,7 @@ describe("set-up", () => {
 
     it("is searched for in the version of the folder on the command line", () => {
       writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");
-      program("pulumi", `echo v${pinnedPulumi()}`);
+      program("pulumi", `echo v${oldestPulumi()}`);
       const args = [path.join(projectFolder, "tools/run.js"), "cli/main.ts", "status", "--folder", "."];
       const npm = { INIT_CWD: folder, ORRERY_GITHUB: "http://127.0.0.1:1" };
       const { stderr } = spawnSync(process.execPath, args, { env: { ...env, ...npm } });

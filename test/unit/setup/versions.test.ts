@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { oldestSdk } from "../../../operations/sdk-patches/supported-sdk.ts";
 import { nodePackage, nodeVersions, planNode } from "../../../setup/node.js";
 import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
 import { requiredVersions } from "../../../setup/talosctl.js";
@@ -73,10 +74,10 @@ describe("pins", () => {
     assert.ok(module.includes(`github.com/pulumi/pulumi/sdk/v3 v${pinnedPulumi()} `));
   });
 
-  it("lets a site have a newer SDK than the tested one", () => {
+  it("lets a site have any SDK from the oldest supported one", () => {
     const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
     assert.equal(manifest.devDependencies["@pulumi/pulumi"], pinnedPulumi());
-    assert.equal(manifest.peerDependencies["@pulumi/pulumi"], `^${pinnedPulumi()}`);
+    assert.equal(manifest.peerDependencies["@pulumi/pulumi"], `^${oldestSdk}`);
   });
 
   it("has exact versions in package.json", () => {
