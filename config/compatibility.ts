@@ -40,7 +40,7 @@ const latestPatches = {
     "1.37": "1.37.4",
     "1.38": "1.38.0",
   } as Record<string, string>,
-  cilium: { "1.17": "1.17.18", "1.18": "1.18.17", "1.19": "1.19.11", "1.20": "1.20.5" } as Record<string, string>,
+  cilium: { "1.17": "1.17.18", "1.18": "1.18.17", "1.19": "1.19.12", "1.20": "1.20.6" } as Record<string, string>,
 };
 
 /** Returns the latest patch of a minor version such as `1.12`; undefined for an unknown one. */

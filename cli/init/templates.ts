@@ -10,7 +10,7 @@ import type { Layout } from "./layout.ts";
 export const firstRelease = {
   talos: "v1.14.1",
   kubernetes: "1.36.8",
-  cilium: "1.20.5",
+  cilium: "1.20.6",
   gatewayApi: "1.6.1",
   defaults: newestDefaults,
 };

@@ -8,8 +8,8 @@ config:
       stable:
         talos: v1.14.1
         kubernetes: 1.35.12
-        cilium: 1.20.5
-        defaults: v1.7
+        cilium: 1.20.6
+        defaults: v1.8
         gatewayApi: 1.6.1
         image: { source: factory }
         # Longhorn needs them.
@@ -18,8 +18,8 @@ config:
       tenants:
         talos: v1.14.1
         kubernetes: 1.34.13
-        cilium: 1.20.5
-        defaults: v1.7
+        cilium: 1.20.6
+        defaults: v1.8
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions: [{ name: siderolabs/qemu-guest-agent }]

@@ -5,8 +5,8 @@ config:
       stable:
         talos: v1.14.1
         kubernetes: 1.35.12
-        cilium: 1.20.5
-        defaults: v1.7
+        cilium: 1.20.6
+        defaults: v1.8
         gatewayApi: 1.6.1
         image: { source: factory }
         # Renovate proposes newer versions of the charts that are named here.

@@ -23,8 +23,8 @@ config:
         # The Talos providers of Cluster API support Talos up to 1.13.
         talos: v1.13.9
         kubernetes: 1.35.12
-        cilium: 1.20.5
-        defaults: v1.7
+        cilium: 1.20.6
+        defaults: v1.8
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:
@@ -36,8 +36,8 @@ config:
       plain:
         talos: v1.13.9
         kubernetes: 1.35.12
-        cilium: 1.20.5
-        defaults: v1.7
+        cilium: 1.20.6
+        defaults: v1.8
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:

@@ -68,22 +68,22 @@ export const defaultChanges = {
     text: "Longhorn always gets its drain policy, tolerations and autoscaler setting from Orrery, which overwrites those set in its UI",
   },
   dnsOwner: {
-    since: "next",
+    since: "v1.8",
     addons: ["external-dns-cloudflare", "external-dns-powerdns"],
     text: "external-dns needs an ownerId to manage a domain outside the cluster's own",
   },
   sharedSnapshots: {
-    since: "next",
+    since: "v1.8",
     addons: ["talos-backup"],
     text: "etcd snapshots no longer expire if you have renamed them, or while another site's cluster of the same name writes to their folder",
   },
   announcingControlPlanes: {
-    since: "next",
+    since: "v1.8",
     addons: ["cilium"],
     text: "control plane nodes that run pods answer ARP for load-balancer addresses, even if the cluster has workers",
   },
   ciliumMasquerade: {
-    since: "next",
+    since: "v1.8",
     addons: ["cilium"],
     text: "Cilium's agents restart once, and get bpf.masquerade: false, which is no longer the default from Cilium 1.21 on",
   },

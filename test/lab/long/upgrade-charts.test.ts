@@ -20,7 +20,7 @@ describe("an upgrade through several minor versions with named charts", () => {
     select({ kubernetes: "1.35.12", charts: { "cert-manager": "v1.22.0" } }, { chart: { version: "1.20.5" } });
     const mark = site.mark();
     assert.deepEqual(await site.upgrade("luna"), [
-      "step 1 of 2: Talos v1.13.9, Kubernetes 1.34.13, Cilium 1.19.11",
+      "step 1 of 2: Talos v1.13.9, Kubernetes 1.34.13, Cilium 1.19.12",
       "step 2 of 2: Talos v1.13.9, Kubernetes 1.35.12, Cilium 1.20.5",
     ]);
     const records = site.recordsSince(mark);

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenOnLoopback } from "../../../lab/loopback.ts";
 import { download } from "../../../machines/tools/download.ts";
-import { pinnedPulumi } from "../../../setup/places.js";
+import { oldestPulumi, pinnedPulumi } from "../../../setup/places.js";
 import { planPulumi } from "../../../setup/pulumi.js";
 import { downloadAsset } from "../../../setup/release.js";
 
@@ -70,7 +70,7 @@ describe("a download", () => {
         `cannot download ${site.url}/pulumi/pulumi/releases/download/v${version}/pulumi-${version}-checksums.txt: ` +
         "HTTP status 502; run the command again, or set HTTPS_PROXY or the mirror ORRERY_GITHUB\n" +
         "the tool cannot be built from its source either: Go is not on the PATH: install Go 1.26 or newer, " +
-        `or put pulumi >= ${version} on the PATH`,
+        `or put pulumi >= ${oldestPulumi()} on the PATH`,
     });
   });
 });

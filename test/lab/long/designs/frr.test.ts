@@ -169,7 +169,7 @@ describe("examples/frr, deployed by commits", function () {
     assert.deepEqual(steps, [
       "step 1 of 4: Talos v1.12.11, Kubernetes 1.32.13, Cilium 1.18.4",
       "step 2 of 4: Talos v1.13.9, Kubernetes 1.33.13, Cilium 1.18.4",
-      "step 3 of 4: Talos v1.14.1, Kubernetes 1.34.13, Cilium 1.19.11",
+      "step 3 of 4: Talos v1.14.1, Kubernetes 1.34.13, Cilium 1.19.12",
       "step 4 of 4: Talos v1.14.1, Kubernetes 1.35.12, Cilium 1.20.5",
     ]);
 

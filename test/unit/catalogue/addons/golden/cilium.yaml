@@ -156,8 +156,8 @@ home:
   objects/0/spec/blocks/1: null
 sol with v1.7:
   values/envoy/rollOutPods: true
-sol with next:
+sol with v1.8:
   values/bpf:
     masquerade: false
-home with next:
+home with v1.8:
   objects/1/spec/nodeSelector/matchExpressions: null

@@ -215,7 +215,7 @@ home:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: home
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/home
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/8/value: :s3:backups/data/home/volume
-sol with next:
+sol with v1.8:
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/command/2: |
     set -eu
     rclone delete "$VOLUMES" --include '/*/*/*/locks/*' --min-age 30m --verbose || echo "cannot delete stale locks" >&2
