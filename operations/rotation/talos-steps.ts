@@ -1,5 +1,6 @@
 /**
  * Rotates the certificate authority of the Talos API. Talos reloads its certificates, and nothing restarts.
+ * `talosctl rotate-ca` cannot resume after an interruption, because it only keeps the new key in memory.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/rotate/pki/talos, and
  * internal/app/machined/pkg/controllers/secrets/api.go.
  */

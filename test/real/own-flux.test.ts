@@ -12,7 +12,7 @@ describe("examples/own-flux with the real Kubernetes provider", () => {
 
   before(async () => {
     for (const stack of ["shared", "luna"]) site.addStack(stack, "own-flux");
-    // The versions of docs/tested.md.
+    // The versions with which this test has passed.
     site.setRelease({ kubernetes: "1.34.3", cilium: "1.20.0", charts: { "cert-manager": "v1.21.1" } });
     await site.start();
   });

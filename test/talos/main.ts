@@ -24,7 +24,7 @@
  * After a failure, or with `ORRERY_TALOS_KEEP=1`, the nodes keep running. The test then prints the value of
  * `ORRERY_TALOS_SITE` with which the next run continues. The driver's command `remove <node>` deletes a node.
  *
- * A file that you name fails if it skips all its tests. docs/tested.md lists the drivers that have run.
+ * A file that you name fails if it skips all its tests.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
