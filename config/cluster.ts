@@ -97,7 +97,10 @@ const externalNetwork = z.strictObject({
   nodeSubnets: z.array(cidr).min(1).max(2),
   /** One per range of `nodeSubnets`. */
   gateways: z.array(ipAddress).min(1).max(2),
-  /** Subnets behind a router, for bare-metal workers with `addresses` in them. Pods then use tunnels. @default none */
+  /**
+   * Subnets behind a router without NAT, for bare-metal workers with `addresses` in them. Pods then use VXLAN on UDP port
+   * 8472, so adding the first subnet interrupts their traffic until Cilium has restarted. @default none
+   */
   otherSubnets: z
     .array(
       z.strictObject({
@@ -119,7 +122,10 @@ const externalNetwork = z.strictObject({
     .regex(/^https:\/\/([a-z0-9.-]+|\[[0-9a-f:]+\])(:\d{1,5})?\/?$/i, 'a URL such as "https://k8s.example.net:6443"')
     .refine((url) => URL.canParse(url), 'a URL such as "https://k8s.example.net:6443"')
     .optional(),
-  /** One range per address family. */
+  /**
+   * One range per address family. Pods and Services can have IPv6 on IPv4-only nodes, in which case Cilium uses VXLAN, and
+   * load balancers stay IPv4-only.
+   */
   podSubnets: z.array(cidr).min(1).max(2),
   /** One range per address family. */
   serviceSubnets: z.array(cidr).min(1).max(2),

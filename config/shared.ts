@@ -155,7 +155,10 @@ const hostSchema = z.strictObject({
 });
 
 const storageSchema = z.strictObject({
-  /** True if all hosts of a Proxmox cluster see the same files. An image is then stored once. @default false */
+  /**
+   * True if all hosts of a Proxmox cluster see the same files. An image is then stored once. If several Proxmox clusters
+   * mount the same export, give each its own directory. @default false
+   */
   shared: z.boolean().default(false),
   /** Content types of the storage in Proxmox VE. */
   content: z.array(z.enum(["images", "iso", "import", "snippets"])).min(1),
@@ -333,7 +336,10 @@ export const sharedSchema = z.strictObject({
         .string()
         .regex(/^\d+:\d+$/, 'a route target such as "65000:1"')
         .optional(),
-      /** VNets for guests that aren't cluster nodes, by name: [networks.md](networks.md#a-vnet-without-a-cluster). @default none */
+      /**
+       * VNets for guests that aren't cluster nodes, by name:
+       * `office: { vni: 200, subnets: [{ cidr: 10.200.0.0/24, gateway: 10.200.0.254 }] }`. @default none
+       */
       vnets: vnets.optional(),
       /** EVPN peers. @default one address of each host */
       peers: z.array(ipAddress).optional(),

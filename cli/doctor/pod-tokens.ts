@@ -1,5 +1,5 @@
 /**
- * The roles of the tokens for Cluster API and the add-on proxmox-csi: docs/infrastructure-reference.md#api-token-privileges. Roles for VMs are on pools,
+ * The roles of the tokens for Cluster API and the add-on proxmox-csi. Roles for VMs are on pools,
  * because Proxmox VE removes the roles on `/vms/<id>` together with the VM, and both create or follow new VMs.
  */
 import { imageStorageOf } from "../../config/shared.ts";
@@ -9,7 +9,7 @@ import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import type { Need } from "./missing-privileges.ts";
-import { documentedRoles } from "./roles.ts";
+import { rolePrivileges } from "./roles.ts";
 
 export interface PodToken {
   /** Secret key of the stack. */
@@ -80,7 +80,7 @@ export function pathOfPool(pool: string | undefined): string {
   return pool ? `/pool/${pool}` : "/vms";
 }
 
-function need(path: string, role: string, purpose: string, privileges = documentedRoles[role] ?? []): Need {
+function need(path: string, role: string, purpose: string, privileges = rolePrivileges[role] ?? []): Need {
   return { privileges, paths: [path, ...(path.startsWith("/pool/") ? ["/vms"] : [])], purpose, grant: [path, role] };
 }
 
@@ -90,7 +90,7 @@ function need(path: string, role: string, purpose: string, privileges = document
  * (`check_volume_access`).
  */
 function volumeNeeds(pool: string | undefined, storages: string[]): Need[] {
-  const ofStorage = documentedRoles.CSI?.filter((privilege) => privilege.startsWith("Datastore."));
+  const ofStorage = rolePrivileges.CSI?.filter((privilege) => privilege.startsWith("Datastore."));
   const needs = [
     need(pathOfPool(pool), "OrreryVolumes", "attach volumes"),
     ...storages.map((storage) => need(`/storage/${storage}`, "CSI", "create volumes", ofStorage)),

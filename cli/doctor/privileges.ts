@@ -1,4 +1,4 @@
-/** Compares the privileges of the credentials with those that the stack files need: docs/infrastructure-reference.md#api-token-privileges. */
+/** Compares the privileges of the credentials with those that the stack files need. */
 
 import { orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";

@@ -1,4 +1,4 @@
-/** The roles of docs/infrastructure-reference.md#api-token-privileges, and the commands that grant them. */
+/** The Proxmox VE roles that `tokens` creates, and the commands that grant them. */
 import { shellWord } from "../../model/shell-word.ts";
 
 /**
@@ -24,7 +24,7 @@ const volumePrivileges = [
   "Datastore.Audit",
 ];
 
-export const documentedRoles: Record<string, string[]> = {
+export const rolePrivileges: Record<string, string[]> = {
   OrreryVMs: ["Pool.Audit", ...vmPrivileges, "VM.Migrate"].sort(),
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
   OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
@@ -72,7 +72,7 @@ export function grantCommands(
   const lacking = missing.filter((privilege) => !existing?.privs?.split(",").includes(privilege));
   const prepare = existing
     ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
-    : `pveum role add ${role} --privs "${[...new Set([...(documentedRoles[role] ?? []), ...missing])].join(" ")}"`;
+    : `pveum role add ${role} --privs "${[...new Set([...(rolePrivileges[role] ?? []), ...missing])].join(" ")}"`;
   const who = `--users ${user}${token ? ` --tokens ${shellWord(token)}` : ""}`;
   const grant = `pveum acl modify ${path} ${who} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`;
   // The roles of Proxmox VE exist, and cannot be changed.

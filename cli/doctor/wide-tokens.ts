@@ -4,7 +4,7 @@ import { shellWord } from "../../model/shell-word.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { type Diagnosis, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { downstreamVolumeStorages, type PodToken, pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
-import { documentedRoles } from "./roles.ts";
+import { rolePrivileges } from "./roles.ts";
 
 const section = "docs/security.md#narrow-a-token";
 
@@ -42,7 +42,7 @@ export async function checkExcess(planned: Planned, account: string, get: Get, i
     .flatMap((path) => {
       const allowed = needs
         .filter(({ grant: [at] }) => isWithin(path, at) || (at === "/vms" && path.startsWith("/pool/")))
-        .flatMap(({ grant: [, role], privileges }) => documentedRoles[role] ?? privileges);
+        .flatMap(({ grant: [, role], privileges }) => rolePrivileges[role] ?? privileges);
       const more = Object.keys(granted[path] ?? {}).filter(
         (privilege) => !allowed.includes(privilege) && (effective[path.split("/")[1] ?? ""]?.test(privilege) ?? true),
       );

@@ -5,7 +5,7 @@
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
 import type { Need, Permissions } from "../doctor/missing-privileges.ts";
-import { documentedRoles } from "../doctor/roles.ts";
+import { rolePrivileges } from "../doctor/roles.ts";
 import { entriesOf, withParents } from "./script.ts";
 
 export const ownUser = "orrery@pve";
@@ -27,7 +27,7 @@ export async function createToken(
     });
   for (const poolid of pool ? withParents(pool) : []) await create("/pools", { poolid });
   const entries = entriesOf(needs.filter(({ privileges }) => privileges.length > 0));
-  for (const [roleid, privileges] of Object.entries(documentedRoles)) {
+  for (const [roleid, privileges] of Object.entries(rolePrivileges)) {
     if (!entries.some(({ roles }) => roles.includes(roleid))) continue;
     await create("/access/roles", { roleid });
     await api.call("PUT", `/access/roles/${roleid}`, { append: "1", privs: privileges.join(",") });

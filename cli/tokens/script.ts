@@ -13,7 +13,7 @@ import { poolsOf } from "../doctor/hosts.ts";
 import type { Need } from "../doctor/missing-privileges.ts";
 import { type PodToken, tokensOf } from "../doctor/pod-tokens.ts";
 import { creationNeeds, ownNeeds } from "../doctor/privileges.ts";
-import { documentedRoles, isPropagated } from "../doctor/roles.ts";
+import { isPropagated, rolePrivileges } from "../doctor/roles.ts";
 import { narrowingLines } from "./narrow.ts";
 
 const header = `#!/bin/sh
@@ -111,7 +111,7 @@ function creationLines(planned: Planned, tokens: Token[], account?: string): str
   const roles = rolesOf(needsOf(tokens));
   return [
     unique(poolsOf(planned).flatMap(withParents)).map((pool) => `create pveum pool add ${shellWord(pool)}`),
-    Object.entries(documentedRoles)
+    Object.entries(rolePrivileges)
       .filter(([role]) => roles.includes(role))
       .flatMap(([role, privileges]) => [
         `create pveum role add ${role}`,
@@ -171,7 +171,7 @@ interface Entry {
 /** Returns an entry for each path, parents first. It repeats the roles of the parents, which it would otherwise hide. */
 export function entriesOf(needs: Need[]): Entry[] {
   const grant = (path: string, some: Need[], propagates: boolean): Entry[] => {
-    const privileges = unique(some.flatMap((need) => documentedRoles[need.grant[1]] ?? need.privileges));
+    const privileges = unique(some.flatMap((need) => rolePrivileges[need.grant[1]] ?? need.privileges));
     return some.length === 0 ? [] : [{ path, roles: rolesOf(some), privileges, propagates }];
   };
   return unique(needs.map((need) => need.grant[0]))

@@ -86,7 +86,7 @@ config:
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
           addons:
-            # With its own token and storage, the cluster cannot reach the disks of sol: docs/infrastructure-reference.md#api-token-privileges.
+            # With its own token and storage, the cluster cannot reach the disks of sol: docs/security.md#credentials.
             proxmox-csi:
               settings:
                 tokenId: downstream-csi@pve!csi

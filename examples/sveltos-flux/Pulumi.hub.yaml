@@ -46,7 +46,7 @@ config:
       dns: true
       addons:
         trust-manager: true
-        # With their own token and storage, the clusters cannot reach the disks of hub: docs/infrastructure-reference.md#api-token-privileges.
+        # With their own token and storage, the clusters cannot reach the disks of hub: docs/security.md#credentials.
         proxmox-csi:
           settings:
             tokenId: downstream-csi@pve!csi

@@ -11,4 +11,4 @@ export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlpla
 }
 
 export const roleHint =
-  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/infrastructure-reference.md#api-token-privileges";
+  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/security.md#create-the-proxmox-api-tokens";

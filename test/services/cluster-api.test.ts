@@ -3,7 +3,7 @@
  * not boot: support/talos-guests.ts replaces it, with the addresses of the example moved to loopback.
  * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, pulumi, bsdtar, and the controllers capi, cabpt,
  * cacppt, ipam and capmox. It also needs the variables of test/proxmox/main.ts, and these:
- * - `ORRERY_PROXMOX_CLUSTER_API_TOKEN`: the token of Cluster API, see docs/infrastructure-reference.md#api-token-privileges. Without it, the test is
+ * - `ORRERY_PROXMOX_CLUSTER_API_TOKEN`: the token of Cluster API, see docs/security.md#create-the-proxmox-api-tokens. Without it, the test is
  *   skipped.
  * - `ORRERY_PROXMOX_MACHINE_POOL`: the resource pool of that token. The default is `downstream`.
  *

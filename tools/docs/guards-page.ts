@@ -1,5 +1,6 @@
-import { type GuardEntry, guardGroups } from "../../model/guards.ts";
+import { type GuardEntry, type GuardName, guardGroups } from "../../model/guards.ts";
 import { conditionsSections } from "./conditions-sections.ts";
+import { remedies } from "./guard-remedies.ts";
 import { fillSections, markdownTable } from "./markdown.ts";
 
 const effectOnPreview = { warns: "warns", fails: "fails", ends: "aborts" };
@@ -14,11 +15,13 @@ function table(group: Record<string, GuardEntry>): string {
   const head = [
     "guard",
     "refuses",
+    "way out",
     ...(Object.values(group).some(({ preview }) => preview) ? ["preview", "push"] : []),
   ];
   const rows = Object.entries(group).map(([name, entry]) => [
     `\`${name}\``,
     entry.refuses,
+    remedies[name as GuardName],
     entry.preview ? effectOnPreview[entry.preview] : "not checked",
     effectOnPush(entry),
   ]);

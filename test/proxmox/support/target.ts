@@ -58,7 +58,7 @@ export async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
   }
   // The test deletes the guests with its IDs, so it must see all that exist now.
   if (!("VM.Audit" in ((await api.get("/access/permissions?path=/vms"))["/vms"] ?? {}))) {
-    throw new Error("the token needs VM.Audit on /vms: see docs/infrastructure-reference.md#api-token-privileges");
+    throw new Error("the token needs VM.Audit on /vms: see docs/security.md#create-the-proxmox-api-tokens");
   }
   const pool = env.ORRERY_PROXMOX_POOL || "orrery";
   await api.get(`/pools?poolid=${encodeURIComponent(pool)}`);
@@ -85,6 +85,6 @@ async function storageFor(api: Client, host: string, content: string, privilege:
     if (privilege in granted) return { name, shared: shared === 1 };
   }
   throw new Error(
-    `the token needs ${privilege} on a storage for the content ${content}: see docs/infrastructure-reference.md#api-token-privileges`,
+    `the token needs ${privilege} on a storage for the content ${content}: see docs/security.md#create-the-proxmox-api-tokens`,
   );
 }

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { type Answer, checkAddresses, probePort } from "../../../cli/doctor/addresses.ts";
 import { checkDataCenter } from "../../../cli/doctor/data-center.ts";
 import { findingOf, type Get, renderResults } from "../../../cli/doctor/findings.ts";
 import { accountOf } from "../../../cli/doctor/missing-privileges.ts";
-import { documentedRoles } from "../../../cli/doctor/roles.ts";
+import { rolePrivileges } from "../../../cli/doctor/roles.ts";
 import { checkTools } from "../../../cli/doctor/workstation.ts";
 import { tokenScript } from "../../../cli/tokens/script.ts";
 import { RequestError } from "../../../model/request-error.ts";
@@ -51,7 +50,7 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "",
     "/nodes": [host("pve01"), host("pve02")],
     "/nodes/*/storage": [local, lvm],
     "/nodes/*/network": bridge(),
-    "/access/roles": Object.entries(documentedRoles).map(([roleid, privs]) => ({ roleid, privs: privs.join() })),
+    "/access/roles": Object.entries(rolePrivileges).map(([roleid, privs]) => ({ roleid, privs: privs.join() })),
     "/pools": [],
     "/cluster/resources": [],
     "/cluster/nextid": "101011",
@@ -116,11 +115,6 @@ describe("doctor", () => {
       await fix([{ roleid: "OrreryDisks", privs: "Datastore.Audit" }]),
       `pveum role modify OrreryDisks --append 1 --privs "Datastore.AllocateSpace" && ${grant}`,
     );
-  });
-
-  it("knows the roles of the manual", () => {
-    const page = readFileSync(new URL("../../../docs/infrastructure-reference.md", import.meta.url), "utf8");
-    assert.deepEqual(new Set(page.match(/\b(Orrery[A-Z]\w+|CSI)\b/g)), new Set(Object.keys(documentedRoles)));
   });
 
   it("never names the secret of a token", () => {

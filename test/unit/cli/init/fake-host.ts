@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
 import { text } from "node:stream/consumers";
-import { documentedRoles } from "../../../../cli/doctor/roles.ts";
+import { rolePrivileges } from "../../../../cli/doctor/roles.ts";
 import { listenOnLoopback } from "../../../../lab/loopback.ts";
 import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
 
@@ -30,7 +30,7 @@ export async function fakeHost(node: string, { bridge = "vmbr0", disks = "local-
     [`/nodes/${node}/dns`]: { dns1: "100.100.100.100", dns2: "192.0.2.53" },
     "/access/users/orrery@pve/token": [{ tokenid: "pulumi" }],
   };
-  const privileges = [...administration, ...Object.values(documentedRoles).flat()];
+  const privileges = [...administration, ...Object.values(rolePrivileges).flat()];
   /** Requests with credentials. */
   const requests: string[] = [];
   const server = createServer({ cert: certificate, key }, async (request, response) => {
