@@ -9,7 +9,8 @@ const addonSettings = z.strictObject({
   values: z.record(z.string(), z.unknown()).optional(),
   /**
    * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream
-   * cluster, the management cluster. @default false
+   * cluster, the management cluster. For a running add-on, deploy this before the other tool creates them, because `up`
+   * deletes Pulumi's Secrets, except for encryption keys. @default false
    */
   existingSecrets: z.boolean().optional(),
 });
@@ -42,9 +43,9 @@ export function plainVersion(version: string): string {
 const chartOverride = z.strictObject({
   /** Exact version of the chart. It does not wait for the cluster in `after`. @default that of the release, or of the catalogue */
   version: chartVersion.optional(),
-  /** Deployed version from which the chart can skip a minor version or go back: [add-on-reference.md](add-on-reference.md#upgrade-paths). */
+  /** Deployed version from which the chart can skip a minor version or go back, for example because that version never ran. [add-ons.md](add-ons.md) lists the upgrade paths. */
   allowFrom: chartVersion.optional(),
-  /** Deploys a [breaking version](add-on-reference.md#supported-versions), for example because another tool installs what it needs. @default false */
+  /** Deploys a version that [add-ons.md](add-ons.md) lists as breaking, for example because another tool installs what it needs. @default false */
   allowBreaking: z.boolean().optional(),
   /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. @default none */
   omitValues: z.array(z.string().min(1)).optional(),
@@ -78,21 +79,21 @@ export const clusterAddon = addonSettings.extend({
         .optional(),
       /** Name of the chart in the repository. @default the add-on's */
       name: chartName.optional(),
-      /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. Not in downstream clusters. */
+      /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. If it has dependencies, commit the result of `helm dependency build`. Not in downstream clusters. */
       path: z.string().optional(),
     })
     .optional(),
   /** Your Kubernetes objects, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after the add-on's chart, except [Secrets from secret keys](own-charts.md#create-the-first-secret). */
   manifests: z.array(z.union([manifest, z.string()])).optional(),
-  /** Namespace of the add-on, which is created if necessary. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
+  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),
-  /** Orrery [neither changes nor deletes](add-on-reference.md#namespaces) the add-on's namespace, and `render` leaves it out. @default false */
+  /** From now on, Orrery neither changes nor deletes the add-on's namespace, and `render` leaves it out. Set it before you render an add-on whose namespace already exists. @default false */
   keepNamespace: z.boolean().optional(),
   /** Timeout for the add-on's chart to become ready, with any delivery method. A change upgrades its Helm release. @default 600, or more for slow charts of the catalogue */
   timeoutSeconds: z.int().min(10).max(86_400).optional(),
   /** Pod Security Standard of the namespace of your own add-on. @default baseline */
   podSecurity: z.enum(["privileged", "baseline", "restricted"]).optional(),
-  /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](own-charts.md#install-crds-first). */
+  /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](own-charts.md#install-crds-first). In downstream clusters, Argo CD retries instead of waiting. */
   after: z.array(z.string()).optional(),
   /**
    * Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is

@@ -8,7 +8,7 @@ import { hasArguments, hintedStack, invocation } from "./hint-context.ts";
 /** True if Orrery runs as a dependency of a site, and false in its own repository. */
 export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_modules${sep}`);
 
-export const programCommandsPage = "docs/automation-reference.md#commands-for-a-cluster-defined-in-code";
+export const programCommandsPage = "docs/pulumi.md#commands-for-a-cluster-defined-in-code";
 
 type Tool = "pulumi" | "kubectl" | "talosctl";
 

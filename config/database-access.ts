@@ -14,9 +14,9 @@ export const databaseAccess = z.strictObject({
   sslMode: z.enum(["disable", "require", "verify-full"]).default("require"),
   /** Name of the database in PostgreSQL. @default app */
   database: identifier.default("app"),
-  /** Existing PostgreSQL role whose privileges the pods get. @default app */
+  /** Existing PostgreSQL role whose privileges the pods get on the whole server, so use one for each database. @default app */
   role: identifier.default("app"),
-  /** Namespaces of the downstream cluster whose pods get passwords. */
+  /** Namespaces of the downstream cluster whose pods get passwords. Removing one drops its users, and keeps their tables. */
   namespaces: z.array(dnsLabel).min(1),
   /** User with which OpenBAO creates and deletes users. @default postgres */
   adminUser: identifier.default("postgres"),

@@ -40,7 +40,7 @@ const planeSettings = groupSettings.extend({
 });
 
 const scaledWorkers = z.strictObject({
-  /** Minimum number of workers. */
+  /** Minimum number of workers. The autoscaler removes a worker after ten idle minutes, unless its pods have local storage. */
   min: z.number().int().min(1),
   /** Maximum number of workers. */
   max: z.number().int().min(1),

@@ -60,9 +60,9 @@ const downstreamProxmox = z.strictObject({
     .default("capmox@pve!capi"),
   /** Storage of the disks. @default the shared `diskStorage` */
   storage: z.string().optional(),
-  /** Hosts of the VMs. With [local disks](downstream-reference.md#hosts-with-local-disks), keep their order. @default all */
+  /** Hosts of the VMs. With [local disks](downstream-clusters.md#hosts-with-local-disks), keep their order. @default all */
   hosts: z.array(z.string()).min(1).optional(),
-  /** Share of a host's memory that its VMs can have together. More than 100 overcommits it. @default 100 */
+  /** Share of a host's memory that its VMs can have together. More than 100 overcommits it, so the host's OOM killer can stop a VM. @default 100 */
   memoryPercent: z.number().int().min(10).max(1000).optional(),
   /**
    * Resource pool of the VMs, or `false` for none. A change replaces all machines.
@@ -130,7 +130,8 @@ const downstreamCluster = z.strictObject({
   writeAs: writeAs.optional(),
   /**
    * With `tenant`, Orrery prepares the namespace, credentials, add-ons and services, and a tenant creates the cluster:
-   * [downstream-clusters.md](downstream-clusters.md#services-for-a-tenants-cluster). @default orrery
+   * [downstream-clusters.md](downstream-clusters.md#self-service-for-tenants). To take the cluster over permanently, copy
+   * its spec and replace this key with `writeAs: tenant-cluster`. @default orrery
    */
   createdBy: z.enum(["orrery", "tenant"]).optional(),
   /** Infrastructure of its machines. `harvester` is experimental. @default proxmox */
@@ -139,7 +140,7 @@ const downstreamCluster = z.strictObject({
   release: z.string().optional(),
   /** Number of control plane nodes, or their number and settings. @default 1 */
   controlPlanes: downstreamPlanes.default(1),
-  /** Number of workers, the bounds for an autoscaler, or [pools](downstream-clusters.md#roles-and-pools) by name. @default 2 */
+  /** Number of workers, the bounds for an autoscaler, or pools by name. A number stands for the pool `wk`. Each pool needs a spare address and VM ID. @default 2 */
   workers: downstreamWorkers.default(2),
   /** CPU cores of a node. @default 4 */
   cores: machineSizes.cores.default(4),
@@ -153,7 +154,7 @@ const downstreamCluster = z.strictObject({
   vmIdCount: z.number().int().min(25).max(500).optional(),
   /**
    * Time after which a worker that is not ready is replaced, in seconds. It must be longer than the first start of a
-   * node.
+   * node. No worker is replaced while more than half of them have failed.
    * @default 600
    */
   unhealthyAfterSeconds: z.number().int().min(30).default(600),
@@ -173,13 +174,14 @@ const downstreamCluster = z.strictObject({
    * @default none
    */
   replace: z.array(z.string()).default([]),
-  /** [Rollout of changes](downstream-reference.md#rollout-settings) to its machines. @default the management cluster's */
+  /** Rollout of changes to its machines. A list replaces the inherited one. @default the management cluster's */
   rollout: downstreamRolloutSchema.optional(),
   /** Labels that select add-ons. Its objects have them too. */
   labels: labels.default({}),
   /**
-   * Add-ons of this cluster. Settings and values are merged into those of `downstream.addons`; `false` disables an
-   * add-on.
+   * Add-ons of this cluster. Settings and values are merged into those of `downstream.addons`, and `manifests` replace
+   * them; `false` disables an add-on. Tolerations for Cilium's operator or `coredns` must include
+   * `node.cloudprovider.kubernetes.io/uninitialized`, or the cluster never starts.
    * @default none
    */
   addons: downstreamAddons,
@@ -191,7 +193,7 @@ const downstreamCluster = z.strictObject({
     })
     .optional(),
   /**
-   * PostgreSQL databases by name, for which its pods get [dynamic passwords](downstream-clusters.md#database-passwords).
+   * PostgreSQL databases by name, for which its pods get [dynamic passwords](shared-services.md#dynamic-database-passwords).
    * @default none
    */
   databases: z.record(dnsLabel, databaseAccess).optional(),
@@ -204,7 +206,7 @@ const downstreamCluster = z.strictObject({
   apps: apps.optional(),
   /** Whether each of its workloads has its own Application. @default `downstream.appsLayout` */
   appsLayout: appsLayout.optional(),
-  /** Patches for the machine configuration of all its nodes. */
+  /** Patches for the machine configuration of all its nodes. If one enables DHCP on Talos 1.14, also set `machine.network.searchDomains`, or pods inherit the DHCP server's. */
   patches: z.array(patch).default([]),
 });
 
@@ -250,14 +252,15 @@ export const downstreamSchema = z.strictObject({
    */
   apps: apps.default("none"),
   /**
-   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-reference.md#an-application-for-each-workload).
+   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-clusters.md#an-application-for-each-workload).
    * With `single`, a cluster has one for all.
    * @default single
    */
   appsLayout: appsLayout.optional(),
   /**
    * Creates records below `<cluster>.<domain>` for the services and routes of each cluster, in the server of the
-   * management cluster's add-on external-dns-powerdns.
+   * management cluster's add-on external-dns-powerdns. A cluster can also write to the apex of the zone that it is in,
+   * unless its domain is a separate zone.
    * @default false
    */
   dns: z.boolean().default(false),
@@ -271,7 +274,7 @@ export const downstreamSchema = z.strictObject({
   provided: providedElsewhere.default([]),
   /**
    * Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`,
-   * and the files of `up --push` in its repository. `argocd` is experimental.
+   * and the files of `up --push` in its repository. `argocd` is experimental; `crossplane` and `kubeRoute` need Sveltos.
    * @default sveltos
    */
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),
@@ -293,7 +296,8 @@ export const downstreamSchema = z.strictObject({
   kubeRouteIssuer: z.string().min(1).optional(),
   /**
    * Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway needs
-   * a listener for them: `gateway.passthrough` of the add-on envoy-gateway.
+   * a listener for them: `gateway.passthrough` of the add-on envoy-gateway. Without it, users must log in with tokens,
+   * and the Gateway needs a listener for the host name and a BackendTLSPolicy.
    * @default false
    */
   kubeRoutePassthrough: z.boolean().default(false),
@@ -314,13 +318,15 @@ export const downstreamSchema = z.strictObject({
    */
   crossplane: z.boolean().default(false),
   /**
-   * IDs that tenants can use without an entry in `clusters`. Their addresses are reserved.
+   * IDs that tenants can use without an entry in `clusters`. Their addresses are reserved. Two tenants can pick the
+   * same one, and add-ons assume two workers, unless this is empty.
    * @default all others; none on a network without a VLAN tag
    */
   tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
   /**
-   * [Largest cluster](downstream-reference.md#tenant-limits) that a tenant can request, as totals across its control
+   * Largest cluster that a tenant can request, as totals across its control
    * plane nodes and workers. With this setting, a tenant also cannot request the ID of another cluster in `clusters`.
+   * An existing cluster above the limits keeps running, but cannot grow.
    * @default none
    */
   tenantLimits: tenantLimits.optional(),
@@ -337,7 +343,7 @@ export const downstreamSchema = z.strictObject({
    */
   takesOver: z.boolean().default(false),
   /**
-   * Selects what [replaces control plane nodes](downstream-reference.md#control-plane-changes-from-git-or-tenants)
+   * Selects what [replaces control plane nodes](downstream-clusters.md#control-plane-changes-from-git-or-tenants)
    * after a change by Git or a tenant. With `up`, the next `up` replaces them and checks their health. With `provider`,
    * the Cluster API provider replaces them immediately, without a health check.
    * @default up; provider for clusters that were deployed with it

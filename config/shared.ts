@@ -103,9 +103,9 @@ export const releaseSchema = z.strictObject({
    * @default those that each cluster has; for a new cluster, those that the site began with
    */
   defaults: z.enum(allDefaults).optional(),
-  /** Versions of charts, by the names of their add-ons: [chart-versions.md](chart-versions.md). @default those of `defaults` */
+  /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [chart-versions.md](chart-versions.md). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
-  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
+  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
   imageTags: z.partialRecord(z.enum(imageNames), imageTag).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),

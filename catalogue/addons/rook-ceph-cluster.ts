@@ -22,7 +22,7 @@ import { expressionProblems } from "../regular-expressions.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
-  /** Disks for Ceph. All data on them is lost. */
+  /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. */
   disks: z.discriminatedUnion("by", [
     z.strictObject({
       /** Selects disks by the same rule on every node. */

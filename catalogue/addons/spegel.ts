@@ -5,7 +5,7 @@ import { type ClusterFacts, defineAddon } from "../addon.ts";
 import { forbiddenPathProblems } from "../url-paths.ts";
 
 const settings = z.strictObject({
-  /** Registries whose images nodes share: `https://docker.io`. @default all */
+  /** Registries whose images nodes share: `https://docker.io`. Spegel serves them without authentication, so leave out private ones. After you change their credentials, restart its pods. @default all */
   registries: z.array(z.url({ protocol: /^https?$/ })).default([]),
 });
 

@@ -215,7 +215,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     if (!hasApplication(addon)) return;
     await setAutomated({ name: addon, namespace: engineNamespace }, null, config);
     // If the installation fails before it is in the state, no hook runs when the move is reverted.
-    report(`paused the Application ${addon}; if the move fails, see "Delivery" in docs/enable-add-ons.md`);
+    report(`paused the Application ${addon}; if the move fails, see docs/gitops.md#change-the-delivery`);
   });
   // Up to Orrery 1.3, the user's Application also applied the platform.
   const splitApps = hook("split-apps", ({ newInputs }, config) =>

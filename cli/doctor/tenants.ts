@@ -20,7 +20,7 @@ function checkRequests(stack: string, { config, downstream }: ClusterPlan): Diag
   return [
     warning(
       `a tenant of ${stack} can request the ID of a running cluster, and so its addresses`,
-      `in ${stackFileName(stack)}, set downstream.tenantLimits, which changes no existing cluster: docs/downstream-reference.md#tenant-limits`,
+      `in ${stackFileName(stack)}, set downstream.tenantLimits, which changes no existing cluster: docs/downstream-clusters.md#self-service-for-tenants`,
     ),
   ];
 }

@@ -52,7 +52,7 @@ export function refuseDownstream(project: string, name: string): void {
       `${cluster} is a downstream cluster of ${stack}, and this command only takes stacks`,
       `to change, upgrade or delete it: edit downstream.clusters.${cluster} in ${stackFileName(stack)}, then run \`${orrery(`up ${stack}`)}\``,
       `to see its nodes: \`${orrery(`status ${name}`)}\``,
-      `for other commands, name ${stack}, or see docs/downstream-reference.md#commands`,
+      `for other commands, name ${stack}, or see docs/downstream-clusters.md#commands-for-downstream-clusters`,
     ].join("\n  "),
   );
 }

@@ -15,7 +15,7 @@ import type { Inputs } from "./new-machines.ts";
 
 const setting = "downstream.controlPlaneUpdates";
 
-export const providerWarning = `control plane nodes that Git or a tenant changes are replaced without a health check, so a wrong setting can stop their cluster; set ${setting} to up, which replaces no machine, or to provider: docs/downstream-reference.md#control-plane-changes-from-git-or-tenants`;
+export const providerWarning = `control plane nodes that Git or a tenant changes are replaced without a health check, so a wrong setting can stop their cluster; set ${setting} to up, which replaces no machine, or to provider: docs/downstream-clusters.md#control-plane-changes-from-git-or-tenants`;
 
 /** Returns whether objects of clusters can change without Pulumi. */
 export function hasOtherWriters(downstream: DownstreamConfig | undefined): boolean {
@@ -73,7 +73,7 @@ export function uncheckedDeletionProblems(before: readonly Inputs[], { clusters,
           ...at,
           message:
             "this commit would delete control plane nodes even if they fail to leave etcd, which can lose the cluster",
-          hint: "keep their number, or follow docs/downstream-reference.md#scale-down-the-control-plane",
+          hint: "keep their number, or follow docs/downstream-clusters.md#scale-down-the-control-plane",
         })
       : problemIf(at.value === 1 && getsControlPlane(cluster, before, interfaces), {
           ...at,

@@ -172,7 +172,7 @@ describe("Crossplane with provider-helm", () => {
     assert.equal(get(servers, "clusters -n zitadel").items.length, 1);
   });
 
-  it("blocks the deletion of the service's namespace until the step of docs/downstream-reference.md, and keeps the chart", async () => {
+  it("blocks the deletion of the service's namespace until the step of docs/downstream-clusters.md, and keeps the chart", async () => {
     await deploy("1.1.0");
     // Kubernetes deletes the content of a namespace in any order. The provider needs this object to uninstall a chart.
     servers.kubectl("delete providerconfigusages.helm.m.crossplane.io --all -n team");

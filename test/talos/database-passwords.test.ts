@@ -1,17 +1,37 @@
-/** Follows the manual, with both injectors. */
+/** Gives pods passwords from OpenBAO's database secrets engine, with both injectors. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { deployAddons, deployAddonsForSuite, platformCluster } from "./support/platform.ts";
 import { startPod, untilReady } from "./support/pods.ts";
 import { within } from "./support/wait.ts";
 
-const page = readFileSync(new URL("../../docs/shared-services.md", import.meta.url), "utf8");
-const section = page.slice(page.indexOf("## Dynamic database passwords"));
-const [setUp = "", copyAuthority = "", yaml = ""] = [...section.matchAll(/```\w+\n(.*?)```/gs)].map(([, code]) => code);
-const annotations: Record<string, string> = parse(yaml);
+// With SET ROLE, `app` owns new tables. PostgreSQL cannot drop a user who owns one.
+const setUp = String.raw`bao secrets enable database
+bao write database/config/orders plugin_name=postgresql-database-plugin allowed_roles=shop \
+  connection_url='postgresql://{{username}}:{{password}}@orders-rw.shop.svc/app?sslmode=require' \
+  username=postgres password="$PASSWORD" password_authentication=scram-sha-256
+bao write database/roles/shop db_name=orders default_ttl=1h max_ttl=720h creation_statements="
+  CREATE ROLE \"{{name}}\" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE app;
+  ALTER ROLE \"{{name}}\" SET ROLE app"
+echo 'path "database/creds/shop" { capabilities = ["read"] }' | bao policy write shop -
+bao write auth/kubernetes/role/shop token_policies=shop \
+  bound_service_account_names=default bound_service_account_namespaces=shop`;
+const copyAuthority = String.raw`kubectl get secret openbao-server-tls -n openbao -o jsonpath='{.data.ca\.crt}' | base64 -d |
+  kubectl create secret generic openbao-ca -n shop --from-file=ca.crt=/dev/stdin`;
+const annotations: Record<string, string> = parse(`
+vault.hashicorp.com/agent-inject: "true"
+vault.hashicorp.com/role: shop
+vault.hashicorp.com/tls-secret: openbao-ca
+vault.hashicorp.com/ca-cert: /vault/tls/ca.crt
+vault.hashicorp.com/agent-inject-template-database: |
+  {{- with secret "database/creds/shop" -}}
+  postgresql://{{ .Data.username }}:{{ .Data.password }}@orders-rw/app
+  {{- end }}
+# Without the cache, the first password expires after default_ttl.
+vault.hashicorp.com/agent-cache-enable: "true"
+`);
 
 const cluster = await platformCluster();
 const openbao = { replicas: 1, selfSetUp: {} };
@@ -47,7 +67,7 @@ describe("dynamic database passwords on real Talos", () => {
   };
   deployAddonsForSuite(cluster, addons, {});
 
-  it("accepts the commands of the manual", async () => {
+  it("accepts the configuration of the database", async () => {
     await untilReady(cluster, "--namespace=openbao", "pod/openbao-0");
     await untilReady(cluster, "--namespace=shop", "clusters.postgresql.cnpg.io/orders");
     const { data } = await cluster.get("secret orders-superuser --namespace=shop");

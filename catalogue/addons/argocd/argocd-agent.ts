@@ -11,7 +11,9 @@ const settings = z.strictObject({
   port: z.number().int().min(1).max(65535).default(443),
   /**
    * Source of the applications: `managed` applications come from the principal, `autonomous` ones from the Argo CD of
-   * this cluster; the principal shows both. @default managed
+   * this cluster; the principal shows both. For `managed`, create a namespace with this cluster's name next to the
+   * principal, and an AppProject that lists it in `sourceNamespaces` and `destinations`. That project overwrites one of
+   * the same name in this cluster. @default managed
    */
   mode: z.enum(["managed", "autonomous"]).default("managed"),
   /** cert-manager ClusterIssuer whose CA the principal trusts. @default vault */

@@ -43,7 +43,7 @@ const settings = z.strictObject({
   issuer: z.string().min(1).default("cluster-ca"),
   /** Host name for people and other clusters, with its own address. @default inside the cluster only */
   host: dnsName.optional(),
-  /** Injects secrets into pods with certain annotations. @default true */
+  /** Injects secrets into pods with certain annotations. While the injector is down, Kubernetes rejects these pods. @default true */
   injector: z.boolean().default(true),
   /**
    * Unseals itself with `orrery:openbaoUnsealKey` and configures itself at its first start: a key-value store at

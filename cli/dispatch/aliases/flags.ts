@@ -26,7 +26,7 @@ const withStacks =
   (answer: (command: string) => string): FlagPointer[1] =>
   (command) =>
     isDeployment(command) || command === "destroy" ? answer(command) : undefined;
-const singleResources = "for single resources, see docs/automation-reference.md#what-differs-from-orrery";
+const singleResources = "for single resources, see docs/pulumi.md#what-differs-from-orrery";
 const pulumi = (words: string): string => `${cli("pulumi", "<stack>")} ${words}`;
 
 export const flagPointers: readonly FlagPointer[] = [
@@ -54,7 +54,7 @@ export const flagPointers: readonly FlagPointer[] = [
     () => "Orrery reads Pulumi.<stack>.yaml, so name the stack, and its directory with --folder",
   ],
   [["c", "config", "set", "var"], () => "put the setting into Pulumi.<stack>.yaml: docs/configuration.md"],
-  [["m", "message"], inDeployments(() => "Orrery records your Git commit instead: docs/ci.md#see-what-is-deployed")],
+  [["m", "message"], inDeployments(() => "Orrery records your Git commit instead: docs/ci.md#work-in-a-team")],
   [["force"], () => "each refusal explains how to proceed: docs/guards.md#override-a-guard"],
   [["lock", "lock-timeout"], () => "Orrery always locks the state: docs/troubleshooting.md#an-interrupted-run"],
   [["non-interactive", "input"], () => "Orrery only asks questions in a terminal, so omit it"],

@@ -33,7 +33,7 @@ export function machinePlacement(
     if (isOffline && host === all[0] && !place.isLocal())
       return "so no downstream machine can be created, because it has their templates";
     if (bound.includes(host))
-      return `${isOffline ? "so the pools that use it get no new machines" : "but the pools that use it can still create machines there"}; see docs/downstream-reference.md#hosts-with-local-disks`;
+      return `${isOffline ? "so the pools that use it get no new machines" : "but the pools that use it can still create machines there"}; see docs/downstream-clusters.md#hosts-with-local-disks`;
     if (canAvoid) return "so it gets no new downstream machines; run `up` again when it is back";
     const effect = isOffline ? "so no downstream machine can be created" : "but can still get new downstream machines";
     return `${effect}; see docs/hosts.md#downstream-clusters`;

@@ -38,7 +38,7 @@ describe("a hint", () => {
     [
       real,
       () => correctionHint("own"),
-      `run \`${fleet} up own\` (first move the arguments of Cluster to the stack file: docs/automation-reference.md#commands-for-a-cluster-defined-in-code), which corrects the state`,
+      `run \`${fleet} up own\` (first move the arguments of Cluster to the stack file: docs/pulumi.md#commands-for-a-cluster-defined-in-code), which corrects the state`,
     ],
     [undefined, () => deployCommand("shared"), "pulumi up -s shared"],
     [lab, () => deployCommand("shared"), `${fleet} up shared --lab --folder site`],

@@ -59,7 +59,7 @@ describe("the habits of Pulumi, Terraform, kubectl and Helm", () => {
     ["-s luna destroy --stack=sol", "--stack can only be given once; list several stacks without it"],
     [
       "destroy --exclude sol",
-      "--exclude cannot be used with destroy; only name the stacks that destroy should act on; for single resources, see docs/automation-reference.md#what-differs-from-orrery",
+      "--exclude cannot be used with destroy; only name the stacks that destroy should act on; for single resources, see docs/pulumi.md#what-differs-from-orrery",
     ],
     ["destroy -s", "-s requires a value"],
     ["destroy -s --yes", "-s requires a value"],
