@@ -12,10 +12,14 @@ import { projectFolder, toolsFolder } from "../setup/places.js";
 import { requiredVersions } from "../setup/talosctl.js";
 import { installChromium } from "./chromium.js";
 
+/** The newest Kubernetes of conda-forge. */
+export const kubernetesForTests = "1.34.3";
+
 const environments = {
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
   helm: ["kubernetes-helm=3.19.0"],
+  kubernetes: [`kubernetes-server=${kubernetesForTests}`, `kubernetes-client=${kubernetesForTests}`],
   rclone: ["rclone=1.73.3"],
   ssh: ["asyncssh=2.24.0", "openssh=10.5p1"],
 };
@@ -71,7 +75,7 @@ function overlaps([part, ...pattern], [name, ...place]) {
 
 /**
  * Installs the missing tools, except `talosctl` and Crossplane's functions.
- * @param {Need[]} needs
+ * @param {(Need | keyof typeof environments)[]} needs
  * @returns {string[]} the reasons why tools could not be installed
  */
 export function installTestTools(needs) {
@@ -121,6 +125,16 @@ export function testTool(name) {
     );
   }
   return path.join(prefixOf(environment), "bin", name);
+}
+
+/**
+ * Installs the programs that most tests with real servers need.
+ * @returns {{ folders: string[], problems: string[] }} the folders are for the PATH
+ */
+export function installServers() {
+  /** @type {(keyof typeof environments)[]} */
+  const names = ["etcd", "helm", "kubernetes"];
+  return { problems: installTestTools(names), folders: names.map((name) => path.join(prefixOf(name), "bin")) };
 }
 
 /**

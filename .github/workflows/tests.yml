@@ -14,7 +14,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.part == 'all' && 240 || 60 }}
+    timeout-minutes: ${{ inputs.part == 'all' && 360 || 60 }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import manifest from "../../package.json" with { type: "json" };
 import talosSdk from "../../sdks/talos/package.json" with { type: "json" };
+import { kubernetesForTests as kubernetes } from "../../tools/test-tools.js";
 
 export interface Source {
   /** Package of Ubuntu. */
@@ -19,7 +20,6 @@ const preinstalled = ["cgroup-v2", "curl", "docker", "git", "go", "ip", "jq", "k
 const packages = ["busybox", "genisoimage", "ovmf", "pdns-backend-pgsql", "pdns-recursor", "pdns-server", "postgresql"];
 const images = readFileSync(new URL("../services/images.txt", import.meta.url), "utf8").match(/^\w.*/gm) ?? [];
 
-const kubernetes = "1.34.3";
 const server: Source = { conda: `kubernetes-server=${kubernetes}` };
 const installPlugin = "npx orrery exec pulumi plugin install resource";
 
@@ -51,6 +51,9 @@ export const sources: Record<string, Source> = {
       `curl --fail --location --create-dirs --output "$ORRERY_TEST_SOURCES/ipxe.efi" ${ipxe}`,
     ],
   },
+  internet: {},
+  // Charts and manifests of other projects, from the Internet or the folder `ORRERY_TEST_SOURCES`.
+  charts: {},
   root: { asRoot: true },
   // User namespaces, with unshare, nsenter and ip. Ubuntu restricts them for other users than root.
   namespaces: { asRoot: true },

@@ -23,22 +23,36 @@ export interface Plan {
   manual: { name: string; reason: string }[];
 }
 
-/** @throws Error for a file that has neither a job nor a reason */
+/** A test file outside `test/unit` and `test/lab`. */
+export interface SuiteFile {
+  /** Such as `services/login`. */
+  name: string;
+  /** The runs, with the needs of the file, or the reason why the file is only run by hand. */
+  runs: Run[] | string;
+}
+
+/** @throws Error for a file that has neither a command nor a reason */
+export function suiteFiles(root: string): SuiteFile[] {
+  return globSync("test/**/*.test.ts", { cwd: root })
+    .sort()
+    .flatMap((path): SuiteFile[] => {
+      const name = path.slice("test/".length, -".test.ts".length);
+      const [folder = "", ...rest] = name.split("/");
+      if (labSuites.includes(folder)) return [];
+      const file = join(root, path);
+      const suite = tagsOf(file, "manual")[0] ?? suites[folder];
+      if (!suite) throw new Error(`${path} has no command; add it to test/nightly/suites.ts`);
+      if (typeof suite === "string") return [{ name, runs: suite }];
+      const runs = suite({ path, name: rest.join("/"), driver: tagsOf(file, "driver")[0] });
+      return [{ name, runs: runs.map((run) => ({ ...run, needs: [...needsOf(file), ...(run.needs ?? [])] })) }];
+    });
+}
+
 export function planNightly(root: string): Plan {
   const plan: Plan = { jobs: [], manual: [] };
-  for (const path of globSync("test/**/*.test.ts", { cwd: root }).sort()) {
-    const name = path.slice("test/".length, -".test.ts".length);
-    const [folder = "", ...rest] = name.split("/");
-    if (labSuites.includes(folder)) continue;
-    const file = join(root, path);
-    const suite = tagsOf(file, "manual")[0] ?? suites[folder];
-    if (!suite) throw new Error(`${path} has no command; add it to test/nightly/suites.ts`);
-    if (typeof suite === "string") {
-      plan.manual.push({ name, reason: suite });
-    } else {
-      const runs = suite({ path, name: rest.join("/"), driver: tagsOf(file, "driver")[0] });
-      plan.jobs.push(...runs.map((run) => jobOf(name, run, needsOf(file))));
-    }
+  for (const { name, runs } of suiteFiles(root)) {
+    if (typeof runs === "string") plan.manual.push({ name, reason: runs });
+    else plan.jobs.push(...runs.map((run) => jobOf(name, run)));
   }
   return plan;
 }
@@ -55,8 +69,8 @@ function needsOf(file: string): string[] {
   return files.flatMap((each) => tagsOf(each, "needs")).flatMap((line) => line.split(/ +/));
 }
 
-function jobOf(name: string, { commands, needs = [], variant, minutes = 60 }: Run, ofFile: string[]): Job {
-  const used = [...ofFile, ...needs].map((need): Source => {
+function jobOf(name: string, { commands, needs = [], setUp = [], asRoot = false, variant, minutes = 60 }: Run): Job {
+  const used = needs.map((need): Source => {
     const source = sources[need];
     if (source) return source;
     throw new Error(`${name} needs "${need}"; add it to test/nightly/needs.ts or test/services/images.txt`);
@@ -68,7 +82,7 @@ function jobOf(name: string, { commands, needs = [], variant, minutes = 60 }: Ru
     apt: all("apt").join(" "),
     conda: all("conda").join(" "),
     images: all("image").join("\n"),
-    script: [...all("commands"), ...commands].join("\n"),
-    asRoot: used.some(({ asRoot }) => asRoot),
+    script: [...all("commands"), ...setUp, ...commands].join("\n"),
+    asRoot: asRoot || used.some((each) => each.asRoot),
   };
 }

@@ -4,7 +4,7 @@
  * argocd opens its metrics port on all addresses.
  * test/services/servers.ts describes the variables for logs and for local charts.
  * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm git openssl redis-server argocd
- * @needs source-controller helm-controller kustomize-controller
+ * @needs source-controller helm-controller kustomize-controller charts
  */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";

@@ -2,7 +2,7 @@
  * Gets a certificate from Pebble, the test server of Let's Encrypt, with the issuer `acme` and HTTP-01.
  * Stand-in: the test checks the solver's route, and runs the solver's pod at the gateway's address.
  * @needs etcd kube-apiserver kubectl helm pebble pebble-challtestsrv cert-manager-controller cert-manager-webhook
- * @needs cert-manager-acmesolver namespaces
+ * @needs cert-manager-acmesolver namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -2,7 +2,7 @@
  * Applies the charts and objects of add-ons to a real Kubernetes API, which checks them against their definitions, their
  * CEL rules and their Pod Security level. No controller runs.
  * Zitadel's chart makes Helm download schemas.
- * @needs etcd kube-apiserver kubectl helm
+ * @needs etcd kube-apiserver kubectl helm charts
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

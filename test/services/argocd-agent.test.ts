@@ -2,7 +2,7 @@
  * Runs the principal in one cluster, and Argo CD with an agent in another: first as `downstream.apps: agent` sets it up,
  * then in the mode `managed`. OpenSSL issues the certificates.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm git redis-server argocd argocd-agent socat
- * @needs namespaces
+ * @needs namespaces charts
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
  * Runs real Argo CD with the objects of examples/platform.
  * argocd must be the program of Argo CD's image, which has all commands. It opens its metrics port on all addresses.
- * @needs etcd kube-apiserver kubectl kube-controller-manager helm kustomize git redis-server go argocd
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm kustomize git redis-server go argocd charts
  */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
  * The autoscaler of the example's cluster dev, with the pod and the role of its chart, and the core controller of
  * Cluster API. The cluster is an API server with a scheduler. The test does the work of the other providers.
- * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm capi cluster-autoscaler root
+ * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm capi cluster-autoscaler root charts
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,7 +1,7 @@
 /**
  * Runs real Capsule and capsule-proxy with the values of the cluster dev in examples/platform. The test does the work of
  * cert-manager, and static tokens replace the login.
- * @needs etcd kube-apiserver kubectl kube-controller-manager helm capsule capsule-proxy namespaces
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm capsule capsule-proxy namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

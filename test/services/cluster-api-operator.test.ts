@@ -1,7 +1,7 @@
 /**
  * The Cluster API operator, with the roles and webhooks of its chart, installs all providers. Kubernetes creates their
  * pods under Pod Security, but no kubelet runs them. The operator has no network, and finds the releases in its cache.
- * @needs etcd kube-apiserver kubectl kube-controller-manager helm cluster-api-operator namespaces
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm cluster-api-operator namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

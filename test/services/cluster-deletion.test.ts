@@ -1,7 +1,7 @@
 /**
  * Deletes a cluster without machines, with the controllers of Cluster API, Argo CD and the garbage collector.
  * Port 9443 must be free. argocd opens its metrics port on all addresses.
- * @needs etcd kube-apiserver kubectl kube-controller-manager capi ipam capmox helm git redis-server argocd
+ * @needs etcd kube-apiserver kubectl kube-controller-manager capi ipam capmox helm git redis-server argocd charts
  */
 import assert from "node:assert/strict";
 import { createServer } from "node:https";

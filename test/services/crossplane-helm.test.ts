@@ -2,7 +2,7 @@
  * Runs Crossplane and provider-helm as in the cluster dev of examples/harvester, each with its own service account.
  * The test applies the objects in place of Sveltos, and all charts are small ones from a local repository.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm crossplane provider-kubernetes provider-helm
- * @needs function-go-templating function-auto-ready socat namespaces
+ * @needs function-go-templating function-auto-ready socat namespaces charts
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
  * Runs real Crossplane with the definitions and compositions of examples/platform. Cluster API only has its definitions,
  * and the test writes its status. Sveltos installs small charts for a PlatformService.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm crossplane provider-kubernetes
- * @needs function-go-templating function-auto-ready addon-controller socat namespaces
+ * @needs function-go-templating function-auto-ready addon-controller socat namespaces charts
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

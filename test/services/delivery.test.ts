@@ -3,7 +3,7 @@
  * The test calls the hooks in the order of Pulumi's engine, and helm and kubectl replace the Kubernetes provider.
  * argocd opens its metrics port on all addresses.
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm git redis-server argocd source-controller
- * @needs helm-controller kustomize-controller
+ * @needs helm-controller kustomize-controller charts
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

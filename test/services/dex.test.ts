@@ -1,6 +1,6 @@
 /**
  * Logs in to kubectl and Argo CD at Dex, with curl as the browser. As in Zitadel, the client IDs are digits.
- * @needs etcd kube-apiserver kubectl helm redis-server dex argocd kubectl-oidc_login
+ * @needs etcd kube-apiserver kubectl helm redis-server dex argocd kubectl-oidc_login charts
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

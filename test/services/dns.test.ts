@@ -1,6 +1,6 @@
 /**
  * Runs PowerDNS on PostgreSQL, and external-dns for the management cluster and for `media`.
- * @needs etcd kube-apiserver kubectl external-dns postgresql pdns-server pdns-backend-pgsql
+ * @needs etcd kube-apiserver kubectl external-dns postgresql pdns-server pdns-backend-pgsql charts
  */
 import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";

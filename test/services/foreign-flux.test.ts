@@ -1,7 +1,7 @@
 /**
  * Enables add-ons in a cluster with a real Flux and real Helm releases of the user. The program's check decides whether
  * a run continues, and helm and kubectl replace the Kubernetes provider.
- * @needs etcd kube-apiserver kubectl helm git source-controller helm-controller kustomize-controller
+ * @needs etcd kube-apiserver kubectl helm git source-controller helm-controller kustomize-controller charts
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /**
  * Runs the Envoy Gateway controller and Cilium's operator with the objects that `up` deploys in the lab for the manual's
  * example with two gateways. No proxy runs, and the test creates the certificates.
- * @needs etcd kube-apiserver kubectl helm envoy-gateway cilium-operator-generic namespaces
+ * @needs etcd kube-apiserver kubectl helm envoy-gateway cilium-operator-generic namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -1,7 +1,7 @@
 /**
  * Runs the operator of the add-on volsync-kopia with its chart, and its jobs with the real script and Kopia. Folders
  * replace the volumes, and the test writes the status of each job.
- * @needs etcd kube-apiserver kubectl helm micromamba volsync kopia jq socat namespaces
+ * @needs etcd kube-apiserver kubectl helm micromamba volsync kopia jq socat namespaces charts
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * Runs real Sveltos with the route to capsule-proxy of examples/platform. The test assigns the proxy's address, and
  * registers the management cluster.
- * @needs etcd kube-apiserver kubectl kube-controller-manager helm addon-controller event-manager sveltos-agent
+ * @needs etcd kube-apiserver kubectl kube-controller-manager helm addon-controller event-manager sveltos-agent charts
  */
 import assert from "node:assert/strict";
 import { manifestsUrl } from "../../catalogue/charts/archive.ts";

@@ -1,7 +1,7 @@
 /**
  * Runs provider-helm with the account, the configuration and the releases of `PlatformService` in a downstream cluster.
  * Crossplane only has its definitions: the lab's Go program evaluates the templates of Sveltos and of the composition.
- * @needs etcd kube-apiserver kubectl helm provider-helm socat namespaces
+ * @needs etcd kube-apiserver kubectl helm provider-helm socat namespaces charts
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

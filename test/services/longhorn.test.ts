@@ -1,7 +1,7 @@
 /**
  * Runs Longhorn's manager with its chart and webhooks, while a cluster grows from one node to three. No engine, instance
  * manager or CSI driver runs: the test creates the volume and marks its replica as healthy, and no data is stored.
- * @needs etcd kube-apiserver kubectl helm longhorn-manager socat namespaces
+ * @needs etcd kube-apiserver kubectl helm longhorn-manager socat namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

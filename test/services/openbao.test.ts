@@ -1,6 +1,6 @@
 /**
  * Runs three OpenBAO servers from the chart in `sol`, and cert-manager in `sol` and in `dev`.
- * @needs etcd kube-apiserver kubectl helm bao cert-manager-controller cert-manager-webhook namespaces
+ * @needs etcd kube-apiserver kubectl helm bao cert-manager-controller cert-manager-webhook namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

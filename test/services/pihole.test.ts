@@ -1,6 +1,6 @@
 /**
  * Runs external-dns with the arguments and the roles of its chart, and Pi-hole's server.
- * @needs etcd kube-apiserver kubectl helm external-dns pihole-FTL dig namespaces
+ * @needs etcd kube-apiserver kubectl helm external-dns pihole-FTL dig namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

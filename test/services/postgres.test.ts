@@ -1,7 +1,7 @@
 /**
  * Runs the operator of CloudNativePG with the roles and webhooks of its chart, on the databases of examples/platform. No
  * PostgreSQL starts.
- * @needs etcd kube-apiserver kubectl helm cloudnative-pg namespaces
+ * @needs etcd kube-apiserver kubectl helm cloudnative-pg namespaces charts
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
  * Runs OpenBAO with the add-on's configuration, and external-secrets in the management cluster and in `media`.
- * @needs etcd kube-apiserver kubectl bao external-secrets
+ * @needs etcd kube-apiserver kubectl bao external-secrets charts
  */
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * Runs the scripts of the services for downstream clusters. One Kubernetes API stands for all clusters.
  * vault can replace bao.
- * @needs etcd kube-apiserver kubectl bao postgresql
+ * @needs etcd kube-apiserver kubectl bao postgresql charts
  */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";

@@ -1,6 +1,6 @@
 /**
  * Runs real Sveltos with the profiles of examples/platform and small charts.
- * @needs etcd kube-apiserver kubectl helm addon-controller
+ * @needs etcd kube-apiserver kubectl helm addon-controller charts
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";

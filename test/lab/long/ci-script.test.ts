@@ -137,14 +137,24 @@ describe(".ci/run", () => {
     program("npm", 'echo "  2 passing (1s)"; [ "$2" != website ]');
     assert.equal((await run()).result, "0: 4 passed, 0 failed");
     const { output, result } = await run(["all"]);
-    assert.equal(result, "1: 4 passed, 1 failed");
+    assert.equal(result, "1: 6 passed, 1 failed");
     assert.match(output, /failed: npm run website/);
+  });
+
+  it("runs the other suites with `all`, repeats their failed and skipped files, and goes on", async () => {
+    const report = ["FAILED   website/browser", "3 of 9 files of the other suites were skipped"];
+    const suites = `printf '%s\\n' "${report.join('" "')}" "  5 passing" "  1 failing"; exit 1`;
+    program("npm", `[ "$3" != test:suites ] || { ${suites}; }; echo "  2 passing (1s)"`);
+    const { output, result } = await run(["all"]);
+    assert.equal(result, "1: 9 passed, 1 failed");
+    assert.ok(output.split("== result")[1].includes(report.join("\n")), output);
+    assert.equal((await run(["suites"])).result, "1: 5 passed, 1 failed");
   });
 
   it("fails if the core, and only the core, runs the engine too often, or if nothing was counted", async () => {
     const budget = Number(/used 1 of its (\d+) runs/.exec((await run(["core"])).output)[1]);
     mochaReports({ b: budget - 1, "parts/h": 1, h: 5 });
-    assert.equal((await run(["all"])).result, "0: 4 passed, 0 failed");
+    assert.equal((await run(["all"])).result, "0: 6 passed, 0 failed");
     mochaReports({ b: budget, "parts/h": 1 });
     assert.equal((await run()).result, "1: 4 passed, 1 failed");
     mochaReports({});

@@ -5,15 +5,15 @@ import { firstRelease } from "../../../../cli/init/templates.ts";
 import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../config/compatibility.ts";
 import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { platformFolder } from "../../../../setup/places.js";
+import { projectFolder } from "../../../../setup/places.js";
 import { limitWarnings } from "../../../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 
 describe("the release of a new site", function () {
   this.timeout(60_000);
 
-  it("has the versions of the example platform, with the newest Kubernetes that they support", () => {
-    const { talos, cilium, gatewayApi } = readStackFiles(platformFolder).shared.releases.stable;
+  it("has the versions of the home example, with the newest Kubernetes that they support", () => {
+    const { talos, cilium, gatewayApi } = readStackFiles(`${projectFolder}/examples/home`).shared.releases.stable;
     const kubernetes = knownPatches("kubernetes").findLast(
       (version) => kubernetesRange(talos)?.holds(version) && isCiliumTestedWith(cilium, version),
     );

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { suiteFiles } from "../../nightly/plan.ts";
+import { runFiles } from "../../nightly/run-files.ts";
+
+describe("the other suites on this machine", () => {
+  let cwd: string;
+  beforeEach(() => {
+    cwd = mkdtempSync(join(tmpdir(), "orrery-suites-"));
+  });
+  afterEach(() => rmSync(cwd, { recursive: true }));
+
+  const file = (name: string, command: string, more = {}) => ({ name, runs: [{ commands: [command], ...more }] });
+  const passes = 'echo "  2 passing (1s)"';
+
+  async function run(files, args = []) {
+    const lines: string[] = [];
+    const env = { PATH: `${cwd}/bin:${process.env.PATH}` };
+    const print = (line: string) => lines.push(line.replace(/ \(\d+s\)$/, ""));
+    return { totals: await runFiles(files, { cwd, env, print, args }), lines };
+  }
+
+  it("continue after a file that fails, crashes or runs no test", async () => {
+    const { totals, lines } = await run([
+      file("a", 'echo "  1 passing"; echo "  2 failing"; exit 2'),
+      file("b", "echo crashed; exit 1"),
+      file("c", "echo nothing"),
+      file("d", passes),
+    ]);
+    assert.deepEqual(totals, { passing: 3, failing: 4, skippedFiles: 0 });
+    assert.deepEqual(lines, [
+      "FAILED   a: 1 tests passed",
+      "|   1 passing\n|   2 failing",
+      "FAILED   b: 0 tests passed",
+      "| crashed",
+      "FAILED   c: 0 tests passed",
+      "| nothing",
+      "passed   d: 2 tests passed",
+    ]);
+  });
+
+  it("skip a file whose header needs a missing program, and name it", async () => {
+    writeAtomically(join(cwd, "bin/pebble-here"), "#!/bin/sh\n", 0o755);
+    writeAtomically(join(cwd, "test/services/a.test.ts"), "/** @needs pebble-here no-bao no-dex */");
+    writeAtomically(join(cwd, "test/proxmox/b.test.ts"), "");
+    const { totals, lines } = await run([...suiteFiles(cwd), file("c", passes, { needs: ["pebble-here"] })]);
+    assert.deepEqual(totals, { passing: 2, failing: 0, skippedFiles: 2 });
+    assert.deepEqual(lines, [
+      "skipped  proxmox/b: run it by hand, because it needs Proxmox VE hosts",
+      "skipped  services/a: needs no-bao, no-dex",
+      "passed   c: 2 tests passed",
+    ]);
+  });
+
+  it("do not change the machine as a hosted runner does, and clean up after a failure", async () => {
+    await run([file("a", "false", { setUp: ["touch set-up"], cleanUp: "touch clean" })]);
+    assert.deepEqual([existsSync(join(cwd, "set-up")), existsSync(join(cwd, "clean"))], [false, true]);
+  });
+
+  it("pass a title to the file as text", async () => {
+    const { lines } = await run([file("a", "printf '%s\\n'")], ["--grep", "a $(b) c"]);
+    assert.equal(lines[1], "| --grep\n| a $(b) c");
+  });
+});
