@@ -54,9 +54,9 @@ export const bucketSettings = z.strictObject({
   allowRetiredKeys: z.boolean().optional(),
   /** Hours between two snapshots. After two missed ones, an alert fires. @default 1 */
   everyHours: z.literal([1, 2, 3, 4, 6, 8, 12, 24]).default(1),
-  /** Days after which backups are deleted. @default 14 */
+  /** Days after which backups are deleted. Those from before a restore or a rebuild stay until you delete them. @default 14 */
   keepDays: z.number().int().min(2).default(14),
-  /** Minimum number of backups to keep, regardless of age. @default 7 */
+  /** Minimum number of backups to keep, regardless of age. It does not apply to databases. @default 7 */
   keepAtLeast: z.number().int().min(1).default(7),
   /**
    * Each cluster calls the URL in its secret `orrery:backupPingUrl` every hour, as long as all its backups are recent. A
@@ -86,9 +86,15 @@ const itemName = z
   );
 
 export const clusterBackup = z.strictObject({
-  /** Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`. @default none */
+  /**
+   * Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB
+   * cache PVC. Raw block volumes and empty volumes are not backed up. @default none
+   */
   volumes: z.array(itemName).optional(),
-  /** Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. @default none */
+  /**
+   * Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. They use the add-on
+   * `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack. @default none
+   */
   databases: z.array(itemName).optional(),
   /**
    * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them. Those of a volume's Helm

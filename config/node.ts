@@ -166,7 +166,7 @@ export const nodeSettings = machineSettings.extend({
   diskGiB: z.number().int().min(1).max(9999).optional(),
   /**
    * Additional disks for the interfaces scsi1, scsi2, and so on: `[100, { sizeGiB: 400, storage: tank }]`. `none` leaves an
-   * interface empty, so that the later disks keep theirs when you [remove a disk](disks.md#remove-a-data-disk).
+   * interface empty, so that the later disks keep theirs when you [remove a disk](volumes.md#remove-a-data-disk).
    */
   dataDisksGiB: z
     .array(z.union([diskSize, dataDisk, noDisk]))

@@ -16,11 +16,13 @@ import { installChromium } from "./chromium.js";
 export const kubernetesForTests = "1.34.3";
 
 const environments = {
+  age: ["age=1.3.1"],
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
   helm: ["kubernetes-helm=3.19.0"],
   kubernetes: [`kubernetes-server=${kubernetesForTests}`, `kubernetes-client=${kubernetesForTests}`],
   rclone: ["rclone=1.73.3"],
+  restic: ["restic=0.18.1"],
   ssh: ["asyncssh=2.24.0", "openssh=10.5p1"],
 };
 
@@ -31,14 +33,17 @@ const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real
 
 /** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {
+  age: ["test/lab/long/offboarding.test.ts", "test/lab/long/key-service.test.ts"],
   conda: ["test/lab/long", "test/services", "test/talos"],
   etcd: ["test/lab/long", "test/talos"],
   helm: ["test/lab/long", "test/services", "test/talos"],
   rclone: [
     "test/lab/long/snapshot-retention.test.ts",
     "test/lab/long/parts/s3/access-policy.test.ts",
+    "test/lab/long/parts/s3/attacked-bucket.test.ts",
     "test/lab/long/parts/s3/backup-ping.test.ts",
   ],
+  restic: ["test/lab/long/single-file.test.ts"],
   ssh: ["test/lab/long/parts/cli/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
   chromium: ["test/lab/long/report.test.ts", "test/website"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
@@ -114,7 +119,7 @@ export function basicTools(stackFolders, env) {
 
 /**
  * Returns the path of a program from conda-forge.
- * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "helm" | "rclone" | "ssh"} name
+ * @param {"actionlint" | "shellcheck" | "weed" | "age" | "etcd" | "helm" | "rclone" | "restic" | "ssh"} name
  * @throws {Error} if it is not installed, so that a test fails and is not skipped
  */
 export function testTool(name) {
@@ -183,7 +188,7 @@ function install(environment) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problems = installTestTools(["conda", "etcd", "helm", "rclone", "ssh", "chromium"]);
+  const problems = installTestTools(["age", "conda", "etcd", "helm", "rclone", "restic", "ssh", "chromium"]);
   for (const problem of problems) console.error(`set-up: ${problem}`);
   process.exitCode = problems.length > 0 ? 1 : 0;
 }

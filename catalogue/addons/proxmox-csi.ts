@@ -37,7 +37,11 @@ const settings = z.strictObject({
   insecure: z.boolean().default(false),
   /** CA certificate of the API in PEM: `/etc/pve/pve-root-ca.pem` of any host. @default a public CA */
   authority: pemCertificate.optional(),
-  /** ID of the API token, whose secret is `orrery:proxmoxCsiToken`. @default kubernetes-csi@pve!csi */
+  /**
+   * ID of the API token, whose secret is `orrery:proxmoxCsiToken`. With `existingSecrets`, create it yourself: it needs `VM.Audit`
+   * and `VM.Config.Disk` on the pool, and `Datastore.Allocate`, `Datastore.AllocateSpace` and `Datastore.Audit` on each storage.
+   * @default kubernetes-csi@pve!csi
+   */
   tokenId: z
     .string()
     .regex(/^[^!@\s]+@[^!@\s]+![^!@\s]+$/, 'a token such as "kubernetes-csi@pve!csi"')

@@ -100,7 +100,7 @@ export function userVolumeProblem(running: string, next: string, address = "<add
   return (
     `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in ${settingsPlace()}, ` +
     `or, if its data is not needed, first delete its UserVolumeConfig with \`${cli("talosctl")} -n ${address} edit machineconfig\`, ` +
-    "and then its partition: docs/disks.md#move-or-shrink-a-volume"
+    "and then its partition: docs/volumes.md#move-or-shrink-a-volume"
   );
 }
 

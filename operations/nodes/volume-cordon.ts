@@ -38,7 +38,7 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
     );
     return nodes.flatMap(({ name }, index) => {
       if (causes[index]?.length === 0) return name;
-      log(`${name} stays cordoned until its user volumes are ready: see docs/disks.md#a-user-volume-has-failed`);
+      log(`${name} stays cordoned until its user volumes are ready: see docs/volumes.md#a-user-volume-has-failed`);
       return [];
     });
   }

@@ -18,7 +18,7 @@ import type { Finding } from "./finding.ts";
 /** Smaller differences come from the partition table and the alignment. */
 const slack = 128 * 2 ** 20;
 
-const manual = "docs/disks.md#move-or-shrink-a-volume";
+const manual = "docs/volumes.md#move-or-shrink-a-volume";
 
 /** Limits of system volumes without a `maxSize`. Source: volumeconfig/system_volumes.go, controllers/cri/image_cache_config.go. */
 const ownLimits: Record<string, number> = { STATE: 100 * 2 ** 20, IMAGECACHE: 2 ** 30 };
@@ -76,7 +76,7 @@ async function failureFindings(
       node: node.name,
       kind: "volume",
       reason: `the volume ${name} has failed: ${foreignText().line(error)}`,
-      next: () => "correct its selector or size, or free a disk: docs/disks.md#a-user-volume-has-failed",
+      next: () => "correct its selector or size, or free a disk: docs/volumes.md#a-user-volume-has-failed",
     };
   });
 }

@@ -25,6 +25,19 @@ function forLab(line: string): string {
   return replacement ?? command + options;
 }
 
+/** Returns the text under a heading, up to the next heading. @param link such as `docs/state.md#a-damaged-state` */
+export function sectionOf(link: string): string {
+  const [page = "", anchor] = link.split("#");
+  const sections = readFileSync(join(projectFolder, page), "utf8").split(/^#+ /m);
+  const anchorOf = (text: string) => text.replace(/\n.*|[^\w -]/gs, "").replaceAll(" ", "-");
+  return sections.find((text) => anchorOf(text).toLowerCase() === anchor) ?? assert.fail(`${link} does not exist`);
+}
+
+/** Returns the items of a numbered list, with their indented blocks. */
+export function stepsIn(markdown: string): string[] {
+  return markdown.match(/^\d+\. .*(\n+ .*)*/gm) ?? [];
+}
+
 /** @param page path in the repository */
 export function commandsOf(page: string): string[] {
   return commandsIn(readFileSync(join(projectFolder, page), "utf8"));

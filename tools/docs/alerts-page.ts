@@ -21,12 +21,12 @@ const hints: Record<string, Record<string, string>> = {
     EtcdBackupMissing: `Run \`npx orrery backup luna\`, which takes a snapshot. For the cause, read the log of the last job in the namespace \`${backupAddon}\`. For a downstream cluster, the label \`cronjob\` names the job`,
     DataBackupMissing:
       "It also fires for a database and for OpenBAO; the labels `kind`, `namespace` and `name` identify the data. Run `npx orrery backup luna`, which also renews the schedule. If the data no longer exists, remove it from `backup` in the stack file, and run `up`",
-    VolumeBackupFailed: `Read the job's log in the output of \`${kubectl} describe replicationsources -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for volumes](storage-reference.md#volumes)`,
-    DatabaseBackupFailed: `Read the error with \`${kubectl} get backups.postgresql.cnpg.io -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for databases](storage-reference.md#databases)`,
+    VolumeBackupFailed: `Read the job's log in the output of \`${kubectl} describe replicationsources -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for volumes](backups.md#your-own-volumes-and-databases)`,
+    DatabaseBackupFailed: `Read the error with \`${kubectl} get backups.postgresql.cnpg.io -n <namespace>\`, fix the cause, and run \`npx orrery backup luna\`. See [the limits for databases](backups.md#your-own-volumes-and-databases)`,
     DatabaseArchivingFailed:
-      "Check that the cluster reaches the bucket, and that its access key is valid. The database stops when its volume is full, so [enlarge the volume](disks.md#enlarge-a-volume) if the outage lasts",
+      "Check that the cluster reaches the bucket, and that its access key is valid. The database stops when its volume is full, so enlarge the volume, with `storageGiB` for an add-on, if the outage lasts",
     OpenBaoBackupFailed:
-      "Check that OpenBAO is unsealed, and run `npx orrery backup luna`. It prints a command if the job [needs a token](storage-reference.md#openbao)",
+      "Check that OpenBAO is unsealed, and run `npx orrery backup luna`. It prints a command if the job needs a token",
   },
   Storage: {
     CephDegraded: `Read the warning with \`${kubectl} describe cephclusters -n rook-ceph\`. Bring back a node that is down, or [purge its OSDs](volumes.md#ceph). Warnings about the types of keys do not fire it`,

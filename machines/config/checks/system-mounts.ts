@@ -50,7 +50,7 @@ function systemMountsIn(document: Plain, role: Role): SystemMount[] {
     if (!found) return [];
     const [folder, content, volume] = found;
     const hint = volume
-      ? `use a VolumeConfig named ${volume} on a new node with Talos 1.14 or later: docs/disks.md#etcd-on-its-own-partition`
+      ? `use a VolumeConfig named ${volume} on a new node with Talos 1.14 or later: docs/volumes.md#etcd-on-its-own-partition`
       : "use a folder below /var/mnt";
     return [{ key, point: String(point), source, folder, message: `hides ${content} in ${folder}`, hint }];
   };

@@ -11,7 +11,7 @@ import { possibleReplicas } from "../../observed/storage/replica-disks.ts";
 import { readVolumeFolders, readVolumesByDisk } from "../../observed/storage/volume-mounts.ts";
 import { askDeployed } from "../query-nodes.ts";
 
-export const removalGuide = "docs/disks.md#remove-a-data-disk";
+export const removalGuide = "docs/volumes.md#remove-a-data-disk";
 
 export interface DiskRemoval {
   node: string;

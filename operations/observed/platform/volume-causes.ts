@@ -52,7 +52,7 @@ function causeOf(node: NodeAddress, { name, phase, error }: UserVolume): Cause {
     return {
       object: `Node ${node.name}`,
       reason: foreignText().line(`its user volume ${name} is not mounted${error ? `: ${error}` : ""}`),
-      next: `its disk can still have the files, and new data for /var/mnt/${name} can land on the system disk, so check \`${cli("talosctl")} -n ${node.address} dmesg\`, and follow docs/disks.md#a-user-volume-is-not-mounted`,
+      next: `its disk can still have the files, and new data for /var/mnt/${name} can land on the system disk, so check \`${cli("talosctl")} -n ${node.address} dmesg\`, and follow docs/volumes.md#a-user-volume-is-not-mounted`,
       state: "failed",
       addons: [],
     };
@@ -62,7 +62,7 @@ function causeOf(node: NodeAddress, { name, phase, error }: UserVolume): Cause {
     object: `Node ${node.name}`,
     reason: foreignText().line(`its user volume ${name} is not ready: ${error || phase}`),
     next: hasFailed
-      ? `data for /var/mnt/${name} can land on the system disk, so check the disks with \`${command} discoveredvolumes\`, and follow docs/disks.md#a-user-volume-has-failed`
+      ? `data for /var/mnt/${name} can land on the system disk, so check the disks with \`${command} discoveredvolumes\`, and follow docs/volumes.md#a-user-volume-has-failed`
       : `if that lasts, see \`${command} volumestatus\``,
     state: hasFailed ? "failed" : "pending",
     addons: [],

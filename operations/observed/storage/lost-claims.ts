@@ -47,7 +47,7 @@ export interface LostClaims {
   unread: Map<string, string>;
 }
 
-export const unmountedGuide = "docs/disks.md#a-user-volume-is-not-mounted";
+export const unmountedGuide = "docs/volumes.md#a-user-volume-is-not-mounted";
 
 const nodesAtOnce = 8;
 const answerMs = 60_000;

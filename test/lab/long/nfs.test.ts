@@ -8,7 +8,17 @@ import { twoNodeSite } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
 
 const page = readFileSync(join(projectFolder, "docs/volumes.md"), "utf8");
-const recipes = [...page.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, text]) => parse(text).addons);
+const section = page.slice(page.indexOf("## Mount a NAS with NFS"));
+const uploads = {
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  metadata: { name: "uploads" },
+  spec: { accessModes: ["ReadWriteMany"], storageClassName: "nfs", resources: { requests: { storage: "100Gi" } } },
+};
+const recipes = [
+  ...[...section.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, text]) => parse(text).addons),
+  { photos: { after: ["csi-driver-nfs"], manifests: [uploads] } },
+];
 
 describe("the recipes for NFS", function () {
   this.timeout(600_000);

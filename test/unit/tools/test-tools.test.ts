@@ -39,7 +39,7 @@ describe("tools while tests run", () => {
     const long = ["conda", "etcd", "helm", "Crossplane's functions", "older talosctl"];
     assert.deepEqual(
       needs("test:long").sort(),
-      [...long, "chromium", "rclone", "ssh", "talosctl for real nodes"].sort(),
+      [...long, "age", "chromium", "rclone", "restic", "ssh", "talosctl for real nodes"].sort(),
     );
     assert.deepEqual(needs("test:lab"), needs("test:long"));
     assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), long);
@@ -51,7 +51,9 @@ describe("tools while tests run", () => {
       [...readFileSync(file, "utf8").matchAll(/testTool\("(\w+)"\)/g)]
         .filter(
           ([, tool]) =>
-            !needsOf([file]).includes(tool === "etcd" || tool === "helm" || tool === "rclone" ? tool : "conda"),
+            !needsOf([file]).includes(
+              tool === "etcd" || tool === "helm" || tool === "rclone" || tool === "restic" ? tool : "conda",
+            ),
         )
         .map(([, tool]) => `${file}: ${tool}`),
     );

@@ -10,7 +10,7 @@ it("a new Ceph cluster is not healthy on an old disk, until the manual's wipe ha
   const rig = await openRig("v1.13.9", [11, 21]);
   const api = rig.kubernetes();
   const metadata = { name: "ceph", namespace: "default" };
-  const guide = readFileSync(new URL("../../../../docs/disks.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../../../docs/volumes.md", import.meta.url), "utf8");
   const [, command = ""] = /### Erase a Ceph disk.*?(wipe disk [^\n]*) --insecure/s.exec(guide) ?? [];
   rig.machineOf("node21").hardware.disks.push({ name: "sdb", sizeGiB: 200, contents: { format: "bluestore" } });
   api.define({ "ceph.rook.io/v1/CephCluster": true });

@@ -185,7 +185,7 @@ describe("a worker that was edited", () => {
       "a lower limit",
       data([50], { maxSize: "30GiB" }),
       data([50], { maxSize: "20GiB" }),
-      /more than its limit of 20 GiB.*disks.md/,
+      /more than its limit of 20 GiB.*volumes.md/,
     ],
     [
       "a first limit of EPHEMERAL",
@@ -340,7 +340,7 @@ describe("a worker that was edited", () => {
       const withoutVolume = await configurationOf({});
       await rig.lab.world.clock.hold(rig.lab.talos.api.apply(rig.machineOf(worker.name), withoutVolume));
       await edit(to);
-      assert.match((await remaining()).join(), /the volume new has failed: .*1 have not enough space.*disks.md/);
+      assert.match((await remaining()).join(), /the volume new has failed: .*1 have not enough space.*volumes.md/);
       await withTools(({ talosctl }) => talosctl.call(worker, ["wipe", "disk", "sdb"]));
       await create(to, 22);
       assert.deepEqual(await remaining(), []);

@@ -54,7 +54,7 @@ describe("disks of a deployed cluster", () => {
     [
       { wk: { dataDisksGiB: undefined } },
       [
-        "workers.wk.dataDisksGiB: cannot remove scsi1 of lunawk01, lunawk02, because the data would be lost (permanently delete the data with `allowDataLoss: [lunawk01/scsi1, lunawk02/scsi1]`; see docs/disks.md#remove-a-data-disk)",
+        "workers.wk.dataDisksGiB: cannot remove scsi1 of lunawk01, lunawk02, because the data would be lost (permanently delete the data with `allowDataLoss: [lunawk01/scsi1, lunawk02/scsi1]`; see docs/volumes.md#remove-a-data-disk)",
       ],
     ],
     [{ wk: { dataDisksGiB: ["none"] }, allowDataLoss: ["lunawk01/scsi1", "lunawk02/scsi1"] }, []],
@@ -82,7 +82,7 @@ describe("disks of a deployed cluster", () => {
 
   it("names the disk whose entry was deleted, and not those that have moved up", () => {
     assert.deepEqual(problems({ wk: { dataDisksGiB: [{ sizeGiB: 50 }, 300] } }, stateWith([100, 50, 300])), [
-      "workers.wk.dataDisksGiB: cannot remove scsi1 of lunawk01, lunawk02 this way, because each entry belongs to the interface at its position (write `[none, { sizeGiB: 50 }, 300]`, and permanently delete the data with `allowDataLoss: [lunawk01/scsi1, lunawk02/scsi1]`; see docs/disks.md#remove-a-data-disk)",
+      "workers.wk.dataDisksGiB: cannot remove scsi1 of lunawk01, lunawk02 this way, because each entry belongs to the interface at its position (write `[none, { sizeGiB: 50 }, 300]`, and permanently delete the data with `allowDataLoss: [lunawk01/scsi1, lunawk02/scsi1]`; see docs/volumes.md#remove-a-data-disk)",
     ]);
   });
 
