@@ -54,6 +54,8 @@ config:
         settings:
           receive: { gateway: *gateway }
           login: { clientId: pending-grafana }
+          # `npx orrery secrets` asks for the URL. Other types are slack and email.
+          alerts: { default: ops, receivers: { ops: { type: webhook } } }
 
       cluster-api-operator: { settings: { infrastructure: [harvester] } }
       crossplane: true

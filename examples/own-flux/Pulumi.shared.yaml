@@ -18,7 +18,7 @@ config:
     releases:
       stable:
         talos: v1.14.1
-        kubernetes: 1.35.12
+        kubernetes: 1.36.8
         cilium: 1.20.6
         defaults: v1.8
         gatewayApi: 1.6.1

@@ -20,9 +20,8 @@ config:
 
     releases:
       stable:
-        # The Talos providers of Cluster API support Talos up to 1.13.
-        talos: v1.13.9
-        kubernetes: 1.35.12
+        talos: v1.14.1
+        kubernetes: 1.36.8
         cilium: 1.20.6
         defaults: v1.8
         gatewayApi: 1.6.1
@@ -34,8 +33,8 @@ config:
         bgpSpeaker: bird
       # Downstream clusters peer with their router through Cilium. Without a configuration, BIRD would keep their nodes from booting.
       plain:
-        talos: v1.13.9
-        kubernetes: 1.35.12
+        talos: v1.14.1
+        kubernetes: 1.36.8
         cilium: 1.20.6
         defaults: v1.8
         gatewayApi: 1.6.1

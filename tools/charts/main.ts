@@ -23,7 +23,6 @@ import { type Counts, chartText, objectsText, unavailableText, verdict } from ".
 import {
   clusterWithServices,
   named,
-  newerRelease,
   olderReleases,
   otherClusters,
   plannedClusters,
@@ -80,11 +79,11 @@ async function main(): Promise<number> {
   const plans = plannedClusters(root);
   const cases = casesOf(plans, entriesOf(positionals), otherClusters(root));
   const versioned = entriesOf(positionals).filter(({ chart }) => typeof chart?.version === "function");
-  cases.push(...casesOf([], versioned, [newerRelease()]));
   if (values.published) {
     cases.push(...casesOf([], versioned, olderReleases()));
     cases.push(...casesOf(plannedClusters(root, newestDefaults), entriesOf(positionals)));
   } else {
+    cases.push(...casesOf([], versioned, olderReleases().slice(-1)));
     cases.push(...monitoredCases(plans, entriesOf(positionals)));
   }
   const whole = positionals.length === 0;

@@ -44,22 +44,11 @@ function exampleClusters(): Record<string, ClusterPlan> {
 export function olderReleases(): NamedCluster[] {
   const home = homeCluster();
   const { gatewayApi: _, ...release } = home.facts.release;
-  return [{ kubernetes: "1.32.0", cilium: "1.19.11" }, { kubernetes: "1.33.0" }, { kubernetes: "1.34.0" }].map(
-    (older) => ({
-      cluster: { ...home, facts: { ...home.facts, release: { ...release, ...older } } },
-      title: `home with Kubernetes ${older.kubernetes}`,
-    }),
-  );
-}
-
-/** Returns a cluster with the Kubernetes of a new site, which selects newer charts than the examples do. */
-export function newerRelease(): NamedCluster {
-  const home = homeCluster();
-  const release = { ...home.facts.release, kubernetes: "1.36.0" };
-  return {
-    cluster: { ...home, facts: { ...home.facts, release } },
-    title: `home with Kubernetes ${release.kubernetes}`,
-  };
+  const later = ["1.33.0", "1.34.0", "1.35.0"].map((kubernetes) => ({ kubernetes }));
+  return [{ kubernetes: "1.32.0", cilium: "1.19.11" }, ...later].map((older) => ({
+    cluster: { ...home, facts: { ...home.facts, release: { ...release, ...older } } },
+    title: `home with Kubernetes ${older.kubernetes}`,
+  }));
 }
 
 export function platformExample(): ClusterPlan {
@@ -194,7 +183,7 @@ function otherDownstream(downstream: DownstreamConfig, release: string): Downstr
       server: "https://harvester.example.net:6443",
       namespace: "orrery",
       network: "orrery/vlan40",
-      images: { [release]: "orrery/talos" },
+      images: { [cluster.release ?? release]: "orrery/talos" },
       sshKeyPair: "orrery/key",
     },
     kubeRoute: "envoy-gateway-system/public",

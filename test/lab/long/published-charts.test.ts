@@ -12,7 +12,7 @@ import { openChartRepositories } from "../../../lab/charts/chart-repositories.ts
 import { type LoopbackServer, serveHttp } from "../../../lab/loopback.ts";
 import { emptyWorld } from "../../../lab/world/store.ts";
 import { World } from "../../../lab/world/world.ts";
-import { newerRelease, olderReleases, plannedClusters } from "../../../tools/charts/sample-clusters.ts";
+import { olderReleases, plannedClusters } from "../../../tools/charts/sample-clusters.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
@@ -26,10 +26,9 @@ const missing =
 
 describe("the check for published charts and images, for the whole project", function () {
   this.timeout(600_000);
-  const releases = [
-    ...plannedClusters(root),
-    ...[...olderReleases(), newerRelease()].map(({ cluster }) => cluster),
-  ].map(({ facts }) => facts.release);
+  const releases = [...plannedClusters(root), ...olderReleases().map(({ cluster }) => cluster)].map(
+    ({ facts }) => facts.release,
+  );
   let repositories: LoopbackServer;
   let mirror: LoopbackServer;
   let folder: string;

@@ -6,14 +6,10 @@ const retiredIngress = "add-on ingress-nginx: the project was retired";
 
 /** The beginnings of all warnings that the commands of a page print. The page of an example explains them. */
 const warnings: Record<string, string[]> = {
-  "README.md": [
-    noBackup,
-    "orrery:cluster.downstream.clusters.dev.bootTimeoutSeconds: the machines of dev cannot start",
-    "orrery:cluster.downstream.clusters.media.bootTimeoutSeconds: the machines of media cannot start",
-  ],
+  "README.md": [noBackup],
   "docs/first-cluster.md": [noBackup],
   "examples/frr/README.md": [noBackup],
-  "examples/harvester/README.md": [noBackup, noReceiver],
+  "examples/harvester/README.md": [noBackup],
   "examples/home/README.md": ["s3://backups/etcd/home/ has no etcd snapshot", "volume photos/photos has no backup yet"],
   "examples/own-flux/README.md": [noBackup],
   "examples/sveltos-flux/README.md": [

@@ -10,6 +10,7 @@ import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts
 import { clusterStacksIn, readStackFiles } from "../../../config/load.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
+import { forUpgrades } from "../../support/fleet.ts";
 import { requestOf } from "../../support/fleet-request.ts";
 import { runFleet, runImages, runReplace, runUpgrade } from "./checked-runs.ts";
 import { deployOrCopy } from "./deployed-labs.ts";
@@ -177,7 +178,8 @@ export class TestSite {
   /** Copies a stack file from a folder in `examples`. */
   addStack(stack: string, example = "fleet"): void {
     const name = `Pulumi.${stack}.yaml`;
-    copyFileSync(join(examples, example, name), join(this.folder, name));
+    const text = readFileSync(join(examples, example, name), "utf8");
+    writeFileSync(join(this.folder, name), ["fleet", "home"].includes(example) ? forUpgrades(text) : text);
   }
 
   /** Changes a stack file. */

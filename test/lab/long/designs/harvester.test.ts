@@ -79,7 +79,7 @@ describe("examples/harvester, deployed by commits", function () {
   it("upgrades a cluster, and resizes its control planes", async () => {
     const [media, dev] = [site.machines("media"), site.machines("dev")];
     site.edit("shared", ({ releases }) => {
-      releases.next = { ...releases.tenants, kubernetes: "1.35.12" };
+      releases.next = { ...releases.tenants, kubernetes: "1.36.9" };
     });
     site.edit("platform", ({ downstream }) => Object.assign(downstream.harvester.images, { next: "default/talos" }));
     editCluster("media", { release: "next", controlPlanes: { count: 3, cores: 8 } });
@@ -89,7 +89,7 @@ describe("examples/harvester, deployed by commits", function () {
     assert.deepEqual(sizes("media"), [...Array(3).fill("4 8192Mi"), ...Array(3).fill("8 8192Mi")]);
     const { objects } = site.cluster();
     for (const name of site.machines("media"))
-      assert.equal(objects[`Machine.cluster.x-k8s.io/media/${name}`]?.spec.version, "v1.35.12");
+      assert.equal(objects[`Machine.cluster.x-k8s.io/media/${name}`]?.spec.version, "v1.36.9");
     site.assertRuns("plex", "media");
   });
 

@@ -11,6 +11,8 @@ import { fleet } from "../../../support/fleet.ts";
 import { home } from "../../machines/fixtures.ts";
 
 const folder = join(import.meta.dirname, "golden");
+// Some chart versions depend on it, so it must not follow the example.
+const kubernetes = "1.35.12";
 const { shared, clusters } = readStackFiles(fleet);
 const site = {
   shared,
@@ -20,7 +22,10 @@ const plans = plansWith(oldestDefaults);
 const laterPlans = allDefaults.slice(1).map(plansWith);
 
 function plansWith(defaults: Defaults): ClusterPlan[] {
-  const releases = Object.entries(shared.releases).map(([name, release]) => [name, { ...release, defaults }]);
+  const releases = Object.entries(shared.releases).map(([name, release]) => [
+    name,
+    { ...release, defaults, kubernetes },
+  ]);
   const files = { ...site, shared: { ...shared, releases: Object.fromEntries(releases) } };
   return ["sol", "luna", "terra", "home"].map((stack) => planCluster(stack, files));
 }

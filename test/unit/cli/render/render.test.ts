@@ -10,7 +10,7 @@ import { renderCommand } from "../../../../cli/run/gitops/render-command.ts";
 import { shellWord } from "../../../../model/shell-word.ts";
 import { isPruneDisabled } from "../../../../operations/observed/gitops-objects.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
-import { fleet } from "../../../support/fleet.ts";
+import { fleet, forUpgrades } from "../../../support/fleet.ts";
 
 const machineLoop = ["ServiceAccount", "Role", "RoleBinding", "Deployment"].map((kind) => `${kind} media-machines`);
 
@@ -532,7 +532,7 @@ describe("fleet render", () => {
 
   for (const writeAs of ["cluster-api", "tenant-cluster"]) {
     it(`gives downstream clusters no release that pauses at canaries, with ${writeAs}`, () => {
-      const stack = parse(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8"));
+      const stack = parse(forUpgrades(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8")));
       const cluster = stack.config["orrery:cluster"];
       cluster.addons.crossplane = true;
       const { media } = cluster.downstream.clusters;
@@ -540,7 +540,7 @@ describe("fleet render", () => {
         delivery: "git",
         clusters: { media: { ...media, writeAs, controlPlanes: 3 } },
       });
-      const shared = readFileSync(join(fleet, "Pulumi.shared.yaml"), "utf8");
+      const shared = forUpgrades(readFileSync(join(fleet, "Pulumi.shared.yaml"), "utf8"));
       const sol = (talos: string, canaries: string[]) => {
         cluster.rollout = { canaries };
         writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));

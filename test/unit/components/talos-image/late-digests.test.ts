@@ -8,9 +8,11 @@ import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { recordLateDigests, withExistingImages } from "../../../../components/talos-image/late-digests.ts";
 import { type Release, type SharedConfig, sharedSchema } from "../../../../config/index.ts";
 import { exampleFolder } from "../../../../setup/places.js";
+import { forUpgrades } from "../../../support/fleet.ts";
 
 const digest = (letter: string) => `@sha256:${letter.repeat(64)}`;
-const example = (stack: string) => parse(readFileSync(join(exampleFolder, `Pulumi.${stack}.yaml`), "utf8"));
+const example = (stack: string) =>
+  parse(forUpgrades(readFileSync(join(exampleFolder, `Pulumi.${stack}.yaml`), "utf8")));
 
 /** The example's file with a release from the imager. Its first extension always has a digest. */
 function sharedFile(ofFrr = "", ofOwn = "", changes = {}) {

@@ -66,11 +66,11 @@ describe("`bootTimeoutSeconds` of a downstream cluster", () => {
     assert.deepEqual(timeoutsOf(), []);
   });
 
-  it("is not in the stack files of a clone, where a pull would replace deployed machines", () => {
+  it("is 0 in the stack files of a clone, where a pull would replace deployed machines", () => {
     const clusters = Object.values(readStackFiles(fleet).clusters.sol?.downstream?.clusters ?? {});
     assert.deepEqual(
       clusters.map(({ bootTimeoutSeconds }) => bootTimeoutSeconds),
-      [undefined, undefined],
+      [0, 0],
     );
   });
 

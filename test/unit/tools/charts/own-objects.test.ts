@@ -86,8 +86,8 @@ describe("the scope of the check", () => {
   it("includes a cluster with other nodes and addresses for every Kubernetes version", () => {
     const others = otherClusters(fleet);
     assert.deepEqual(others.map(({ title, cluster }) => [title, cluster.facts.release.kubernetes]).sort(), [
-      ["luna with one node and IPv6 alone", "1.35.12"],
-      ["luna with taints", "1.35.12"],
+      ["luna with one node and IPv6 alone", "1.36.8"],
+      ["luna with taints", "1.36.8"],
     ]);
     const [metrics, volumes] = plannedCharts(casesOf(plans, entriesOf(["metrics-server", "proxmox-csi"]), others));
     const valuesIn = (title: string, chart?: PlannedChart) =>
