@@ -25,6 +25,7 @@ import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../engine/stack-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
+import { programFilesOf } from "./program-inputs.ts";
 import type { StackRun } from "./stack-run.ts";
 
 const tag = "orrery:last-up";
@@ -45,14 +46,17 @@ const programFiles = [
 const programHash = hashOf(root, programFiles);
 
 /** Hashes of the code in projects, by folder. Node.js loads that code once, too. */
-const siteHashes = new Map<string, string>();
+const siteHashes = new Map<string, string | undefined>();
 
-/** Returns the hash of a project's own code: its entry point, its add-ons, and the files that they can import. */
-function siteHash(project: string): string {
+/** Returns the hash of a project's own code and its dependencies; undefined if that code has unknown inputs. */
+function siteHash(project: string): string | undefined {
+  if (siteHashes.has(project)) return siteHashes.get(project);
   const code = "{ts,mts,cts,js,mjs,cjs,json}";
   const patterns = project === root ? [`addons/**/*.${code}`] : [`**/*.${code}`, "{pnpm-lock.yaml,yarn.lock}"];
-  if (!siteHashes.has(project)) siteHashes.set(project, hashOf(project, patterns));
-  return siteHashes.get(project) ?? "";
+  // These can be outside of the project.
+  const imported = programFilesOf(project)?.map((file) => sha256(readFileSync(file)));
+  siteHashes.set(project, imported && sha256([hashOf(project, patterns), ...imported].join()));
+  return siteHashes.get(project);
 }
 
 function hashOf(cwd: string, patterns: string[]): string {
@@ -70,8 +74,8 @@ function hashOf(cwd: string, patterns: string[]): string {
 /** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
 export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
   const { engine, request, options } = run.fleet;
-  siteHash(engine.folders.project);
-  if (!options.skipUpToDate || request.refresh || hasOtherInputs(run, stack)) return false;
+  const isProgramKnown = siteHash(engine.folders.project) !== undefined;
+  if (!options.skipUpToDate || !isProgramKnown || request.refresh || hasOtherInputs(run, stack)) return false;
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
   const isSame = age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));

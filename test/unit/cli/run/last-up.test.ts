@@ -110,6 +110,24 @@ describe("cli/last-up", () => {
     }
   });
 
+  it("never skips a program with unknown inputs", async () => {
+    writeFileSync(join(folder, "index.ts"), 'import { readFileSync } from "node:fs";');
+    const { run, stack } = await deployed();
+    assert.equal(await isUpToDate(run, stack), false);
+  });
+
+  it("plans a cluster after a change of code that its program imports from outside of the site", async () => {
+    const load = (version: string) => import(`../../../../cli/run/last-up.ts?${version}`);
+    for (const file of ["common/settings.ts", "site/index.ts"]) write(file);
+    writeFileSync(join(folder, "site/index.ts"), 'import "../common/settings.ts";');
+    const { run, stack, engine } = await deployed();
+    engine.folders.project = join(folder, "site");
+    await recordUp(run, stack);
+    assert.equal(await (await load("same")).isUpToDate(run, stack), true);
+    writeFileSync(join(folder, "common/settings.ts"), "export {};");
+    assert.equal(await (await load("edited")).isUpToDate(run, stack), false);
+  });
+
   it("plans a cluster that another version of the program has deployed", async () => {
     cpSync(join(project, "cli/run/last-up.ts"), join(folder, "cli/run/last-up.ts"));
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
@@ -123,6 +141,7 @@ describe("cli/last-up", () => {
       "model/secret-marks.ts",
       "cli/engine/stack-secrets.ts",
       "cli/cluster-state/cluster-files.ts",
+      "cli/run/program-inputs.ts",
       "cli/state/deployed.ts",
       "cli/state/format.ts",
       "machines/proxmox/credentials.ts",
