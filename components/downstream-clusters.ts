@@ -15,7 +15,7 @@ import type { ExpectedSecret, KubernetesObject } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
 import { reportMachines } from "../operations/downstream/machine-progress.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
-import { endsWithEngine } from "../operations/hooks/ends-with-engine.ts";
+import { liveQuery } from "../operations/hooks/ends-with-engine.ts";
 import { hookLog, progressLog, resourceHook, whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
 import { type AutoscalerPlan, chartOfAutoscaler } from "./downstream-clusters/autoscaler.ts";
 import {
@@ -378,7 +378,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     if (pulumi.runtime.isDryRun()) return;
     const [log, warn] = [progressLog(), hookLog("warn", this)];
     const urn = pulumi.createUrn(name, type, this);
-    const show = endsWithEngine(async () => {
+    const show = liveQuery(undefined, async () => {
       await whenRegistered(dependsOn);
       const kubeconfig = await whenKnown(this.args.kubeconfig);
       await reportMachines(

@@ -6,6 +6,7 @@ import type { ChartReader } from "./addon-sources.ts";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { cli } from "./command-name.ts";
+import { aboutSettingsOf } from "./hint-context.ts";
 import { isObject } from "./is-object.ts";
 import { leavesOf } from "./leaf-values.ts";
 import { limits } from "./limits.ts";
@@ -36,6 +37,10 @@ export const sharedFile = "Pulumi.shared.yaml";
 const parsed = new Map<string, { text: string; result: CheckedFile }>();
 
 export function checkFile(path: string, file: string): CheckedFile {
+  return aboutSettingsOf(stackOf(file), () => checkCached(path, file));
+}
+
+function checkCached(path: string, file: string): CheckedFile {
   const { text, problem } = readText(path);
   if (text === undefined) return { problems: [{ file, path: "", message: problem ?? "cannot be read" }] };
   const known = parsed.get(path);

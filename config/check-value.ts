@@ -117,7 +117,7 @@ function secretsIn(value: unknown, path: PropertyKey[]): Problem[] {
   if (Array.isArray(value)) return value.flatMap((entry, index) => secretsIn(entry, [...path, index]));
   if (!isObject(value)) return [];
   if (typeof value.secure === "string" && Object.keys(value).length === 1) {
-    const hint = `use a flat key: ${cli("pulumi", "<stack>")} config set --secret ${namespace}:<name>`;
+    const hint = `use a flat key: ${cli("pulumi")} config set --secret ${namespace}:<name>`;
     return [{ path: pathOf(path), message: "is a secret inside an object, which Pulumi would not keep secret", hint }];
   }
   return Object.entries(value).flatMap(([key, entry]) => secretsIn(entry, [...path, key]));

@@ -3,7 +3,7 @@
  * a command must not become part of a resource or of a generated file.
  */
 import { sep } from "node:path";
-import { hasArguments, hintedStack, invocation } from "./hint-context.ts";
+import { hasArguments, hintedStack, invocation, isAboutOtherStack } from "./hint-context.ts";
 
 /** True if Orrery runs as a dependency of a site, and false in its own repository. */
 export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_modules${sep}`);
@@ -81,9 +81,9 @@ export function deployCommand(stack: string): string {
  */
 export function cli(tool: Tool, stack?: string): string {
   const called = invocation();
-  if (!called) return tool;
+  if (!called && !isAboutOtherStack()) return tool;
   // A command for a cluster can also deploy `shared`.
-  const name = stack ?? hintedStack(tool === "pulumi" ? undefined : called.cluster);
+  const name = stack ?? hintedStack(tool === "pulumi" ? undefined : called?.cluster);
   return `${commandLine(`exec --stack ${name}`)} ${tool}`;
 }
 

@@ -31,6 +31,8 @@ interface HintedStack {
   site?: HintedSite;
   /** Position at which the program creates its `Cluster`. @default that of the surrounding stack */
   call?: Position;
+  /** Whether the run is that of another stack. @default false */
+  isForeign?: boolean;
 }
 
 /** A variable, so that it also applies to the programs that the engine and `exec` start. */
@@ -61,6 +63,17 @@ export function invocation(): Invocation | undefined {
 export function aboutStack<T>(stack: HintedStack, work: () => T): T {
   const { site, call } = stacks.getStore() ?? {};
   return stacks.run({ site, call, ...stack }, work);
+}
+
+/** Runs `work`, which checks the settings of a stack. The run can be that of any other stack. */
+export function aboutSettingsOf<T>(name: string, work: () => T): T {
+  const current = stacks.getStore();
+  return current?.name === name ? work() : aboutStack({ name, isForeign: current !== undefined }, work);
+}
+
+/** Returns whether hints are about another stack than that of the run. */
+export function isAboutOtherStack(): boolean {
+  return stacks.getStore()?.isForeign === true;
 }
 
 /** Binds the function of a hook to the current stack, because the engine calls it outside of the program's run. */

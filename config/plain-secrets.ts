@@ -65,5 +65,5 @@ function hint(place: string, canRefer: boolean): string {
     return "remove it and replace the secret; docs/add-ons.md lists the secret keys of each add-on";
   }
   if (!canRefer) return "remove it and replace the secret, because this file has exposed it";
-  return `write ${referenceTo("<name>")} instead, and set it: ${cli("pulumi", "<stack>")} config set --secret orrery:<name>`;
+  return `write ${referenceTo("<name>")} instead, and set it: ${cli("pulumi")} config set --secret orrery:<name>`;
 }

@@ -1,6 +1,6 @@
 import { messageOf } from "../model/message.ts";
 import { pauses } from "./clock.ts";
-import { throwIfStopped } from "./tools/run-tool.ts";
+import { canStartTools, throwIfStopped } from "./tools/run-tool.ts";
 
 /** Seconds between the first polls. Most of what is polled is ready soon. */
 const firstIntervals = [0.25, 0.25, 0.5, 0.5, 1, 1, 1, 2, 2, 3];
@@ -15,7 +15,8 @@ function fixedIntervalMs(): number | undefined {
 }
 
 /** Waits between two polls. */
-export function pause(seconds: number): Promise<void> {
+export async function pause(seconds: number): Promise<void> {
+  if (!canStartTools()) throw new Error("mocks have no running system to wait for");
   return pauses.sleep(fixedIntervalMs() ?? seconds * 1000);
 }
 

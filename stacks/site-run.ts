@@ -1,4 +1,5 @@
 /** What surrounds the run of every stack: the site's add-ons, transforms and stack files, and the checks of the SDK. */
+
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { useAddonsOf } from "../catalogue/plan/addon-folder.ts";
@@ -6,6 +7,7 @@ import { writeStoredCommands } from "../components/stored-commands.ts";
 import { asTransformation } from "../components/transforms.ts";
 import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
+import { withoutTools } from "../machines/tools/run-tool.ts";
 import { messageOf } from "../model/message.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
@@ -37,19 +39,26 @@ export async function runInSite(
   if (!isMocked()) requireRehearsalBackend(options.folder);
 
   const stack = pulumi.getStack();
-  const run = (): Promise<Outputs> => readAndRun(stack, runStack, options);
+  const run = (onRead?: (files: StackFiles) => void): Promise<Outputs> => readAndRun(stack, runStack, options, onRead);
   // `orrery` prints the summary itself.
   const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
   const folder = resolve(site.folder ?? ".");
-  return aboutStack({ name: stack, hasArguments: own?.cluster !== undefined, site: { folder } }, () =>
-    hasSummary ? withClosingSummary(stack, run) : run(),
-  );
+  return aboutStack({ name: stack, hasArguments: own?.cluster !== undefined, site: { folder } }, () => {
+    if (isMocked()) return withoutTools(run);
+    return hasSummary ? withClosingSummary(stack, run) : run();
+  });
 }
 
-function readAndRun(stack: string, runStack: StackProgram, options: ProgramOptions): Promise<Outputs> {
+function readAndRun(
+  stack: string,
+  runStack: StackProgram,
+  options: ProgramOptions,
+  onRead?: (files: StackFiles) => void,
+): Promise<Outputs> {
   return withStackFiles(stack, options, (written) =>
     registerAllResources(async () => {
       const files = isMocked() ? written : await readExistingImages(stack, written, options.folder);
+      onRead?.(files);
       return runStack(stack, files, options);
     }),
   );

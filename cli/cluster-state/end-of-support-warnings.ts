@@ -1,5 +1,5 @@
 /** Warns about versions of Talos and Kubernetes whose support has ended, or ends soon. */
-import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { kubernetesRange, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { endOfSupport, type Project } from "../../config/end-of-support.ts";
 import type { Versions } from "../../model/facts.ts";
 import { inTests } from "../../setup/in-tests.js";
@@ -14,7 +14,7 @@ function today(): string {
 }
 
 /**
- * Returns one warning for each minor version, however many downstream clusters have it.
+ * Returns one warning for each minor version and its advice, however many downstream clusters have it.
  * @param downstream by name
  */
 export function supportWarnings(
@@ -23,19 +23,34 @@ export function supportWarnings(
 ): string[] {
   const others = [...downstream];
   return (["Talos", "Kubernetes"] as const).flatMap((project) => {
-    const minor = (versions: Versions) => minorOf(project === "Talos" ? versions.talos : versions.kubernetes);
-    const ofOthers = [...Map.groupBy(others, ([, versions]) => minor(versions))].map(([version, same]) => ({
-      version,
-      place: ` in ${same.map(([name]) => name).join(", ")}`,
-    }));
-    return [...(own ? [{ version: minor(own), place: "" }] : []), ...ofOthers].flatMap(({ version, place }) => {
+    const warningOf = (versions: Versions, place = ""): string | undefined => {
+      const version = minorOf(project === "Talos" ? versions.talos : versions.kubernetes);
       const end = nearEnd(project, version);
-      if (!end) return [];
+      if (!end) return undefined;
       const support = project === "Talos" ? "community support" : "support";
       const when = `${end < today() ? "ended" : "ends"} on ${end}`;
-      return `${project} ${version}${place}: its ${support} ${when}; upgrade to ${successorOf(project, version)} or newer: docs/upgrade.md`;
+      const advice =
+        project === "Talos" ? `upgrade to ${successorOf(project, version)} or newer` : kubernetesAdvice(versions);
+      return `${project} ${version}${place}: its ${support} ${when}; ${advice}: docs/upgrade.md`;
+    };
+    const ofOthers = [...Map.groupBy(others, ([, versions]) => warningOf(versions)).values()].map((same) => {
+      const [[, versions]] = same as [(typeof same)[number]];
+      return warningOf(versions, ` in ${same.map(([name]) => name).join(", ")}`);
     });
+    return [own && warningOf(own), ...ofOthers].filter((text) => text !== undefined);
   });
+}
+
+/** Only names a version that the cluster's Talos supports. */
+function kubernetesAdvice({ talos, kubernetes }: Versions): string {
+  const wanted = successorOf("Kubernetes", kubernetes);
+  const range = kubernetesRange(talos);
+  if (range?.holds(wanted)) return `upgrade to ${wanted}`;
+  for (let minor = minorNumber(wanted) - 1; minor > minorNumber(kubernetes); minor -= 1) {
+    if (range?.holds(`1.${minor}`))
+      return `upgrade to 1.${minor}, the newest that Talos ${minorOf(talos)} supports, then upgrade Talos`;
+  }
+  return `upgrade Talos first, because Talos ${minorOf(talos)} supports no newer version`;
 }
 
 function nearEnd(project: Project, version: string): string | undefined {

@@ -7,12 +7,13 @@ import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf, typeOf } from "../../model/urn.ts";
 import {
   type Comparison,
+  changedReleases,
   newChartVersions,
   type StackView,
-  type Versions,
   viewOf,
 } from "../../stacks/summary/comparison.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
+import { versionChanges } from "../../stacks/summary/version-changes.ts";
 import { reported, type StackOutcome } from "../summary/outcome.ts";
 
 export interface StackReview {
@@ -90,20 +91,11 @@ function warningsOf(outcome: StackOutcome): string[] {
   return sorted(texts);
 }
 
-function versionsOf({ before, after }: Comparison): string[] {
-  if (after.release) return versionChanges(before.release, after.release);
-  return sorted(Object.keys({ ...before.releases, ...after.releases })).flatMap((name) => {
-    const next = after.releases[name];
-    const changes = next ? versionChanges(before.releases[name], next) : ["removed"];
-    return changes.length > 0 ? `release ${name}: ${changes.join(", ")}` : [];
-  });
-}
-
-function versionChanges(old: Versions | undefined, next: Versions): string[] {
-  const parts = { talos: "Talos", kubernetes: "Kubernetes", cilium: "Cilium" };
-  return (Object.entries(parts) as [keyof Versions, string][])
-    .filter(([part]) => old?.[part] !== next[part])
-    .map(([part, name]) => `${name} ${old?.[part] ? `${old[part]} -> ` : ""}${next[part]}`);
+function versionsOf(comparison: Comparison): string[] {
+  const { before, after } = comparison;
+  return after.release
+    ? versionChanges(before.release, after.release)
+    : changedReleases(comparison).map(({ text }) => text);
 }
 
 function nodeChangesOf(outcome: StackOutcome, { nodes }: StackView): string[] {

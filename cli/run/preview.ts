@@ -5,6 +5,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { viewOf } from "../../stacks/summary/comparison.ts";
 import { labelOf } from "../../stacks/summary/labels.ts";
 import { setReports } from "../../stacks/summary/reports.ts";
+import { followersOf } from "../../stacks/summary/version-changes.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
@@ -59,11 +60,12 @@ export async function preview(run: StackRun): Promise<void> {
   if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
 }
 
-function addPlan({ outcome, plan, tracker }: StackRun, { opened }: EngineStack): void {
+function addPlan({ stack, fleet, outcome, plan, tracker }: StackRun, { opened }: EngineStack): void {
   outcome.comparison = {
     cluster: plan?.facts.name,
     before: viewOf(plainOutputs(opened)),
     after: viewOf(tracker.outputs),
+    ...(stack === sharedStack && { followers: followersOf(fleet.selection.files.clusters) }),
   };
   if (plan) outcome.leftToGit = managedByGitIn(opened, plan);
   outcome.unchangedResources = tracker.unchangedResources;

@@ -50,7 +50,8 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   for (const text of stack.restores ?? [])
     lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
   lines.push(...planLines(stack, hasPlan(stack), outcome.verb === "preview" ? "--verbose" : undefined, outcome.stacks));
-  if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
+  if (stack.summary?.kind === "cluster")
+    lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder), ...labNote(outcome));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.deployedFrom) lines.push(`  deployed with ${describeCheckout(stack.deployedFrom)}`);
   lines.push(...findingLines(stack));
@@ -121,6 +122,11 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
     ["talosconfig", shortPath(cluster.talosconfig, folder)],
   ];
   return indent([nodeTable(cluster, conditions), ...dataLines(cluster.data), ...factLines(facts)].join("\n"));
+}
+
+/** The lab's clusters only exist while `exec` runs their simulated tools. */
+function labNote({ lab }: FleetOutcome): string[] {
+  return lab ? ["  in the lab, both files only work through `exec`"] : [];
 }
 
 function dataLines({ items }: DataStatus = { items: [] }): string[] {

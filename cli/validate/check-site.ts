@@ -1,4 +1,5 @@
 /** Runs those checks of `preview` that only need the files of a site. */
+
 import { clusterSchema } from "../../config/cluster.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { isObject } from "../../config/is-object.ts";
@@ -7,14 +8,19 @@ import { ConfigError, locate, type Problem } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
 import { skippedPatchCheck } from "../../machines/config/checks/index.ts";
+import { keptDefaults, needsState, siteDefaults } from "../../stacks/charts/kept-defaults.ts";
+import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { ignoredSettings } from "../../stacks/checks/settings/ignored-settings.ts";
 import { misspelledKeys } from "../../stacks/checks/settings/misspelled-keys.ts";
 import { plainKeys } from "../../stacks/checks/settings/plaintext-secrets.ts";
-import { clusterWarnings } from "../../stacks/cluster/warnings.ts";
+import { clusterWarnings, versionWarnings } from "../../stacks/cluster/warnings.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { vnetRangeProblems } from "../../stacks/plan/vnet-collisions.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
+import { digestWarnings } from "../../stacks/read/existing-images.ts";
 import { writtenConfig } from "../../stacks/read/stack-config.ts";
+import { evpnPeers, zoneWarnings } from "../../stacks/shared/evpn-routing.ts";
 import { extensionHazards, repeatedDevices } from "../../stacks/shared/repeated-entries.ts";
 import { runtimeProblems } from "../../tools/language-host/runtime-options.js";
 import { checkSelection, type Selection } from "../cluster-state/stack-selection.ts";
@@ -59,20 +65,35 @@ export function checkSite(project: string): SiteFindings {
   if (!selection) return found;
   const { files, plans, texts, withoutCluster } = selection;
   if (problems.length === 0) found.errors.push(...vnetRangeProblems(files));
-  // Only the state shows whether these are new, in which case `up` refuses them.
-  const hazards = extensionHazards(files.shared.releases, {}).map(({ problem }) => problem);
-  found.warnings.push(...locate([...hazards, ...repeatedDevices(files.shared)], stackFileName(sharedStack), sharedKey));
+  found.warnings.push(...sharedWarnings(files.shared));
   for (const [stack, plan] of Object.entries(plans)) {
     const isValid = !problems.some(({ file }) => file === stackFileName(stack) || file === stackFileName(sharedStack));
     // The plan of an invalid file has defaults in place of the mistakes.
     if (isValid) aboutStack({ name: stack }, () => checkPlan(project, stack, plan, selection, found));
   }
-  for (const stack of Object.keys(texts)) found.warnings.push(...plainKeyWarnings(project, stack, found.errors));
+  for (const stack of Object.keys(texts)) {
+    aboutStack({ name: stack }, () => {
+      found.warnings.push(...plainKeyWarnings(project, stack, found.errors));
+      found.warnings.push(...ignoredKeyWarnings(project, stack, [...found.errors, ...found.warnings]));
+    });
+  }
   for (const stack of withoutCluster.keys()) {
     const reason = `its file has no ${clusterKey}, and only pulumi can check a cluster that a program defines`;
     found.skipped.push({ check: "cluster", stack, reason });
   }
   return found;
+}
+
+function sharedWarnings(shared: Selection["files"]["shared"]): Problem[] {
+  // Only the state shows whether these are new, in which case `up` refuses them.
+  const hazards = extensionHazards(shared.releases, {}).map(({ problem }) => problem);
+  const problems = [
+    ...hazards,
+    ...repeatedDevices(shared),
+    ...digestWarnings(shared).map((message) => ({ path: "releases", message })),
+    ...zoneWarnings(shared, evpnPeers(shared)).map((message) => ({ path: "sdn", message })),
+  ];
+  return locate(problems, stackFileName(sharedStack), sharedKey);
 }
 
 function settingsOf(project: string, { errors }: SiteFindings): { name?: unknown } {
@@ -99,7 +120,13 @@ function hasSecrets(texts: Selection["texts"]): boolean {
   });
 }
 
-function checkPlan(project: string, stack: string, plan: ClusterPlan, { texts }: Selection, found: SiteFindings): void {
+function checkPlan(
+  project: string,
+  stack: string,
+  plan: ClusterPlan,
+  { texts, files }: Selection,
+  found: SiteFindings,
+): void {
   const text = texts[stack] ?? "";
   // A preview in the lab creates missing secrets, so they are not errors.
   const secrets = secretProblems(stack, text, plan, project);
@@ -113,11 +140,46 @@ function checkPlan(project: string, stack: string, plan: ClusterPlan, { texts }:
   const deployed = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [] };
   const nothing = { guests: [], deployed, unfinished: [], heldBecause: undefined };
   const published = { releases: plan.shared.releases, images: {} };
-  for (const warning of clusterWarnings(stack, plan, { ...nothing, published })) {
+  const ofVersions = checkVersions(stack, firstPlan(stack, plan, files), found);
+  for (const warning of [...clusterWarnings(stack, plan, { ...nothing, published }), ...ofVersions]) {
     const message = typeof warning === "string" ? warning : warning.text;
     if (message.includes(skippedPatchCheck)) found.skipped.push({ check: "patches", stack, reason: message });
     else found.warnings.push(...locate([withPath(message)], stackFileName(stack), clusterKey));
   }
+}
+
+/** Returns the plan with the defaults that a new site gets if its releases name none. */
+function firstPlan(stack: string, plan: ClusterPlan, files: Selection["files"]): ClusterPlan {
+  if (!Object.values(files.shared.releases).some(needsState)) return plan;
+  const kept = keptDefaults(files.clusters[stack], undefined, siteDefaults());
+  return checkCluster(stack, files, { kept }).plan ?? plan;
+}
+
+/** Returns the warnings that stay after an `up`. The others are only notes, because no edit can resolve them. */
+function checkVersions(stack: string, plan: ClusterPlan, { skipped }: SiteFindings): string[] {
+  const planned = new Map(plannedCharts(plan).map((each) => [chartKey(each), each.chart.version]));
+  const lasting = versionWarnings(plan, (chart) => planned.get(chartKey(chart)));
+  for (const text of versionWarnings(plan, () => undefined).filter((each) => !lasting.includes(each))) {
+    skipped.push({ check: "new-versions", stack, reason: `whether this version is new; if so, ${text}` });
+  }
+  return lasting;
+}
+
+/** @param reported findings, whose keys get no second one */
+function ignoredKeyWarnings(project: string, stack: string, reported: readonly Problem[]): Problem[] {
+  const file = stackFileName(stack);
+  return Object.entries(writtenConfig(project, stack))
+    .filter(([key]) => key !== clusterKey && key !== sharedKey)
+    .filter(([key]) => !reported.some((each) => each.file === file && each.path === key))
+    .flatMap(([key, value]) => {
+      // Pulumi gives a program objects as JSON.
+      const config = { [key]: typeof value === "string" ? value : JSON.stringify(value) };
+      return ignoredSettings(stack, config, () => ({})).map((text) => ({
+        file,
+        path: key,
+        message: text.replace(`${key} `, ""),
+      }));
+    });
 }
 
 /** Warnings are texts. Most begin with the path of their setting or the name of their add-on, or name it in their hint. */

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
 import { readClusterUid, waitForClusterUid } from "../../operations/downstream/connect.ts";
-import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { liveQuery } from "../../operations/hooks/ends-with-engine.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { BackupSteps, type BackupStepsArgs } from "../platform-addons/backup-steps.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
@@ -55,7 +55,7 @@ function clusterUid(
   if (deployed.isDestroyed) return pulumi.output(lastUid);
   const isExpected = !isByTenant && (delivery === "direct" || lastUid !== "");
   const hint = delivery === "git" ? "check that Git has the files of `render`" : "check its TenantCluster";
-  const ask = endsWithEngine(async (config: string): Promise<string> => {
+  const ask = liveQuery(lastUid, async (config: string): Promise<string> => {
     const found = await observe(() => readClusterUid(config, name));
     if (found.isKnown && (found.value || !isExpected)) return found.value ?? lastUid;
     if (pulumi.runtime.isDryRun()) return found.isKnown ? pulumi.runtime.unknownValue : lastUid;

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../config/command-name.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import { type KeysEnvironment, putKeysBack, readKeys } from "../../operations/downstream/saved-keys.ts";
-import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { liveQuery } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
@@ -67,7 +67,7 @@ export class SavedKeys {
     if (isDestroyed || (saved && delivery === "direct" && !isByTenant && !asksAgain)) return pulumi.secret(saved);
     const warn = hookLog("warn");
     const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;
-    const ask = endsWithEngine(async (config: string): Promise<string> => {
+    const ask = liveQuery(saved, async (config: string): Promise<string> => {
       const found = await observe(() => readKeys(config, name));
       const current = (found.isKnown && found.value) || saved;
       const hint = found.isKnown ? `when its first machine exists, ${again}` : found.reason;

@@ -20,7 +20,7 @@ import { missingItems, type StepEnvironment, type StepRecord } from "../../opera
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/connect.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { liveQuery } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks, warningLog } from "./backup-hooks.ts";
@@ -158,7 +158,7 @@ export class BackupSteps {
     } = this.args;
     const warn = warningLog(downstream);
     const command = orrery(`up ${pulumi.getStack()}`);
-    const ask = endsWithEngine(async (config: string, uid: string) => {
+    const ask = liveQuery({}, async (config: string, uid: string) => {
       const waits = this.platform.awaitsItems && uid !== scheduled?.clusterUid && !pulumi.runtime.isDryRun();
       const found = await observe(async () => {
         const own = downstream ? await readKubeconfig(config, downstream.name) : config;

@@ -8,7 +8,7 @@ import { minorOf } from "../../config/compatibility.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { sha256 } from "../tools/checksums.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
-import { toolEnvironment } from "../tools/run-tool.ts";
+import { canStartTools, toolEnvironment } from "../tools/run-tool.ts";
 import { translated } from "./forms/translate.ts";
 import { hasDocuments, olderForm } from "./forms/versions.ts";
 import type { Plain } from "./patches/stack-patches.ts";
@@ -25,7 +25,7 @@ export interface Generation {
   kubernetes: string;
 }
 
-/** Has neither property if no suitable `talosctl` is installed, which `up` reports. */
+/** Has neither property if no suitable `talosctl` is installed, which `up` reports, and under mocks. */
 interface Generated {
   /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
   text?: string;
@@ -62,6 +62,7 @@ export function generationArguments(generation: Generation, secrets: string, pat
 }
 
 export function generateAsWritten(generation: Generation, patches: readonly Plain[]): Generated {
+  if (!canStartTools()) return {};
   const texts = patches.map(patchText);
   const key = sha256(JSON.stringify([generation, texts]));
   const result = known.get(key) ?? inFolder((folder) => generateIn(folder, generation, texts));

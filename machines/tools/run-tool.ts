@@ -75,6 +75,18 @@ export function stopSignal(): AbortSignal | undefined {
   return signals.getStore();
 }
 
+const toolless = new AsyncLocalStorage<true>();
+
+/** Runs `work` for a test with mocks. Inside it, starting a tool or waiting for a condition fails immediately. */
+export function withoutTools<T>(work: () => T): T {
+  return toolless.run(true, work);
+}
+
+/** Returns false inside {@link withoutTools}. */
+export function canStartTools(): boolean {
+  return !toolless.getStore();
+}
+
 /** Throws the abort reason if the signal of the enclosing {@link stoppedBy} is aborted. */
 export function throwIfStopped(): void {
   stopSignal()?.throwIfAborted();
@@ -102,6 +114,7 @@ export function toolEnvironment(): NodeJS.ProcessEnv {
  * @throws ToolError if it cannot be started or times out
  */
 export async function run(program: string, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  if (!canStartTools()) throw new ToolError(`${program} is not started under mocks`);
   const result = await inTurn(() => runNow(program, args, options));
   if (result.code === 0) listeners.getStore()?.();
   return result;

@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { type EngineChannel, engineChannel } from "../sdk-patches/engine-channel.ts";
+import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { exitIfInterrupted, interruptSignal, untilAborted } from "./interrupt.ts";
 
 /** State of a connection that was lost or closed: `connectivityState` of @grpc/grpc-js from `TRANSIENT_FAILURE`. */
@@ -23,6 +24,17 @@ export function endsWithEngine<A extends unknown[], R>(
   const bound = async (...args: A) => stoppedBy(signal, () => work(...args));
   const interrupted = interruptSignal();
   return interrupted ? (...args) => untilAborted(interrupted, () => bound(...args)) : bound;
+}
+
+/**
+ * Like {@link endsWithEngine}, for a query that the program makes itself instead of in a hook.
+ * @param mocked the answer under mocks, which have no running system
+ */
+export function liveQuery<A extends unknown[], R>(
+  mocked: NoInfer<R>,
+  work: (...args: A) => Promise<R>,
+): (...args: A) => Promise<R> {
+  return isMocked() ? async () => mocked : endsWithEngine(work);
 }
 
 function watchChannel(channel: EngineChannel): AbortSignal {

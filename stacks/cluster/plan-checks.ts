@@ -1,9 +1,7 @@
 /** The guards that compare a cluster's plan with what runs, in their order. */
 
 import { join } from "node:path";
-import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
-import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Warning, WarningLog } from "../../model/effects.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import type { GuardName } from "../../model/guards.ts";
@@ -16,10 +14,9 @@ import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
-import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { chartStepRefusal } from "../charts/chart-steps.ts";
-import { definitionWarnings, limitWarnings, lostValueWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import { definitionWarnings, lostValueWarnings } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { ReleaseGuard } from "../charts/release-guard.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
@@ -52,7 +49,7 @@ import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
 import { removedVms } from "./vm-ownership.ts";
-import { clusterWarnings } from "./warnings.ts";
+import { clusterWarnings, versionWarnings } from "./warnings.ts";
 
 /** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
 export type RunKind = "up" | "import" | "destroy";
@@ -239,14 +236,7 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
 
 async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckContext): Promise<void> {
   const charts = plannedCharts(plan);
-  const stored = storedCharts(deployed);
-  const ofVersions = [...untestedWarnings(charts, stored), ...limitWarnings(charts)];
-  // The release that the cluster waits for can already have the fixes.
-  if (!heldBecause) ofVersions.push(...advisoryWarnings(plan));
-  if (defaultsOf(plan.facts) === nextDefaults)
-    warn(
-      `the defaults ${nextDefaults} change with each update of Orrery; outside the lab, set released ones, such as ${newestDefaults}`,
-    );
+  const ofVersions = versionWarnings(plan, storedCharts(deployed), heldBecause !== undefined);
   const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
   for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
     warn(warning);

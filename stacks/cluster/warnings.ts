@@ -1,17 +1,22 @@
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { deployedAddon, unprovenSettingWarnings } from "../../catalogue/plan/fixed-settings.ts";
 import { ineffectiveLabels } from "../../catalogue/plan/label-typos.ts";
+import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
 import { describe } from "../../config/problems.ts";
 import { downstreamTimeoutWarnings } from "../../machines/config/boot-timeout.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Warning } from "../../model/effects.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import type { Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
-import { storedCharts } from "../charts/stored-charts.ts";
+import { advisoryWarnings } from "../charts/advisory-warnings.ts";
+import { limitWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { storedCharts, type VersionOf } from "../charts/stored-charts.ts";
 import { receiverWarnings } from "../checks/addons/alert-receivers.ts";
 import { openbaoSetUpWarnings } from "../checks/addons/openbao-set-up.ts";
 import { partialLabelWarnings } from "../checks/addons/partial-labels.ts";
@@ -89,5 +94,20 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(downstream ? downstreamDataWarnings(deployed, downstream) : []),
     ...downstreamTimeoutWarnings(config),
     ...(downstream?.warnings ?? []),
+  ];
+}
+
+/**
+ * Returns the warnings about the versions of a cluster's charts, images and defaults.
+ * @param isHeld whether the cluster waits for a release, which can already have the fixes of advisories
+ */
+export function versionWarnings(plan: ClusterPlan, stored: VersionOf, isHeld = false): string[] {
+  const charts = plannedCharts(plan);
+  const ofNext = `the defaults ${nextDefaults} change with each update of Orrery; outside the lab, set released ones, such as ${newestDefaults}`;
+  return [
+    ...(defaultsOf(plan.facts) === nextDefaults ? [ofNext] : []),
+    ...untestedWarnings(charts, stored),
+    ...limitWarnings(charts),
+    ...(isHeld ? [] : advisoryWarnings(plan)),
   ];
 }

@@ -2,6 +2,7 @@
 
 import { relative } from "node:path";
 import { type AddonPlan, machineRequirements } from "../../catalogue/plan/addon-plan.ts";
+import { aboutSettingsOf } from "../../config/hint-context.ts";
 import {
   type ClusterConfig,
   checkStackFiles,
@@ -126,7 +127,7 @@ interface Checked {
  */
 export function checkCluster(stack: string, site: Site, existing: Existing = {}): Checked {
   try {
-    const checked = tryCluster(stack, site, existing);
+    const checked = aboutSettingsOf(stack, () => tryCluster(stack, site, existing));
     return { ...checked, problems: withWrittenIndexes(checked.problems, site.clusters[stack], clusterKey) };
   } catch (error) {
     const { message, stack: trace = "" } =

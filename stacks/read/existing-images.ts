@@ -23,12 +23,17 @@ export async function readExistingImages(stack: string, files: StackFiles, proje
   if (stack !== sharedStack) return { ...files, shared };
 
   if (!pulumi.runtime.isDryRun()) recordLateDigests(files.shared, shared, folder);
-  for (const [name, release] of releases) {
-    for (const image of extensionImages(release).filter((each) => each === withoutDigest(each))) {
-      pulumi.log.warn(
-        `release ${name}: extension ${image} has no digest, so the next image can get other content; append @ and the output of: crane digest ${image}`,
-      );
-    }
-  }
+  for (const warning of digestWarnings(files.shared)) pulumi.log.warn(warning);
   return { ...files, shared };
+}
+
+export function digestWarnings({ releases }: StackFiles["shared"]): string[] {
+  return Object.entries(releases).flatMap(([name, release]) =>
+    extensionImages(release)
+      .filter((image) => image === withoutDigest(image))
+      .map(
+        (image) =>
+          `release ${name}: extension ${image} has no digest, so the next image can get other content; append @ and the output of: crane digest ${image}`,
+      ),
+  );
 }

@@ -1,5 +1,7 @@
 /** Finds deployed clusters that would refuse a release of the stack `shared`. */
+
 import { isDeepStrictEqual } from "node:util";
+import { aboutSettingsOf } from "../../config/hint-context.ts";
 import { clusterKey, locate, type SharedConfig, type StackFiles, stackFileName } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -23,7 +25,8 @@ export async function refusedReleases(state: State, { shared, clusters }: StackF
   const problems = await Promise.all(
     affected.map(async ([stack, config]) => {
       const deployed = deployedIn(await readStateOf(stack).catch(() => ({})));
-      const problemsOf = (each: Deployed) => versionProblems(each, config, config.name ?? stack, shared);
+      const problemsOf = (each: Deployed) =>
+        aboutSettingsOf(stack, () => versionProblems(each, config, config.name ?? stack, shared));
       if (problemsOf(deployed).length === 0) return [];
       const running = await withRunningVersions(deployed, shared.releases[config.release], true);
       return locate(problemsOf(running), stackFileName(stack), clusterKey);

@@ -1,6 +1,8 @@
 /** Ends a preview of plain Pulumi with the summary that `orrery preview` shows. */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import type { StackFiles } from "../../config/load.ts";
 import { printable } from "../../config/printable.ts";
 import { sortedReleases, warningTexts } from "../../model/chart-text.ts";
 import { messageOf } from "../../model/message.ts";
@@ -10,6 +12,7 @@ import { withoutColorTags } from "../../operations/hooks/chart-report.ts";
 import { type PreviewRecord, startRecord } from "../../operations/hooks/preview-record.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { aroundDeletions } from "../../operations/sdk-patches/end-of-plan.ts";
+import { sharedStack } from "../names.ts";
 import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { type Comparison, viewOf } from "./comparison.ts";
@@ -19,9 +22,16 @@ import type { Change, Plan } from "./plan.ts";
 import { countChanges, planLines, refusedHeadline } from "./plan-text.ts";
 import { PlannedSteps } from "./planned-steps.ts";
 import { Reports, setReports } from "./reports.ts";
+import { followersOf } from "./version-changes.ts";
 
-/** Runs the program of a preview. The summary follows the engine's last step, or the failure of the program. */
-export async function withClosingSummary(stack: string, program: () => Promise<Outputs>): Promise<Outputs> {
+/**
+ * Runs the program of a preview. The summary follows the engine's last step, or the failure of the program.
+ * @param program calls back with the stack files once it has read them
+ */
+export async function withClosingSummary(
+  stack: string,
+  program: (onRead: (files: StackFiles) => void) => Promise<Outputs>,
+): Promise<Outputs> {
   const record = startRecord();
   const steps = new PlannedSteps();
   let comparison: Comparison | undefined;
@@ -33,11 +43,14 @@ export async function withClosingSummary(stack: string, program: () => Promise<O
     if (text) await pulumi.log.info(withoutColorTags(printable(text)));
   };
   const warn = (error: unknown): Promise<void> => pulumi.log.warn(`the summary is incomplete: ${messageOf(error)}`);
-  const running = program();
+  let followers: Comparison["followers"];
+  const running = program(({ clusters }) => {
+    if (stack === sharedStack) followers = followersOf(clusters);
+  });
   const compare = async (): Promise<void> => {
     const state = await readOwnState();
     steps.findRemoved(state);
-    comparison = { before: viewOf(clusterOutputsIn(state)), after: viewOf(await running) };
+    comparison = { before: viewOf(clusterOutputsIn(state)), after: viewOf(await running), followers };
   };
   aroundDeletions(
     () => compare().catch(warn),

@@ -1,11 +1,12 @@
 import { z } from "zod";
+import { releaseVersions, versionChanges } from "./version-changes.ts";
 
-const versions = z.object({ talos: z.string(), kubernetes: z.string(), cilium: z.string().optional() });
+const versions = releaseVersions.pick({ talos: true, kubernetes: true, cilium: true });
 
 /** The outputs of a stack that a review compares. None is secret. In a preview, some can be unknown. */
 const view = z.object({
   release: versions.optional().catch(undefined),
-  releases: z.record(z.string(), versions).catch({}),
+  releases: z.record(z.string(), releaseVersions).catch({}),
   nodes: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })).catch([]),
   addons: z.array(z.object({ name: z.string(), version: z.string(), delivery: z.string() })).catch([]),
   chartChanges: z
@@ -15,7 +16,6 @@ const view = z.object({
   downstream: z.object({ clusters: z.array(z.string()) }).catch({ clusters: [] }),
 });
 
-export type Versions = z.output<typeof versions>;
 export type StackView = z.output<typeof view>;
 
 /** A stack as it is deployed, and as it will be. */
@@ -24,6 +24,20 @@ export interface Comparison {
   cluster?: string;
   before: StackView;
   after: StackView;
+  /** Clusters whose stack files select each release; only for `shared`. */
+  followers?: Record<string, string[]>;
+}
+
+/** Returns the releases of `shared` with other versions: `release stable: Kubernetes 1.35.12 -> 1.36.8`. */
+export function changedReleases({ before, after }: Comparison): { name: string; text: string }[] {
+  const names = Object.keys({ ...before.releases, ...after.releases });
+  return names
+    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }))
+    .flatMap((name) => {
+      const next = after.releases[name];
+      const changes = next ? versionChanges(before.releases[name], next) : ["removed"];
+      return changes.length > 0 ? { name, text: `release ${name}: ${changes.join(", ")}` } : [];
+    });
 }
 
 /** Returns the charts that get another version, by add-on or by `<downstream cluster>/<add-on>`. */

@@ -3,7 +3,7 @@ import { chartLines, hasChartText, releaseKey } from "../../model/chart-text.ts"
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../model/urn.ts";
 import { isVerbose } from "../../operations/clients/progress.ts";
-import { newChartVersions } from "./comparison.ts";
+import { changedReleases, newChartVersions } from "./comparison.ts";
 import { isInRefusal, warningLines } from "./findings-text.ts";
 import { labelOfAll } from "./labels.ts";
 import { renderMoves } from "./moves.ts";
@@ -23,11 +23,25 @@ export function planLines(stack: Plan, isPlanned: boolean, verboseOption?: strin
   return [
     ...renderMoves(stack.moves, isPlanned),
     ...warningLines(stack, all),
+    ...(isPlanned ? releaseLines(stack) : []),
     ...upgradeSteps(stack),
     ...chartVersionLines(stack),
     ...(isPlanned ? changeLines({ ...stack, changes: withoutRefusals(stack) }) : []),
     ...chartLines(stack.charts ?? [], isVerbose(), verboseOption).map((line) => line.replaceAll(/^/gm, "  ")),
   ];
+}
+
+/** Returns the new versions of `shared`. They are only outputs, so no resource shows them. */
+function releaseLines({ comparison }: Plan): string[] {
+  if (!comparison || Object.keys(comparison.before.releases).length === 0) return [];
+  return changedReleases(comparison).flatMap(({ name, text }) => {
+    const clusters = comparison.followers?.[name]?.join(", ");
+    if (!comparison.after.releases[name]) return `  ${text}`;
+    return [
+      `  ${text}`,
+      clusters ? `    clusters that follow with their next up: ${clusters}` : "    no stack file selects it",
+    ];
+  });
 }
 
 /** Returns the new versions of the charts whose objects are unknown. */

@@ -3,9 +3,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { overridesOf, withCilium } from "../../../catalogue/versions/chart-version.ts";
-import { cli, deployCommand, stackFileCommand } from "../../../config/command-name.ts";
+import { cli, deployCommand, orrery, stackFileCommand } from "../../../config/command-name.ts";
 import { minorNumber } from "../../../config/compatibility.ts";
-import { hintedStack } from "../../../config/hint-context.ts";
+import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import {
   type ClusterConfig,
   type Release,
@@ -21,6 +21,7 @@ import type { NodePlan, SharedFacts, Versions } from "../../../model/facts.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import { upgradeOrder } from "../../../operations/upgrade/upgrade-order.ts";
 import { sharedStack } from "../../names.ts";
+import { downstreamReleases, versionChanges } from "../../summary/version-changes.ts";
 import { numberOf } from "../proxmox/vm-identities.ts";
 
 /** Components of a release that change by one minor version at a time. */
@@ -166,24 +167,31 @@ export function interfaceProblems(
 }
 
 /**
- * Returns a warning if the release in the file of the stack `shared` differs from the published one that the cluster
- * gets.
+ * Returns a warning for each release of the cluster and its downstream clusters that differs between the file of the
+ * stack `shared` and its outputs, which the cluster gets.
  */
-export function releaseWarnings(
-  { release: name }: ClusterConfig,
-  shared: SharedConfig,
-  published: SharedFacts,
-): string[] {
-  const [before, after] = [published.releases[name], shared.releases[name]];
+export function releaseWarnings(config: ClusterConfig, shared: SharedConfig, published: SharedFacts): string[] {
+  const downstream = downstreamReleases(config);
+  return [...new Set([config.release, ...downstream.map(([, release]) => release)])].flatMap((name) => {
+    const changes = releaseChanges(published.releases[name], shared.releases[name]);
+    if (changes.length === 0) return [];
+    const others = downstream.flatMap(([cluster, release]) => (release === name ? cluster : []));
+    const targets = [...(name === config.release ? ["all nodes"] : []), ...others].join(", ");
+    // Only `orrery` can plan with the file of `shared`, and it cannot run a cluster with arguments.
+    const preview = hasArguments()
+      ? ""
+      : `; to see the whole upgrade now, run \`${orrery(`preview ${hintedStack()}`)}\``;
+    return `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, the next \`up\` of this cluster applies them to ${targets}${preview}`;
+  });
+}
+
+/** Returns the versions that change, followed by the names of the other settings that do. */
+function releaseChanges(before: Release | undefined, after: Release | undefined): string[] {
   if (!before || !after) return [];
-  const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])] as (keyof Release)[];
-  const changes = keys
-    .filter((key) => !isDeepStrictEqual(before[key], after[key]))
-    .map((key) => (typeof after[key] === "string" ? `${key} ${before[key]} -> ${after[key]}` : key));
-  if (changes.length === 0) return [];
-  return [
-    `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, the next \`up\` of this cluster applies them to all nodes`,
-  ];
+  const keys = Object.keys({ ...before, ...after }) as (keyof Release)[];
+  const changed = keys.filter((key) => !isDeepStrictEqual(before[key], after[key]));
+  const others = changed.filter((key) => versionChanges(before, { ...before, [key]: after[key] }).length === 0);
+  return [...versionChanges(before, after), ...others];
 }
 
 export function addonWarnings(addons: readonly Pick<AddonPlan, "name" | "warnings">[]): string[] {

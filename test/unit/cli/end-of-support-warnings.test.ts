@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { supportWarnings } from "../../../cli/cluster-state/end-of-support-warnings.ts";
 import { knownFaults } from "../../../cli/cluster-state/vulnerabilities.ts";
 import { defaultsRows } from "../../../cli/outdated/newer-defaults.ts";
@@ -6,6 +8,7 @@ import type { Survey } from "../../../cli/outdated/survey.ts";
 import { kubernetesRange, supportedTalos } from "../../../config/compatibility.ts";
 import { endOfSupport } from "../../../config/end-of-support.ts";
 import { readStackFiles } from "../../../config/load.ts";
+import { projectFolder } from "../../../setup/places.js";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
 describe("warnings about the end of support", () => {
@@ -13,7 +16,7 @@ describe("warnings about the end of support", () => {
   const on = (date: string) => Object.assign(process.env, { ORRERY_TEST_DATE: date });
   afterEach(() => delete process.env.ORRERY_TEST_DATE);
   const current = { talos: "v1.14.1", kubernetes: "1.35.12" };
-  const ending = "Kubernetes 1.35: its support ends on 2027-02-28; upgrade to 1.36 or newer: docs/upgrade.md";
+  const ending = "Kubernetes 1.35: its support ends on 2027-02-28; upgrade to 1.36: docs/upgrade.md";
 
   it("begin 60 days before the last day, and change after it", () => {
     const at = (date: string) => on(date) && supportWarnings(current, []);
@@ -25,13 +28,45 @@ describe("warnings about the end of support", () => {
     ]);
   });
 
-  it("name the downstream clusters, and a version that has no warning itself", () => {
+  it("name the downstream clusters, and a version that their Talos supports", () => {
     on("2027-01-03");
     const old = { talos: "v1.12", kubernetes: "v1.33.4" };
     const downstream = Object.entries({ media: old, dev: old, shop: { talos: "v1.14", kubernetes: "1.36.8" } });
     assert.deepEqual(supportWarnings(undefined, downstream), [
       "Talos 1.12 in media, dev: its community support ended on 2026-04-27; upgrade to 1.14 or newer: docs/upgrade.md",
-      "Kubernetes 1.33 in media, dev: its support ended on 2026-06-28; upgrade to 1.36 or newer: docs/upgrade.md",
+      "Kubernetes 1.33 in media, dev: its support ended on 2026-06-28; upgrade to 1.35, the newest that Talos 1.12 supports, then upgrade Talos: docs/upgrade.md",
+    ]);
+  });
+
+  it("recommend a Kubernetes version for each Talos version", () => {
+    on("2027-01-03");
+    const clusters = { a: "v1.11.5", b: "v1.12.0", c: "v1.13.9", d: "v1.14.1" };
+    const downstream = Object.entries(clusters).map(
+      ([name, talos]) => [name, { talos, kubernetes: "1.34.1" }] as const,
+    );
+    assert.deepEqual(supportWarnings(undefined, downstream).slice(3), [
+      "Kubernetes 1.34 in a: its support ended on 2026-10-27; upgrade Talos first, because Talos 1.11 supports no newer version: docs/upgrade.md",
+      "Kubernetes 1.34 in b: its support ended on 2026-10-27; upgrade to 1.35, the newest that Talos 1.12 supports, then upgrade Talos: docs/upgrade.md",
+      "Kubernetes 1.34 in c, d: its support ended on 2026-10-27; upgrade to 1.36: docs/upgrade.md",
+    ]);
+  });
+
+  it("do not apply to the shipped clusters and examples, unless they keep an older version on purpose", () => {
+    on("2027-01-04");
+    const files = globSync("{.,examples/*}/Pulumi.shared.yaml", { cwd: projectFolder });
+    const warned = files.flatMap((file) =>
+      Object.entries(readStackFiles(join(projectFolder, dirname(file))).shared.releases).flatMap(([name, release]) =>
+        supportWarnings(release, []).length > 0 ? `${dirname(file)} ${name}` : [],
+      ),
+    );
+    assert.deepEqual(warned.sort(), [
+      // A pull must not replace the machines of a clone.
+      ". downstream",
+      "examples/fleet downstream",
+      // Its extensions are built for this Talos version.
+      "examples/frr stable",
+      // The last version of the NGINX ingress supports no newer Kubernetes.
+      "examples/sveltos-flux stable",
     ]);
   });
 

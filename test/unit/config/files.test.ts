@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { select } from "../../../cli/cluster-state/stack-selection.ts";
+import { aboutStack } from "../../../config/hint-context.ts";
 import { checkStackFiles, readStackFiles } from "../../../config/index.ts";
 import { readSite } from "../../../stacks/plan/plan.ts";
 import { fleet } from "../../support/fleet.ts";
@@ -27,6 +28,12 @@ describe("stack files", () => {
 
   const refused = () => problemLines(() => readStackFiles(folder));
 
+  it("names the stack of a file in its hints, even if plain Pulumi runs another stack", () => {
+    write("Pulumi.luna.yaml", { config: { "orrery:cluster": { id: 102, owner: { secure: "v1:a:b" } } } });
+    const lines = aboutStack({ name: "shared" }, refused).join("\n");
+    assert.match(lines, /use a flat key: npx orrery exec --stack luna pulumi config set/);
+  });
+
   it("reads the example's files", () => {
     const { shared, clusters } = readStackFiles(fleet);
     assert.deepEqual(Object.keys(clusters), ["luna", "sol", "terra"]);
@@ -34,7 +41,7 @@ describe("stack files", () => {
       Object.values(clusters).map(({ id }) => id),
       [102, 101, 103],
     );
-    assert.deepEqual(Object.keys(shared.releases), ["stable"]);
+    assert.deepEqual(Object.keys(shared.releases), ["stable", "downstream"]);
     assert.deepEqual(
       Object.values(clusters).map(({ network }) => network.mode),
       ["vlan", "vlan", "vlan"],

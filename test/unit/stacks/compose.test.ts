@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
+import childProcess from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { inspect } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { entryText } from "../../../cli/init/templates.ts";
 import topLevel from "../../../index.ts";
+import { run as runTool } from "../../../machines/tools/run-tool.ts";
+import { waitUntil } from "../../../machines/wait.ts";
 import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { exampleFolder, projectFolder } from "../../../setup/places.js";
 import { outputNames } from "../../../stacks/cluster/record.ts";
@@ -20,6 +25,7 @@ import {
   TalosImage,
 } from "../../../stacks/public.ts";
 import { resolved, runMocked } from "../../support/mocks.ts";
+import { caseFolder } from "./plan/cases.ts";
 
 const read = (file) => readFileSync(join(projectFolder, file), "utf8");
 
@@ -107,6 +113,39 @@ describe("a program that composes the four components, with mocks", () => {
     assert.equal(mocks.ofType("DownstreamClusters").length, 1);
     assert.deepEqual(requests, []);
     assert.deepEqual(readdirSync(folder), readdirSync(exampleFolder));
+  });
+
+  it("starts no tool and returns, even with patches, and with backups in a downstream cluster", async () => {
+    const site = mkdtempSync(join(tmpdir(), "orrery-compose-"));
+    cpSync(caseFolder("unit-test-waits-for-downstream-cluster"), site, { recursive: true });
+    const started = ["spawn", "spawnSync", "execFileSync"].map((name) => mock.method(childProcess, name));
+    syncBuiltinESMExports();
+    try {
+      mocks = new SiteMocks();
+      await pulumi.runtime.setMocks(mocks, "orrery", "x");
+      await program({ folder: site });
+    } finally {
+      mock.restoreAll();
+      syncBuiltinESMExports();
+      rmSync(site, { recursive: true });
+    }
+    assert.deepEqual(
+      started.flatMap(({ mock }) => mock.calls.map((call) => call.arguments[0])),
+      [],
+    );
+    assert.ok(mocks.resources.some(({ name }) => name === "x-demo-keys"));
+  });
+
+  it("fails immediately in any other code that starts a tool or waits", async () => {
+    const attempts = [];
+    await run((plan) => {
+      attempts.push(runTool("true", []).catch(String), waitUntil(async () => ["unmet"], 600).catch(String));
+      all(plan);
+    });
+    assert.deepEqual(await Promise.all(attempts), [
+      "ToolError: true is not started under mocks",
+      "Error: mocks have no running system to wait for",
+    ]);
   });
 
   it("lets the machines and the add-ons wait for its own resources", async () => {

@@ -61,6 +61,14 @@ describe("cli/summary", () => {
     assert.doesNotMatch(JSON.stringify(outcomeOf(stack)), /canary/);
   });
 
+  it("says that the lab's kubeconfig only works through exec", () => {
+    const stack: StackOutcome = { ...emptyOutcome("luna"), result: "changed", summary };
+    const note = (lab: boolean) =>
+      calledWith({ lab }, () => renderOutcome(outcomeOf(stack, { lab }), "/p")).match(/.*only work.*/)?.[0];
+    assert.equal(note(true), "  in the lab, both files only work through `exec`");
+    assert.equal(note(false), undefined);
+  });
+
   it("shows no boot images without Proxmox VE", () => {
     const releases = { stable: { talos: "v1.13.9", kubernetes: "1.35.12" } };
     const shared = sharedSummary({ releases, images: { stable: { fileIds: {} } } });

@@ -6,13 +6,14 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   realpathSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { stringify } from "yaml";
+import { parse, stringify } from "yaml";
 import { useAddonsOf } from "../../../../catalogue/plan/addon-folder.ts";
 import { type ValidationMessage, validate } from "../../../../cli/validate/validate.ts";
 import { setInvocation } from "../../../../config/hint-context.ts";
@@ -56,13 +57,70 @@ describe("validate", () => {
     for (const folder of [projectFolder, ...examples]) assert.deepEqual(validate([], folder).errors, [], folder);
   });
 
-  it("only has the warnings that the README explains for the repository's own site", () => {
-    // An advisory or an end of support can appear without an edit.
-    const own = validate([], projectFolder).warnings.filter(({ message }) => !/releases?\b/.test(message));
-    assert.deepEqual(
-      own.map(({ message }) => /\w+\.bootTimeoutSeconds/.exec(message)?.[0]),
-      ["media.bootTimeoutSeconds", "dev.bootTimeoutSeconds"],
-    );
+  it("has no warnings for the repository's own site and the examples", () => {
+    // examples/sveltos-flux has two retired add-ons, which its page explains.
+    for (const name of [
+      ".",
+      ...["fleet", "frr", "harvester", "home", "own-flux", "platform"].map((each) => `examples/${each}`),
+    ])
+      assert.deepEqual(lines(validate([], join(projectFolder, name)).warnings), [], name);
+  });
+
+  describe("has the warnings of a preview that need no state", () => {
+    const editShared = (change: (shared) => void) => {
+      const content = parse(readFileSync(join(site, "Pulumi.shared.yaml"), "utf8"));
+      change(content.config["orrery:shared"]);
+      write("Pulumi.shared.yaml", stringify(content));
+    };
+    const release = (settings: object) => editShared(({ releases }) => Object.assign(releases.stable, settings));
+    const warnings = () => {
+      assert.deepEqual(lines(check().errors), []);
+      return lines(check().warnings).join("\n");
+    };
+
+    it("about vulnerabilities", () => {
+      writeCluster("luna", { addons: { "cert-manager": { chart: { version: "v1.21.0" } } } });
+      assert.match(warnings(), /addons.cert-manager: version v1.21.0 lacks security fixes; to fix it, set /);
+    });
+
+    it("about charts that do not support the Kubernetes version", () => {
+      writeCluster("luna", { addons: { "ingress-nginx": true } });
+      assert.match(warnings(), /supports Kubernetes 1.31 to 1.35, not 1.36/);
+    });
+
+    it("about unreleased defaults", () => {
+      release({ defaults: "next" });
+      assert.match(warnings(), /the defaults next change with each update of Orrery/);
+    });
+
+    it("about extensions without a digest, and the exit nodes of the zone", () => {
+      const extensions = [{ name: "siderolabs/qemu-guest-agent", image: "ghcr.io/siderolabs/qemu-guest-agent:1" }];
+      release({ image: { source: "imager", repository: "registry.example.net/talos" }, extensions });
+      editShared((shared) => {
+        for (const [index, host] of Object.keys(shared.proxmox.hosts).entries())
+          shared.proxmox.hosts[host] = { addresses: [`192.0.2.${index + 1}`] };
+        shared.sdn = { exitNodes: ["pve01", "pve02"] };
+      });
+      assert.match(warnings(), /^Pulumi.shared.yaml:.*qemu-guest-agent:1 has no digest/m);
+      assert.match(warnings(), /^Pulumi.shared.yaml:.*set sdn.primaryExitNode$/m);
+    });
+
+    it("about keys that Orrery ignores", () => {
+      appendFileSync(join(site, "Pulumi.luna.yaml"), "  kubernetes:context: other\n");
+      assert.match(
+        warnings(),
+        /^Pulumi.luna.yaml:\S+ kubernetes:context: is ignored, because each cluster has its own provider$/,
+      );
+    });
+
+    it("except for an untested version, which is only a note, because its warning ends with the next `up`", () => {
+      writeCluster("luna", { addons: { "cert-manager": { chart: { version: "v1.99.0" } } } });
+      assert.equal(warnings(), "");
+      assert.match(
+        String(check().skipped.find(({ check }) => check === "new-versions")?.reason),
+        /not tested version v1.99.0/,
+      );
+    });
   });
 
   it("points a warning to the setting that its hint names", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { aboutStack } from "../../../../config/hint-context.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import {
   type Guest,
@@ -301,7 +302,7 @@ describe("VMs of a cluster that are not in the state", () => {
 
   it("are rejected if the state is empty", () => {
     const wrongBackend = [
-      ": the VMs of this cluster exist (lunacp01, lunacp02, lunacp03, lunawk01, lunadb01), but the state of its stack is empty: wrong backend? (`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, rebuild a lost state with `npx orrery import <cluster>`, or delete the VMs on their hosts if they are not needed)",
+      ": the VMs of this cluster exist (lunacp01, lunacp02, lunacp03, lunawk01, lunadb01), but the state of its stack is empty: wrong backend? (`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, rebuild a lost state with `npx orrery import luna`, or delete the VMs on their hosts if they are not needed)",
     ];
     assert.deepEqual(problems({}, empty, guests), wrongBackend);
     assert.deepEqual(problems({ id: 103 }, empty, guests), wrongBackend);
@@ -411,7 +412,7 @@ describe("the Kubernetes version of a deployed cluster", () => {
 
   it("cannot skip a minor version, published or not", () => {
     const message = (found: string) =>
-      `Pulumi.shared.yaml: orrery:shared.releases.stable.kubernetes: cluster luna runs Kubernetes 1.32.10, which is upgraded one minor version at a time (found "${found}", expected 1.32 or 1.33; to upgrade through all versions between them, run \`npx orrery upgrade <cluster>\`)`;
+      `Pulumi.shared.yaml: orrery:shared.releases.stable.kubernetes: cluster luna runs Kubernetes 1.32.10, which is upgraded one minor version at a time (found "${found}", expected 1.32 or 1.33; to upgrade through all versions between them, run \`npx orrery upgrade luna\`)`;
     assert.deepEqual(moved("1.34.1", "1.32.10"), [message("1.34.1")]);
     assert.deepEqual(moved("1.34.1", "1.34.1"), [message("1.34.1")]);
     assert.deepEqual(moved("1.32.10", "1.34.1"), [
@@ -442,7 +443,7 @@ describe("the Kubernetes version of a deployed cluster", () => {
     };
     for (const version of ["1.18.17", "1.19.11"]) assert.deepEqual(change(version), []);
     assert.deepEqual(change("1.20.5"), [
-      'Pulumi.shared.yaml: orrery:shared.releases.stable.cilium: cluster luna runs Cilium 1.18.4, which is upgraded one minor version at a time (found "1.20.5", expected 1.17, 1.18 or 1.19; to upgrade through all versions between them, run `npx orrery upgrade <cluster>`)',
+      'Pulumi.shared.yaml: orrery:shared.releases.stable.cilium: cluster luna runs Cilium 1.18.4, which is upgraded one minor version at a time (found "1.20.5", expected 1.17, 1.18 or 1.19; to upgrade through all versions between them, run `npx orrery upgrade luna`)',
     ]);
     assert.doesNotMatch(change("1.20.5", { cilium: false }).join("\n"), /one minor version at a time/);
   });
@@ -463,10 +464,13 @@ describe("the Kubernetes version of a deployed cluster", () => {
   it("is compared with the published release of the stack shared", () => {
     const config = testCluster({ id: 102 }, "luna");
     const published = { releases: releasesWith("1.32.10"), images: {} };
-    const warnings = (file: string) => releaseWarnings(config, testShared({ releases: releasesWith(file) }), published);
+    const warnings = (file: string) =>
+      aboutStack({ name: "luna" }, () =>
+        releaseWarnings(config, testShared({ releases: releasesWith(file) }), published),
+      );
     assert.deepEqual(warnings("1.32.10"), []);
     assert.deepEqual(warnings("1.33.1"), [
-      'release "stable" has changes that stack "shared" has not published (kubernetes 1.32.10 -> 1.33.1); after `pulumi up -s shared`, the next `up` of this cluster applies them to all nodes',
+      'release "stable" has changes that stack "shared" has not published (Kubernetes 1.32.10 -> 1.33.1); after `pulumi up -s shared`, the next `up` of this cluster applies them to all nodes; to see the whole upgrade now, run `npx orrery preview luna`',
     ]);
   });
 });
