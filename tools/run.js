@@ -16,6 +16,9 @@ if (entry === fleetEntry) {
   // npm changes to the project folder, but paths on the command line refer to the user's.
   if (process.env.INIT_CWD) process.chdir(process.env.INIT_CWD);
   await launch(entry, args);
+} else if (entry === "test/host/main.ts") {
+  // Its site installs the tools that it needs, after the user has agreed.
+  await launch(entry, args);
 } else {
   const [isMocha, isOnTalos] = [entry.includes("mocha"), entry === "test/talos/main.ts"];
   const needs = needsOf(isOnTalos ? ["test/talos"] : isMocha ? args : []);

@@ -12,13 +12,13 @@ export interface Dialog {
 }
 
 /** Runs `work` with the terminal. @throws UsageError if the user ends the input */
-export async function withDialog<T>(asks: boolean, work: (dialog: Dialog) => Promise<T>): Promise<T> {
+export async function withDialog<T>(asks: boolean, work: (dialog: Dialog) => Promise<T>, what = "init"): Promise<T> {
   const tell = (line: string) => void process.stderr.write(`${printable(line)}\n`);
   if (!asks) return work({ tell });
   const session = new PromptSession();
   const ask: Ask = async (text, isSecret) => {
     const answer = await session.ask(text, isSecret);
-    if (answer === undefined) throw new UsageError("init was cancelled; nothing was written");
+    if (answer === undefined) throw new UsageError(`${what} was cancelled; nothing was written`);
     return answer;
   };
   try {

@@ -23,6 +23,10 @@ export interface Session {
   account: string;
   /** With its secret; undefined after a login with a password. */
   token?: string;
+  /** Variables of the login, with their secrets. */
+  credentials: Variables;
+  /** Of the certificate that the endpoint has shown. */
+  fingerprint: string;
   /** Whether later commands skip the verification of the certificate. */
   insecure: boolean;
   /** Whether only `PROXMOX_VE_INSECURE` makes this machine accept the certificate. */
@@ -82,7 +86,7 @@ export async function connect(endpoint: string, trust: Trust, env: Variables, di
   const session = await logIn(server, variables, { ...env, PROXMOX_VE_INSECURE: undefined }, dialog);
   const authority = isPinned ? await authorityOf(certificate, session.get) : undefined;
   if (isPinned && !authority) insecure = await skipVerification("its authority is unknown; add it to this machine");
-  return { endpoint, ...session, insecure, needsVariable, authority };
+  return { endpoint, ...session, fingerprint: certificate.fingerprint256, insecure, needsVariable, authority };
 }
 
 /** @param variables that can have the token of this endpoint alone */
@@ -107,7 +111,8 @@ async function logIn(
       () => undefined,
       (error: Error) => error,
     );
-    if (!refusal) return { api, get, account: accountOf(credentials), token: credentials.PROXMOX_VE_API_TOKEN };
+    if (!refusal)
+      return { api, get, credentials, account: accountOf(credentials), token: credentials.PROXMOX_VE_API_TOKEN };
     if (!hasStatus(refusal, 400, 401)) throw new Error(`${endpoint}: ${messageOf(refusal)}`);
     const problem = credentials.PROXMOX_VE_API_TOKEN
       ? `${endpoint} rejects the token; check its ID and its secret (user@realm!name=<secret>)`

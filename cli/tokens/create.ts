@@ -15,26 +15,32 @@ export async function canCreateToken(permissions: Permissions): Promise<boolean>
   return (await permissions.missing(privileges, "/")).length === 0;
 }
 
-/** Returns the new token with its secret. Existing objects are kept, because another site can use them. */
+/**
+ * Returns the new token with its secret. Existing objects are kept, because another site can use them.
+ * @param names for a token that must share neither its user nor its roles with any site
+ */
 export async function createToken(
   api: Pick<ProxmoxApi, "call">,
   needs: Need[],
   pool: string | undefined,
+  names: { user: string; roleSuffix: string } = { user: ownUser, roleSuffix: "" },
 ): Promise<string> {
+  const { user, roleSuffix } = names;
+  const idOf = (role: string) => (role in rolePrivileges ? role + roleSuffix : role);
   const create = (path: string, values: Record<string, string>) =>
     api.call("POST", path, values).catch((error: unknown) => {
       if (!proxmoxFailedWith(error, "existing-object")) throw error;
     });
   for (const poolid of pool ? withParents(pool) : []) await create("/pools", { poolid });
   const entries = entriesOf(needs.filter(({ privileges }) => privileges.length > 0));
-  for (const [roleid, privileges] of Object.entries(rolePrivileges)) {
-    if (!entries.some(({ roles }) => roles.includes(roleid))) continue;
-    await create("/access/roles", { roleid });
-    await api.call("PUT", `/access/roles/${roleid}`, { append: "1", privs: privileges.join(",") });
+  for (const [role, privileges] of Object.entries(rolePrivileges)) {
+    if (!entries.some(({ roles }) => roles.includes(role))) continue;
+    await create("/access/roles", { roleid: idOf(role) });
+    await api.call("PUT", `/access/roles/${idOf(role)}`, { append: "1", privs: privileges.join(",") });
   }
-  await create("/access/users", { userid: ownUser });
+  await create("/access/users", { userid: user });
   for (const { path, roles, privileges, propagates } of entries) {
-    const query = new URLSearchParams({ userid: ownUser, path });
+    const query = new URLSearchParams({ userid: user, path });
     const granted = (await api.call<Record<string, Record<string, number>>>("GET", `/access/permissions?${query}`))[
       path
     ];
@@ -42,15 +48,15 @@ export async function createToken(
     if (privileges.every((privilege) => Number(granted?.[privilege]) >= Number(propagates))) continue;
     await api.call("PUT", "/access/acl", {
       path,
-      users: ownUser,
-      roles: roles.join(","),
+      users: user,
+      roles: roles.map(idOf).join(","),
       propagate: propagates ? "1" : "0",
     });
   }
-  const tokens = `/access/users/${ownUser}/token`;
+  const tokens = `/access/users/${user}/token`;
   const existing = (await api.call<{ tokenid: string }[]>("GET", tokens)).map(({ tokenid }) => tokenid);
   let name = "pulumi";
   for (let number = 2; existing.includes(name); number += 1) name = `pulumi${number}`;
   const { value } = await api.call<{ value: string }>("POST", `${tokens}/${name}`, { privsep: "0" });
-  return `${ownUser}!${name}=${value}`;
+  return `${user}!${name}=${value}`;
 }

@@ -22,6 +22,7 @@
  * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
  * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
  *   of this Proxmox cluster. They enable the file `standalone`.
+ * - `ORRERY_PROXMOX_SPARE=true` enables the file `spare-host`, which USES ADDRESSES IN THE NETWORK OF THE HOSTS.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
  *
  * A file that you name fails if it skips all its tests.

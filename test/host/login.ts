@@ -1,0 +1,39 @@
+/** The administrator's login. It stays in this process: the commands get the test's own token. */
+import { UsageError } from "../../cli/command-line/arguments.ts";
+import type { Dialog } from "../../cli/command-line/dialog.ts";
+import { Permissions } from "../../cli/doctor/missing-privileges.ts";
+import { listOf } from "../../cli/init/answers.ts";
+import { connect, endpointOf, type Session } from "../../cli/init/connect.ts";
+import { canCreateToken } from "../../cli/tokens/create.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { command, type Options } from "./options.ts";
+
+/** The lists of Proxmox VE omit what a login cannot read, so that leftovers would seem to be removed. */
+const forCleanup = ["Datastore.Allocate", "Sys.Audit", "VM.Allocate", "VM.Audit", "VM.PowerMgmt"];
+
+/** The test has no default host, because `PROXMOX_VE_ENDPOINT` usually names one that is in use. */
+export async function chooseEndpoint({ address }: Options, { ask }: Dialog): Promise<string> {
+  // The messages omit the value, which can contain a password.
+  const allowed = "an address such as 192.168.1.2 or https://pve01.example.net:8006";
+  let url = endpointOf(address ?? "");
+  if (url) return url;
+  if (address !== undefined || !ask) throw new UsageError(`the test needs ${allowed}: ${command} -- <address>`);
+  for (let question = "Address of the spare Proxmox VE host"; !url; question = `  must be ${allowed}`) {
+    url = endpointOf((await ask(`${question} (name or IP address): `)).trim());
+  }
+  return url;
+}
+
+export async function logIn(url: string, options: Options, env: NodeJS.ProcessEnv, dialog: Dialog): Promise<Session> {
+  const trust = { fingerprints: listOf(options.fingerprint?.join()), insecure: options.insecure === true };
+  const session = await connect(url, trust, env, dialog);
+  const permissions = new Permissions(session.get, session.account);
+  if ((await canCreateToken(permissions)) && (await permissions.missing(forCleanup, "/")).length === 0) return session;
+  throw new UsageError(`the test requires the role Administrator, which ${session.account} lacks at ${url}`);
+}
+
+/** Returns a client that logs in again. The ticket for a password expires after two hours, and a test can take longer. */
+export function freshApi({ endpoint, insecure, needsVariable, authority, credentials }: Session): ProxmoxApi {
+  const server = { endpoint, insecure: insecure || needsVariable, certificate: authority };
+  return new ProxmoxApi(server, { ...credentials, PROXMOX_VE_ENDPOINT: endpoint });
+}

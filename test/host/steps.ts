@@ -1,0 +1,157 @@
+/** The steps of the test. Each one runs commands of the manual, and checks their effect on the hosts or the nodes. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { ownNeeds } from "../../cli/doctor/privileges.ts";
+import type { Session } from "../../cli/init/connect.ts";
+import { saveToken } from "../../cli/project/saved-access.ts";
+import type { FleetOutcome } from "../../cli/summary/outcome.ts";
+import { createToken } from "../../cli/tokens/create.ts";
+import { newest } from "../../cli/tokens/script.ts";
+import { readStackFiles } from "../../config/load.ts";
+import type { Versions } from "../../model/facts.ts";
+import { shellWord } from "../../model/shell-word.ts";
+import { projectFolder } from "../../setup/places.js";
+import { planCluster } from "../../stacks/plan/plan.ts";
+import type { Invocation, RunOrrery } from "./commands.ts";
+import type { HostObjects } from "./host-objects.ts";
+import { freshApi } from "./login.ts";
+import { objectsOf, releaseOf, sharedFile, type TestPlan, withRelease } from "./plan.ts";
+import { namesOf } from "./record.ts";
+import type { Report } from "./report.ts";
+
+export const stepNames = ["install", "init", "doctor", "up", "upgrade", "destroy"] as const;
+
+type Release = Pick<Versions, "talos" | "kubernetes">;
+
+interface Context extends TestPlan, Pick<Invocation, "env" | "signal"> {
+  site: string;
+  session: Session;
+  objects: HostObjects;
+  report: Report;
+  runOrrery: RunOrrery;
+  log(text: string): void;
+}
+
+export class Steps implements Record<(typeof stepNames)[number], () => Promise<void>> {
+  private readonly context: Context;
+  private readonly names: ReturnType<typeof namesOf>;
+  /** Versions that `init` has written, which the upgrade installs. */
+  private target: Release = { talos: "", kubernetes: "" };
+
+  constructor(context: Context) {
+    this.context = context;
+    this.names = namesOf(context.record.id);
+    if (context.session.needsVariable) context.env.PROXMOX_VE_INSECURE = "true";
+  }
+
+  async install(): Promise<void> {
+    await this.orrery(["init", this.context.site, "--install-only"], { cwd: projectFolder });
+  }
+
+  async init(): Promise<void> {
+    const { session, planned, answers, record, site, report, env } = this.context;
+    const { project, pool, cluster, kernelArgument } = this.names;
+    // `init --create-token` would extend the user and the roles of a site that exists.
+    const token = await createToken(freshApi(session), ownNeeds(planned, newest), pool, this.names);
+    report.secrets.push(token.replace(/.*=/, ""));
+    const trust = session.insecure ? ["--insecure"] : session.authority ? [`--fingerprint=${session.fingerprint}`] : [];
+    const options = { name: project, endpoint: session.endpoint, backend: "local", ...answers };
+    const args = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+    await this.orrery(["init", "--yes", ...trust, ...args], { env: { ...env, PROXMOX_VE_API_TOKEN: token } });
+    saveToken(site, "PROXMOX_VE_API_TOKEN", token);
+
+    const { talos, kubernetes } = releaseOf(readStackFiles(site));
+    this.target = { talos, kubernetes };
+    this.editRelease({ ...previousPatches(this.target), kernelArguments: [kernelArgument] });
+    // The cleanup only finds what the record has.
+    const files = readStackFiles(site);
+    const written = objectsOf({ files, plans: { [cluster]: planCluster(cluster, files) } });
+    if (!isDeepStrictEqual({ ...record, ...written }, record)) {
+      throw new Error("init has planned other VMs or images than those that you have confirmed; run the test again");
+    }
+  }
+
+  async doctor(): Promise<void> {
+    await this.orrery(["doctor"]);
+  }
+
+  async up(): Promise<void> {
+    await this.orrery(["up", "--yes"]);
+    await this.requireRunning(previousPatches(this.target));
+  }
+
+  async upgrade(): Promise<void> {
+    this.editRelease(this.target);
+    await this.orrery(["preview"]);
+    await this.orrery(["up", "--yes"]);
+    await this.requireRunning(this.target);
+  }
+
+  async destroy(): Promise<void> {
+    const { objects } = this.context;
+    await this.orrery(["destroy", "--yes"]);
+    const left = [...(await objects.vms()), ...(await objects.disks()), ...(await objects.images())];
+    if (left.length > 0) throw new Error(`destroy has left ${left.map(({ name }) => name).join(", ")}`);
+  }
+
+  /** Adds the state and the logs of the nodes to the report, while they still exist. */
+  async collectBundle(): Promise<void> {
+    const { site, report, signal } = this.context;
+    if (!existsSync(join(site, sharedFile))) return;
+    const file = join(site, "support.txt");
+    await this.orrery(["support", "--to", file], { signal: AbortSignal.any([signal, AbortSignal.timeout(600_000)]) });
+    report.bundle = readFileSync(file, "utf8");
+  }
+
+  private async requireRunning(wanted: Release): Promise<void> {
+    const { objects, record, log } = this.context;
+    const running = (await objects.vms()).filter(({ isRunning }) => isRunning).map(({ vmId }) => vmId);
+    const { cluster } = this.names;
+    await this.orrery(["status", cluster, "--wait", "--strict"]);
+    const { stacks }: FleetOutcome = JSON.parse(await this.orrery(["status", cluster, "--json"]));
+    const nodes = stacks.flatMap(({ summary }) => (summary?.kind === "cluster" ? summary.nodes : []));
+    for (const { name, vmId } of record.vms) {
+      if (!running.includes(vmId)) throw new Error(`VM ${vmId} of node ${name} is not running`);
+      const { state = "missing", versions = {} } = nodes.find((node) => node.name === name) ?? {};
+      if (state !== "ready") throw new Error(`node ${name} is ${state}`);
+      if (textOf(versions) !== textOf(wanted)) {
+        throw new Error(`node ${name} runs ${textOf(versions)} instead of ${textOf(wanted)}`);
+      }
+    }
+    log(`All VMs run, and their nodes are ready with ${textOf(wanted)}.\n`);
+  }
+
+  private editRelease(settings: Release & { kernelArguments?: string[] }): void {
+    const file = join(this.context.site, sharedFile);
+    writeFileSync(file, withRelease(readFileSync(file, "utf8"), settings));
+    this.context.log(`Set ${textOf(settings)} in ${sharedFile}.\n`);
+  }
+
+  /** Returns the standard output. @throws Error if the command fails */
+  private async orrery(args: string[], changes: Partial<Invocation> = {}): Promise<string> {
+    const { site: cwd, env, signal, runOrrery, log } = this.context;
+    log(`$ npx orrery ${args.map(shellWord).join(" ")}\n`);
+    let stdout = "";
+    const onOutput: Invocation["onOutput"] = (text, stream) => {
+      if (stream === "stdout") stdout += text;
+      if (stream === "stderr" || !args.includes("--json")) log(text);
+    };
+    const code = await runOrrery({ args, cwd, env, signal, onOutput, ...changes });
+    signal.throwIfAborted();
+    if (code !== 0) throw new Error(`orrery ${args[0]} has failed with the exit code ${code}`);
+    return stdout;
+  }
+}
+
+/** Returns the versions from which the test upgrades. A version without an earlier patch stays. */
+function previousPatches({ talos, kubernetes }: Release): Release {
+  const previous = (version: string) => version.replace(/\d+$/, (patch) => String(Math.max(0, Number(patch) - 1)));
+  const result = { talos: previous(talos), kubernetes: previous(kubernetes) };
+  if (result.talos !== talos || result.kubernetes !== kubernetes) return result;
+  throw new Error(`cannot test an upgrade, because ${textOf(result)} have no earlier patches`);
+}
+
+function textOf({ talos = "unknown", kubernetes = "unknown" }: Partial<Release>): string {
+  return `Talos ${talos} and Kubernetes ${kubernetes.replace(/^v/, "")}`;
+}
