@@ -69,7 +69,7 @@ export const manifest = z.looseObject({
 export const clusterAddon = addonSettings.extend({
   /** Delivery of this add-on; not in downstream clusters. @default the cluster's `delivery` */
   delivery: delivery.optional(),
-  /** Helm chart of your own add-on, or [another version](chart-versions.md) of a chart of the catalogue. */
+  /** Helm chart of your own add-on, or [another version](upgrade.md#pin-a-version) of a chart of the catalogue. */
   chart: chartOverride
     .extend({
       /** Chart repository, or folder in a registry. It must be readable without a login. @default none: `path` is set */

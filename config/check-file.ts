@@ -178,7 +178,7 @@ function misplaced(content: Record<string, unknown>, config: Record<string, unkn
     keys.some((key) => isObject(content[name]) && key in content[name]),
   );
   if (parent) return `write config instead of ${parent}`;
-  if ("kind" in content) return "this is a file of another tool; docs/clusters.md shows a stack file";
+  if ("kind" in content) return "this is a file of another tool; docs/first-cluster.md shows a stack file";
   const parts = isObject(config[namespace]) ? Object.keys(config[namespace]).map((key) => `${namespace}:${key}`) : [];
   const nested = keys.find((key) => parts.includes(key));
   if (nested) return `write ${nested} as one key`;

@@ -149,7 +149,7 @@ export const clusterSchema = z.strictObject({
     .string()
     .regex(/^\d+[mhd]$/, "a number of minutes, hours or days, such as 24h")
     .default("24h"),
-  /** Name of the cluster. The names of its nodes begin with it. @default the stack's name */
+  /** Name of the cluster. The names of its nodes begin with it, so it [cannot change later](clusters.md#rename-a-cluster). @default the stack's name */
   name: clusterName.optional(),
   /** Purpose of the cluster, such as `production`. */
   purpose: z.string().default(""),

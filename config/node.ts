@@ -108,7 +108,10 @@ const machineSettings = z.strictObject({
   labels: labels.optional(),
   /** Annotations of the Kubernetes node. */
   annotations: annotations.optional(),
-  /** Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](clusters.md#labels-and-taints). */
+  /**
+   * Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](clusters.md#labels-and-taints).
+   * Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes.
+   */
   taints: z
     .array(taint)
     .refine((taints) => new Set(taints.map(({ key, effect }) => `${key}:${effect}`)).size === taints.length, {
@@ -221,7 +224,10 @@ const gpu = z.strictObject({
 
 /** Settings of one VM, by the name that is derived from cluster, pool and number. */
 export const nodeOverride = nodeSettings.extend({
-  /** Name of the node and its VM, such as `ctrl-00` or `cp1.example.net`. It cannot change later. @default the key in `overrides` */
+  /**
+   * Name of the node and its VM, such as `ctrl-00` or `cp1.example.net`. It cannot change later. A domain only becomes part of
+   * the hostname, unless a patch sets `registerWithFQDN`. @default the key in `overrides`
+   */
   name: nodeName.optional(),
   /** ID of the VM, such as `800`. It can only change after the VM was lost, or restored under another ID. @default id * 1000 + suffix */
   vmId: z.number().int().min(100).max(999_999_999).optional(),
@@ -232,7 +238,8 @@ export const nodeOverride = nodeSettings.extend({
   macAddress: macAddress.optional(),
   /**
    * Marks a VM that another tool has created. It keeps its firmware, disks, devices and firewall; only its name, `host`,
-   * `cores`, `sockets` and `memoryMiB` follow the stack file. @default false
+   * `cores`, `sockets` and `memoryMiB` follow the stack file. Its disk sizes only describe existing disks, and `watchdog`
+   * needs a device that you add in Proxmox VE. @default false
    */
   imported: z.boolean().optional(),
   /** Leaves the node out while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */

@@ -5,12 +5,13 @@ import { hintedStack } from "./hint-context.ts";
 export const rolloutSchema = z.strictObject({
   /**
    * Number of workers that change at the same time. @default a tenth of the workers, all on the same host or in the
-   * same zone, and at most half of a pool
+   * same zone (bare-metal nodes need the label `topology.kubernetes.io/zone`), and at most half of a pool
    */
   workersAtOnce: z.number().int().min(1).optional(),
   /**
    * Nodes that are upgraded to a new release's Talos image first. The rest of the release waits until you remove this
-   * setting: [upgrade.md](upgrade.md#canary-nodes). @default none
+   * setting: [upgrade.md](upgrade.md#canary-nodes). Until then, the stack file must be valid for both releases, and other new
+   * nodes get the previous one. @default none
    */
   canaries: z.array(z.string()).optional(),
   /**

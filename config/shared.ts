@@ -47,7 +47,10 @@ const customExtension = z.strictObject({
 const factoryImage = z.strictObject({
   /** Images of an Image Factory. */
   source: z.literal("factory"),
-  /** Image Factory that registers the schematic. @default https://factory.talos.dev */
+  /**
+   * Image Factory that registers the schematic. Your machine, the hosts and the nodes must reach and trust it. With `http://`,
+   * the first download is unprotected, and running nodes first need a `registryMirrors` entry for it. @default https://factory.talos.dev
+   */
   url: z
     .string()
     .refine(
@@ -84,7 +87,10 @@ const imageTag = z
 export const releaseSchema = z.strictObject({
   /** Talos version. */
   talos: z.string().regex(/^v1\.\d+\.\d+(-[a-z]+\.\d+)?$/, 'a Talos version such as "v1.11.5"'),
-  /** Allows a Talos minor version that this version of Orrery doesn't support yet. */
+  /**
+   * Allows a Talos minor version that this version of Orrery doesn't support yet. Orrery validates with that version's
+   * `talosctl`, and assumes that the Kubernetes range has moved up by one minor version.
+   */
   allowNewerTalos: z.boolean().optional(),
   /** Kubernetes version. It must be in the range of the Talos version. */
   kubernetes: z.string().regex(/^\d+\.\d+\.\d+$/, 'a version such as "1.31.4"'),
@@ -99,13 +105,13 @@ export const releaseSchema = z.strictObject({
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
   /**
-   * Version of Orrery whose charts, images and default values the clusters get: [chart-versions.md](chart-versions.md#defaults). `next` is only for work on Orrery.
+   * Version of Orrery whose charts, images and default values the clusters get: [upgrade.md](upgrade.md#defaults). `next` is only for work on Orrery.
    * @default those that each cluster has; for a new cluster, those that the site began with
    */
   defaults: z.enum(allDefaults).optional(),
-  /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [chart-versions.md](chart-versions.md). @default those of `defaults` */
+  /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
-  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [chart-versions.md](chart-versions.md#images). @default those of `defaults` */
+  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
   imageTags: z.partialRecord(z.enum(imageNames), imageTag).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
@@ -260,7 +266,7 @@ const proxmoxSchema = z.strictObject({
   storages: z.record(storageName, storageSchema),
   /** Storage for VM disks of hosts without their own setting. */
   diskStorage: z.string(),
-  /** Storage for boot images of hosts without their own setting. */
+  /** Storage for boot images of hosts without their own setting. Two sites must not share it, because each deletes its images. */
   imageStorage: z.string(),
   /**
    * Resource pool that all VMs of the clusters belong to. It must exist. With a pool, the API token needs few

@@ -21,13 +21,9 @@ export const omittedCommands: Record<string, Record<string, string>> = {
     "npx orrery exec kubectl --context luna get nodes": hasLabForm,
     "npx orrery destroy": hasLabForm,
     "npx orrery exec talosctl --context luna -n 192.168.1.11 health": "needs the context of a real cluster",
-    "npx orrery outdated --update patches": "needs the Internet",
     "npx orrery doctor": needsHosts,
-    "npx orrery init ~/clusters --yes --backend local --endpoint 192.168.1.2 --fingerprint <SHA-256> --dhcp 192.168.1.100-192.168.1.199":
-      needsHosts,
     "npx orrery tokens | ssh root@pve01 sh": needsHosts,
     "export PROXMOX_VE_ENDPOINT=https://pve01.example.net:8006": needsHosts,
-    "export PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'": needsHosts,
     "export PROXMOX_VE_API_TOKEN='orrery@pve!pulumi=<secret>'": needsHosts,
     "ssh root@pve01 cat /etc/pve/pve-root-ca.pem > pve-root-ca.pem": needsHosts,
     "sudo security add-trusted-cert -d -r trustRoot -k /Library/Keychains/System.keychain pve-root-ca.pem":

@@ -43,7 +43,7 @@ Try an [experimental](tested.md#add-on-test-levels) add-on in a test cluster fir
 
 const timingsIntro = `## When a change takes effect
 
-After \`up\`, an add-on equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](node-reference.md#settings-that-are-not-in-effect).
+After \`up\`, an add-on equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](inspect.md#settings-that-are-not-in-effect).
 This covers \`settings\`, and the values that Orrery derives from the cluster, such as replicas, tolerations, addresses and names. Most take effect during \`up\`, and removing a key restores its default.
 Storage add-ons have a table with all their settings, other add-ons one with their exceptions. Its bold entries are the known gaps.
 

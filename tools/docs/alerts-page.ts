@@ -94,14 +94,14 @@ ${sections.join("\n\n")}
 | those for storage | one with Rook or Longhorn, even when another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
 | \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-metrics-from-several-clusters) |
 
-A downstream cluster only has the alerts for its data if it has [its own setting \`backup\`](backups.md#downstream-clusters). With the [defaults](chart-versions.md#defaults) \`v1.6\` or older, the same goes for its storage.
+A downstream cluster only has the alerts for its data if it has [its own setting \`backup\`](backups.md#downstream-clusters). With the [defaults](upgrade.md#defaults) \`v1.6\` or older, the same goes for its storage.
 
 ## Clusters that report their metrics
 
 The Prometheus of a cluster with [\`report\`](shared-services.md#collect-metrics-from-several-clusters) is an agent, which evaluates no rules. Downstream clusters report by default if their management cluster has \`receive\`.
 Their alerts fire in the receiving cluster, with the label \`cluster\`. For that, the reporting cluster sends a series \`orrery_backup_max_age_seconds\` for each backup that it expects, so an edit of its \`backup\` needs no \`up\` of the receiver.
 
-**Both clusters need the [defaults](chart-versions.md#defaults) \`v1.7\` or later.** Until you upgrade them, set [\`backup.ping\`](backups.md#get-notified-when-backups-stop), because the reporting cluster has fewer alerts:
+**Both clusters need the [defaults](upgrade.md#defaults) \`v1.7\` or later.** Until you upgrade them, set [\`backup.ping\`](backups.md#get-notified-when-backups-stop), because the reporting cluster has fewer alerts:
 
 | alerts | with the defaults \`v1.6\` or older |
 | --- | --- |

@@ -4,7 +4,7 @@ import { patchTimings, settingTimings, type TimedSetting, type Timing, timings }
 export function timingsSection(): string {
   return `## When a change takes effect
 
-After \`up\`, a node equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](node-reference.md#settings-that-are-not-in-effect).
+After \`up\`, a node equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](inspect.md#settings-that-are-not-in-effect).
 This table has the keys of \`nodes\`, pools, \`overrides\`, \`metal\` and \`machine\`. In downstream clusters, Cluster API [replaces the machines](downstream-clusters.md#change-a-cluster) instead. Add-ons have [their own tables](add-ons.md#when-a-change-takes-effect).
 
 ${table("keys", settingTimings)}

@@ -30,7 +30,15 @@ export function fixedSettingProblems(
   if (deployed.nodes.size === 0) return [];
   const [nameBefore] = deployed.clusterNames;
   if (nameBefore !== undefined && !deployed.clusterNames.includes(clusterName)) {
-    return [keeps("name", clusterName, nameBefore, "the names of its nodes and their machines are derived from it")];
+    const problem = keeps(
+      "name",
+      clusterName,
+      nameBefore,
+      "the names of its nodes and their machines are derived from it",
+    );
+    // Without `name`, the cluster has the name of its stack.
+    const hint = `if you have renamed the stack, set name to ${nameBefore}: docs/clusters.md#rename-a-cluster`;
+    return [config.name === undefined ? { ...problem, hint } : problem];
   }
   const [address] = [...deployed.nodes.values()].flatMap((node) => node.address ?? []);
   const family = address === undefined ? undefined : familyOf(address);

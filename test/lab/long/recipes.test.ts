@@ -29,7 +29,7 @@ describe("the manual's recipes", function () {
   }
 
   before(() => {
-    const { network } = example("clusters.md", "orrery:cluster").config["orrery:cluster"];
+    const { network } = example("first-cluster.md", "orrery:cluster").config["orrery:cluster"];
     site.edit("luna", (config) => Object.assign(config, { network }));
     return site.deploy("luna");
   });

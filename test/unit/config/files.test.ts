@@ -310,7 +310,7 @@ describe("stack files", () => {
     {
       name: "a file of another tool",
       content: "kind: Cluster\nname: luna\n---\nkind: ControlPlane\n",
-      says: "config: orrery:cluster is missing (this is a file of another tool; docs/clusters.md shows a stack file)",
+      says: "config: orrery:cluster is missing (this is a file of another tool; docs/first-cluster.md shows a stack file)",
     },
     {
       name: "text",

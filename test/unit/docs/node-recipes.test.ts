@@ -19,8 +19,8 @@ function example(page: string, text: string) {
 
 /** Plans the guides' cluster with a recipe's settings, and returns one of its nodes. */
 function planNode(name: string, settings: object, proxmox: object = {}) {
-  const shared = example("docs/upgrade.md", "orrery:shared").config["orrery:shared"];
-  const cluster = example("docs/clusters.md", "orrery:cluster").config["orrery:cluster"];
+  const shared = example("docs/first-cluster.md", "orrery:shared").config["orrery:shared"];
+  const cluster = example("docs/first-cluster.md", "orrery:cluster").config["orrery:cluster"];
   const plan = planCluster("luna", {
     shared: parseShared({ ...shared, proxmox: { ...shared.proxmox, ...proxmox } }),
     clusters: { luna: testCluster({ ...cluster, ...settings }, "luna") },
@@ -44,7 +44,7 @@ describe("the manual's recipes for nodes", () => {
     const { configuration } = planNode("lunacp01", settings);
     assert.match(configuration, /kind: TrustedRootsConfig/);
     assert.match(configuration, /https_proxy: http:\/\/proxy\.example\.net:3128/);
-    const { network } = example("docs/clusters.md", "orrery:cluster").config["orrery:cluster"];
+    const { network } = example("docs/first-cluster.md", "orrery:cluster").config["orrery:cluster"];
     assert.deepEqual(
       configuration.match(/no_proxy: (.*)/)?.[1]?.split(","),
       ["localhost", network.nodeSubnets, network.podSubnets, network.serviceSubnets].flat(),
