@@ -213,7 +213,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   ) => Problem[];
   /**
    * Chart values, computed from the cluster and the settings without side effects. `overrides` has the values of the
-   * stack file, so that a default can be omitted if it does not fit them. @default none
+   * stack file, so that a default can be omitted if it does not fit them. The values must not contain secrets.
+   * @default none
    */
   values?: (facts: ClusterFacts, settings: z.output<Settings>, overrides?: Values) => Values;
   /** Paths of chart values, such as `ipam.mode`, that the stack file cannot change, because the cluster would lose its network. @default none */
