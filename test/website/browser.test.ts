@@ -31,6 +31,10 @@ const searches: Record<string, string> = {
   "power outage": "hosts",
   "rotate certificates": "replace-credentials",
   "helm chart": "own-charts",
+  "leaked kubeconfig": "replace-credentials",
+  "stack reference": "concepts",
+  "rename cluster": "clusters",
+  KMS: "state",
 };
 
 describe("the website in Chromium", () => {
