@@ -15,6 +15,9 @@ export async function writeDist(dist) {
   for (const file of data) cpSync(path.join(projectFolder, file), path.join(dist, file));
   const [bundled] = await Promise.all([writeBundle(dist, modules), writeScripts(dist, scripts)]);
   writeFileSync(path.join(dist, "THIRD-PARTY-LICENSES.txt"), licenseText(projectFolder, bundled));
-  const { type, version, dependencies, peerDependencies } = JSON.parse(readSource("package.json"));
-  writeFileSync(path.join(dist, "package.json"), JSON.stringify({ type, version, dependencies, peerDependencies }));
+  const { type, version, dependencies, peerDependencies, devDependencies } = JSON.parse(readSource("package.json"));
+  // Set-up and `init` install the tested version of Pulumi.
+  const tested = { "@pulumi/pulumi": devDependencies["@pulumi/pulumi"] };
+  const manifest = { type, version, dependencies, peerDependencies, devDependencies: tested };
+  writeFileSync(path.join(dist, "package.json"), JSON.stringify(manifest));
 }
