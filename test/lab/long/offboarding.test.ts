@@ -14,7 +14,7 @@ describe("offboarding someone who knew the passphrase", function () {
   let ownKey: string;
   let earlier: string[];
 
-  /** Makes the edits that a step describes, and types its commands. The lab cannot revoke access or tokens. */
+  /** Edits the files as a step describes, and types its commands. The lab cannot revoke access or tokens. */
   async function follow(step: string): Promise<void> {
     const [, link] =
       /\]\(((?:state\.md#change-the-passphrase|[\w-]+\.md#a-bucket-access-key)[\w-]*)\)/.exec(step) ?? [];
@@ -25,7 +25,7 @@ describe("offboarding someone who knew the passphrase", function () {
       writeFileSync(join(operator.backend, "passphrase"), `${changed}\n`);
     for (const command of commandsIn(step)) {
       const answer = command.includes("config set") ? "new-secret" : changed;
-      // A reader answers the question.
+      // There is no terminal for the confirmation.
       const confirmed = command.replace(/orrery (up|rotate)\b/, "$& --yes");
       for (const line of new Set(stacks.map((stack) => confirmed.replace("<stack>", stack))))
         await operator.type(`echo '${answer}' | ${line}`);

@@ -32,8 +32,13 @@ export class OperatorSite {
 
   /** Decrypts an object of the bucket with the real age. @throws Error if the key in `~/<name>` does not fit */
   decrypt(object: string, name: string): Buffer {
-    const options = { input: this.bucket.read(object), stdio: "pipe", maxBuffer: 2 ** 28 } as const;
-    return execFileSync(testTool("age"), ["-d", "-i", join(this.home, name)], options);
+    // With a wrong key, age would close a pipe before its end, and EPIPE would hide its error.
+    const file = join(this.home, "download.age");
+    writeFileSync(file, this.bucket.read(object) ?? assert.fail(`${object} does not exist`));
+    return execFileSync(testTool("age"), ["-d", "-i", join(this.home, name), file], {
+      stdio: "pipe",
+      maxBuffer: 2 ** 28,
+    });
   }
 
   /** Returns the encrypted objects in a folder of the bucket, oldest first. */
