@@ -56,13 +56,13 @@ export async function startWeed(
   return { endpoint, env, waitFor, stop };
 }
 
-/** Starts SeaweedFS with one bucket for an access key, and for anonymous calls. */
-export async function startS3(folder: string, bucket: string, key = { accessKey: "test", secretKey: "test" }) {
+/** Starts SeaweedFS with one bucket for the keys `test` and `test`, and for anonymous calls. */
+export async function startS3(folder: string, bucket: string) {
   mkdirSync(folder, { recursive: true });
   const actions = ["Admin", "Read", "Write", "List", "Tagging"];
   const identities = [
     { name: "anonymous", actions },
-    { name: "test", actions, credentials: [key] },
+    { name: "test", actions, credentials: [{ accessKey: "test", secretKey: "test" }] },
   ];
   writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities }));
   const flags = ["-s3", "-s3.config=s3.json", "-master.volumeSizeLimitMB=64", "-volume.max=30"];

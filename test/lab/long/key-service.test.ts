@@ -8,12 +8,12 @@ import { OperatorSite } from "../support/operator-site.ts";
 describe("a site whose secrets provider is a KMS", function () {
   this.timeout(1_200_000);
   const operator = new OperatorSite();
-  const section = () => sectionOf("docs/state.md#use-a-kms-as-the-secrets-provider");
+  const commands = commandsIn(sectionOf("docs/state.md#use-a-kms-as-the-secrets-provider"));
   const recover = "npx orrery recover --yes --key ~/backup-key.txt";
 
   before(async () => {
     await operator.deploy([operator.createKey("backup-key.txt")], "first passphrase");
-    for (const command of commandsIn(section()))
+    for (const command of commands.slice(0, -1))
       for (const line of new Set(["shared", "luna"].map((stack) => command.replace("<stack>", stack))))
         await operator.type(line);
     rmSync(join(operator.backend, "passphrase"));
@@ -38,11 +38,16 @@ describe("a site whose secrets provider is a KMS", function () {
     assert.match(await operator.type("npx orrery preview"), /luna: no changes/);
   });
 
-  it("uses the KMS for a new stack whose file has the line of the page", async () => {
-    const [, line] = /`(secretsprovider: .*?)`/.exec(section()) ?? [];
-    const cluster = { id: 103, release: "stable", controlPlanes: { count: 1 } };
-    const text = `${line}\nconfig:\n  orrery:cluster: ${JSON.stringify(cluster)}\n`;
+  it("uses the KMS for a new stack that is created as on the page", async () => {
+    const cluster = {
+      id: 103,
+      release: "stable",
+      network: { mode: "vlan", bridge: "vmbr0" },
+      controlPlanes: { count: 1 },
+    };
+    const text = `config:\n  orrery:cluster: ${JSON.stringify(cluster)}\n`;
     writeFileSync(join(operator.site.folder, "Pulumi.terra.yaml"), text);
+    await operator.type(commands.at(-1) ?? "");
     await operator.type("npx orrery up terra --only --yes");
     const { deployment } = JSON.parse(await operator.type("npx orrery exec pulumi stack export -s terra"));
     assert.equal(deployment.secrets_providers.state.url, "hashivault://orrery");
