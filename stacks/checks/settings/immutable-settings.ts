@@ -36,9 +36,7 @@ export function fixedSettingProblems(
       nameBefore,
       "the names of its nodes and their machines are derived from it",
     );
-    // Without `name`, the cluster has the name of its stack.
-    const hint = `if you have renamed the stack, set name to ${nameBefore}: docs/clusters.md#rename-a-cluster`;
-    return [config.name === undefined ? { ...problem, hint } : problem];
+    return [{ ...problem, hint: `if you have only renamed the stack, set name to ${nameBefore}; ${problem.hint}` }];
   }
   const [address] = [...deployed.nodes.values()].flatMap((node) => node.address ?? []);
   const family = address === undefined ? undefined : familyOf(address);

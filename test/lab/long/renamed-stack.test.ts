@@ -36,7 +36,7 @@ describe("renaming the stack of a deployed cluster", function () {
     await withPlainStack(site.folder, "luna", {}, (stack) => stack.run(["stack", "rename", "moon"]));
     // In the lab, Pulumi only renames a copy of the file.
     renameFile("luna", "moon");
-    assert.match(await refusalOf("moon"), /if you have renamed the stack, set name to luna/);
+    assert.match(await refusalOf("moon"), /if you have only renamed the stack, set name to luna/);
   });
 
   it("changes nothing once the file has that name", async () => {

@@ -168,7 +168,7 @@ describe("fixed settings of a deployed cluster", () => {
 
   it("include the name", () => {
     assert.deepEqual(problems({ name: "moon" }, deployed), [
-      `.name: cannot change while the cluster is deployed, because the names of its nodes and their machines are derived from it: all machines would be replaced (found "moon", expected luna; ${anyway})`,
+      `.name: cannot change while the cluster is deployed, because the names of its nodes and their machines are derived from it: all machines would be replaced (found "moon", expected luna; if you have only renamed the stack, set name to luna; ${anyway})`,
     ]);
   });
 
