@@ -61,6 +61,8 @@ config:
           # The labels select the profiles of Sveltos.
           labels: { fluxcd: "true", cert-manager: "true", capsule: "true", monitoring: "true", ingress-controller: "true" }
           addons:
+            # `npx orrery secrets` asks for the URL. Other types are slack and email.
+            kube-prometheus-stack: { settings: { alerts: { default: ops, receivers: { ops: { type: webhook } } } } }
             flux:
               settings:
                 repository: { url: "https://git.example.net/platform/clusters.git", path: clusters/shop/apps }

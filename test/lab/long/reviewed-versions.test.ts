@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { TestSite } from "../support/site.ts";
@@ -10,7 +12,11 @@ describe("the review of a new Kubernetes version", function () {
     site.edit("shared", ({ releases }) => Object.assign(releases.stable, { kubernetes }));
   const summary = /release stable: Kubernetes 1\.35\.12 -> 1\.36\.8\n +clusters that follow with their next up: x$/m;
 
-  before(() => site.deploy("x"));
+  before(async () => {
+    await site.deploy("x");
+    // The folder only has stack files.
+    rmSync(join(site.folder, "Pulumi.yaml"));
+  });
   after(() => site.remove());
 
   /** As in a terminal, where `exec` hides the outputs. */

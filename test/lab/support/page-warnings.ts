@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 
 const noBackup = "the recovery file is missing";
-const noReceiver = "add-on kube-prometheus-stack: alerts have no receiver";
 const retiredIngress = "add-on ingress-nginx: the project was retired";
 
 /** The beginnings of all warnings that the commands of a page print. The page of an example explains them. */
@@ -17,7 +16,6 @@ const warnings: Record<string, string[]> = {
     retiredIngress,
     "add-on minio: MinIO is archived",
     `cluster shop: ${retiredIngress}`,
-    `cluster shop: ${noReceiver}`,
   ],
 };
 
