@@ -24,7 +24,7 @@ describe("examples/harvester, deployed by commits", function () {
 
   it("runs the platform, and two clusters from Crossplane with their applications", async () => {
     const transcript = await site.followPage();
-    assert.match(transcript, /dev-workers-\w+ is ready, Talos v1\.14\.1, Kubernetes 1\.34\.13/);
+    assert.match(transcript, /dev-workers-\w+ is ready, Talos v1\.14\.1, Kubernetes 1\.36\.8/);
     await settle();
     site.assertRuns(
       "argocd cnpg-system crossplane-system istio-system longhorn-system monitoring openbao tinkerbell zitadel",
