@@ -25,7 +25,8 @@ export default defineConfig({
       customCss: ["./src/style.css"],
       expressiveCode: { defaultProps: { frame: "none" } },
       // With the default, a search for a symptom lists short pages above the long page on troubleshooting.
-      pagefind: { ranking: { termFrequency: 1, metaWeights: { title: 5, summary: 3 } } },
+      // A title counts no more than a summary, or "Reference" would come first for "stack reference".
+      pagefind: { ranking: { termFrequency: 1, metaWeights: { title: 4, summary: 4 } } },
       sidebar: [
         { label: "What is Orrery?", slug: slugOf("README.md") },
         ...sidebarOf(root).map((part, index) => itemOf(part, index > 1)),

@@ -73,6 +73,13 @@ describe("the website in Chromium", () => {
     });
   }
 
+  it("shows the picture of the report in the README, within the width of the text", async () => {
+    await page.goto("/overview/");
+    const picture = page.locator('main img[src$="report.png"]');
+    await picture.evaluate((image: HTMLImageElement) => image.decode());
+    assert.ok(await picture.evaluate((image) => image.clientWidth <= image.parentElement.clientWidth));
+  });
+
   it("has four parts in its sidebar", async () => {
     await page.goto("/contents/");
     const parts = await page.locator(".top-level > li > details > summary").allInnerTexts();
