@@ -5,6 +5,7 @@ import { parse, stringify } from "yaml";
 import * as ownTemplates from "../../cli/init/templates.ts";
 import { imageLocations } from "../../components/talos-image/locations.ts";
 import { sharedSchema } from "../../config/index.ts";
+import { forUpgrades } from "../support/fleet.ts";
 import { writeLabKey } from "./default-site.ts";
 
 const project = resolve(import.meta.dirname, "../..");
@@ -59,7 +60,7 @@ export async function withChange<T>({ folder }: Scenario, stack: string, work: (
 
 /** Removes the capacity limits of the hosts, because all measured clusters run on three hosts. */
 function sharedFile() {
-  const file = parse(readFileSync(join(stackFiles, "Pulumi.shared.yaml"), "utf8"));
+  const file = parse(forUpgrades(readFileSync(join(stackFiles, "Pulumi.shared.yaml"), "utf8")));
   for (const host of Object.values<Record<string, unknown>>(file.config["orrery:shared"].proxmox.hosts)) {
     delete host.memoryMiB;
     delete host.threads;
