@@ -97,8 +97,8 @@ export const clusterBackup = z.strictObject({
    */
   databases: z.array(itemName).optional(),
   /**
-   * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them. Those of a volume's Helm
-   * release, and `cert-manager/cluster-ca`, need no entry. @default none
+   * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them, and only keep their
+   * latest values. Those of a volume's Helm release, and `cert-manager/cluster-ca`, need no entry. @default none
    */
   secrets: z.array(itemName).optional(),
   /**

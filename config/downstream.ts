@@ -253,7 +253,8 @@ export const downstreamSchema = z.strictObject({
   apps: apps.default("none"),
   /**
    * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-clusters.md#an-application-for-each-workload).
-   * With `single`, a cluster has one for all.
+   * With `single`, a cluster has one for all. Objects without a namespace go to `default`. With `workloads`, a file in that
+   * folder that is not valid YAML keeps Argo CD from discovering new workloads.
    * @default single
    */
   appsLayout: appsLayout.optional(),

@@ -345,7 +345,7 @@ export const metalNode = machineSettings.extend({
   addresses: nodeAddresses.optional(),
   /** Address in maintenance mode, if it differs from the final one. Also used to replace the machine. */
   maintenanceAddress: ipAddress.optional(),
-  /** Stack whose add-on `tinkerbell` boots the empty machine over the network. @default you boot it from its image */
+  /** Stack whose add-on `tinkerbell` boots the empty machine over the network, also after a reset. After you change `macAddress`, deploy that stack too. @default you boot it from its image */
   netboot: z.string().optional(),
   /** Disk to install to: a device path or a selector. */
   installDisk: z.union([

@@ -26,6 +26,7 @@ const volumePrivileges = [
 
 export const rolePrivileges: Record<string, string[]> = {
   OrreryVMs: ["Pool.Audit", ...vmPrivileges, "VM.Migrate"].sort(),
+  // A role on the pool is not enough for tags, because Proxmox VE checks them before the VM joins the pool.
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
   OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
   OrreryVolumes: ["VM.Audit", "VM.Config.Disk"],

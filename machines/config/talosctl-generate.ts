@@ -1,4 +1,7 @@
-/** Generates and validates a machine configuration with `talosctl`, as the program and the node will. */
+/**
+ * Generates and validates a machine configuration with `talosctl`, as the program and the node will.
+ * The JSON schema of Talos is not enough, because it covers neither deprecated keys, cross-field rules nor merging.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

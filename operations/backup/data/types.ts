@@ -74,7 +74,10 @@ export interface RestorePoint {
   isIncomplete?: true;
 }
 
-/** How one kind of item is backed up. Each step can be repeated after an interruption, and throws if a request fails. */
+/**
+ * How one kind of item is backed up. A method reads the live object, so it works with every delivery.
+ * Each step can be repeated after an interruption, and throws if a request fails.
+ */
 export interface BackupMethod {
   /** Schedules the backups, and saves the objects that a restore needs. Returns false if the item does not exist. */
   protect(item: BackupItem, context: DataContext): Promise<boolean>;

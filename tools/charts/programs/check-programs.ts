@@ -1,4 +1,4 @@
-/** Checks add-ons against the known behavior of their programs. */
+/** Checks add-ons against the known behavior of their programs. A bug that only shows at runtime gets a rule here, with its source. */
 import type { ObjectSet } from "../api/check-objects.ts";
 import { type Case, planOf, settingsOf } from "../planned.ts";
 import type { NamedCluster } from "../sample-clusters.ts";
