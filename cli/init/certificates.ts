@@ -18,12 +18,12 @@ import type { Get } from "../doctor/findings.ts";
 export function readCertificate(endpoint: string): Promise<{ certificate: X509Certificate; isTrusted: boolean }> {
   useSystemNetwork(endpoint);
   return new Promise((resolve, reject) => {
-    const options = { method: "HEAD", rejectUnauthorized: false, timeout: 15_000 };
+    // In a resumed session, the host does not send its certificate.
+    const options = { method: "HEAD", rejectUnauthorized: false, timeout: 15_000, session: undefined };
     const sent = request(endpoint, options, (response) => {
       const socket = response.socket as TLSSocket;
       const certificate = socket.getPeerX509Certificate();
       if (certificate) resolve({ certificate, isTrusted: socket.authorized });
-      // The error also keeps the session from being resumed, in which the host would not send its certificate.
       socket.destroy(new Error("no certificate"));
       response.on("error", () => {});
     });

@@ -127,6 +127,10 @@ describe("the test on a spare host", () => {
     assertNothingLeft();
   });
 
+  it("logs in twice to a host whose certificate it does not verify", async () => {
+    for (const _ of [1, 2]) assert.equal(await run({ insecure: true, fingerprint: [] }, { Password: password }), 1);
+  });
+
   it("creates nothing unless the user agrees", async () => {
     assert.equal(await run({}, { Password: password }), 1);
     await assert.rejects(run({}), { message: "cannot ask for confirmation without a terminal; add --yes" });
