@@ -55,9 +55,9 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     // `init --create-token` would extend the user and the roles of a site that exists.
     const token = await createToken(freshApi(session), ownNeeds(planned, newest), pool, this.names);
     report.secrets.push(token.replace(/.*=/, ""));
-    const trust = session.insecure ? ["--insecure"] : session.authority ? [`--fingerprint=${session.fingerprint}`] : [];
+    const trust = session.insecure ? ["--insecure"] : session.authority ? ["--fingerprint", session.fingerprint] : [];
     const options = { name: project, endpoint: session.endpoint, backend: "local", ...answers };
-    const args = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+    const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
     await this.orrery(["init", "--yes", ...trust, ...args], { env: { ...env, PROXMOX_VE_API_TOKEN: token } });
     saveToken(site, "PROXMOX_VE_API_TOKEN", token);
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { builtInFiles } from "../../../catalogue/addons/index.ts";
 import * as addonExports from "../../../catalogue/public.ts";
 import { entryText, projectText } from "../../../cli/init/templates.ts";
-import { exampleFolder, projectFolder } from "../../../setup/places.js";
+import { exampleFolder, oldestPulumi, pinnedPulumi, projectFolder } from "../../../setup/places.js";
 import * as mainExports from "../../../stacks/public.ts";
 import { builtPackage } from "../../support/built-package.ts";
 import { userShell } from "../../support/package.ts";
@@ -77,6 +77,11 @@ describe("the package's bundle", () => {
   it("loads no other package for a command that needs no engine", () => {
     const load = 'modules["cli/run/run.ts"]() && modules["catalogue/addons/index.ts"]().catalogue()';
     assert.deepEqual(evaluate(`${load} && Object.keys(require.cache)`), [dist("bundle.cjs")]);
+  });
+
+  it("has the Pulumi versions that init and set-up read", () => {
+    const versions = `(({ pinnedPulumi, oldestPulumi }) => [pinnedPulumi(), oldestPulumi()])(require(${JSON.stringify(dist("setup/places.js"))}))`;
+    assert.deepEqual(evaluate(versions), [pinnedPulumi(), oldestPulumi()]);
   });
 
   it("keeps import.meta in the text for a site", () => {
