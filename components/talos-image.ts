@@ -36,6 +36,9 @@ const sameFile = {
   ignoreChanges: ["nodeName", "url", "sourceFile", "checksum", "checksumAlgorithm"],
 };
 
+/** Time for a host to download a boot image, which the Image Factory may have to build first. */
+const downloadSeconds = 3600;
+
 const publicFactory = "https://factory.talos.dev";
 
 export type { TalosImageArgs };
@@ -183,13 +186,16 @@ export class TalosImage extends pulumi.ComponentResource {
         contentType: "iso",
         fileName: plan.fileName,
         url,
+        uploadTimeout: downloadSeconds,
         overwrite: false,
         // Only applies without a checksum. With one, Proxmox VE keeps an existing file, and fails if it differs.
         overwriteUnmanaged: true,
         ...(checksum && { checksum, checksumAlgorithm: checksum.apply((value) => value && "sha256") }),
       };
       const opts = { ...sameFile, parent: this, dependsOn: schematic, ...providerOn({ groups }, location.through) };
-      const file = new File(`${name}-${location.name}`, args, { ...opts, hooks: imageFiles?.hooks });
+      // The timeout only matters for a new file.
+      const ignoreChanges = [...sameFile.ignoreChanges, "uploadTimeout"];
+      const file = new File(`${name}-${location.name}`, args, { ...opts, ignoreChanges, hooks: imageFiles?.hooks });
       this.#sizes.set(`${name}-${location.name}`, file.size);
       return file.id;
     });

@@ -10,8 +10,11 @@ import { nameOf } from "../../model/urn.ts";
 import { savesPlan } from "../../operations/hooks/after-up.ts";
 import { imagerImage, publishedInstaller, withoutDigest } from "./image-names.ts";
 
-/** The Image Factory builds an image when it is requested for the first time, which takes minutes. */
-const factory: Route = { mirror: "ORRERY_IMAGE_MIRROR", timeoutMs: 30 * 60_000 };
+/**
+ * The Image Factory builds an image when it is requested for the first time, which can take 20 minutes.
+ * Source: github.com/siderolabs/image-factory: internal/asset/asset.go (`buildAndCache`).
+ */
+const factory: Route = { mirror: "ORRERY_IMAGE_MIRROR", timeoutMs: 30 * 60_000, isBuiltOnRequest: true };
 
 export interface DeployedImages {
   urns: readonly string[];

@@ -1,5 +1,6 @@
 /** HTTP requests to chart repositories, registries and the Image Factory. */
 import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { reasonOf, rejectTransient, withRetries } from "../../setup/network/retry.js";
 import { useSystemNetwork } from "../../setup/network/system-network.js";
 
@@ -16,7 +17,10 @@ export interface Answer {
 export interface Route {
   /** Environment variable with the URL of a mirror: `https://host/path` becomes `<mirror>/host/path`. */
   mirror: string;
+  /** Time without any data after which a request fails. A slow transfer can take longer. */
   timeoutMs: number;
+  /** Whether the server builds a file before it responds, and continues if the request ends. @default false */
+  isBuiltOnRequest?: boolean;
   /** Whether status 429 is final. GitHub can ban clients that continue after it. @default false */
   stopsAtLimit?: boolean;
   /** Ends a request before its own timeout. @default none */
@@ -57,20 +61,50 @@ export function hashOf(url: string, route: Route): Promise<string> {
 async function receive<T>(
   url: string,
   headers: Record<string, string>,
-  { mirror, timeoutMs, stopsAtLimit, deadline }: Route,
+  { mirror, timeoutMs, stopsAtLimit, deadline, isBuiltOnRequest }: Route,
   read: (response: Response) => Promise<T>,
 ): Promise<T> {
+  const idle = new AbortController();
+  const timer = setTimeout(() => idle.abort(new Error(`no data for ${timeoutMs / 1000} s`)), timeoutMs).unref();
   try {
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const signal = deadline ? AbortSignal.any([timeout, deadline]) : timeout;
+    const signal = deadline ? AbortSignal.any([idle.signal, deadline]) : idle.signal;
+    const send = () => fetch(routed(url, mirror), { headers, signal });
     return await withRetries(async ({ isLast }) => {
-      const response = await fetch(routed(url, mirror), { headers, signal });
+      const response = await (isBuiltOnRequest ? whenBuilt(send, signal) : send());
       if (!isLast && !(stopsAtLimit && response.status === 429)) await rejectTransient(response);
-      return read(response);
+      return read(watched(response, () => timer.refresh()));
     }, signal);
   } catch (error) {
     throw new Unavailable(`${url}: ${reasonOf(error)}`);
+  } finally {
+    clearTimeout(timer);
   }
+}
+
+/** Repeats a request for as long as `fetch`, which waits five minutes, or a gateway gives up before the response. */
+async function whenBuilt(send: () => Promise<Response>, signal: AbortSignal): Promise<Response> {
+  for (;;) {
+    const startedMs = Date.now();
+    const response = await send().catch((error: { cause?: { code?: string } }) =>
+      error.cause?.code === "UND_ERR_HEADERS_TIMEOUT" ? undefined : Promise.reject(error),
+    );
+    // A gateway that fails immediately has not waited for a build.
+    if (response && (response.status !== 504 || Date.now() - startedMs < 1000)) return response;
+    await response?.body?.cancel();
+    await sleep(250, undefined, { signal });
+  }
+}
+
+/** Returns the same response, and calls `onData` for each part of its body. */
+function watched(response: Response, onData: () => void): Response {
+  if (!response.body) return response;
+  const watcher = new TransformStream({
+    transform(chunk, controller) {
+      onData();
+      controller.enqueue(chunk);
+    },
+  });
+  return new Response(response.body.pipeThrough(watcher), response);
 }
 
 /**

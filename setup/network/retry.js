@@ -6,8 +6,8 @@ export class TransientError extends Error {}
 
 const pausesMs = [250, 1500];
 const transientStatuses = [408, 429, 500, 502, 503, 504];
-/** Broken connections. A machine without Internet access gets other codes, and must not wait. */
-const transientCodes = ["ECONNRESET", "EPIPE", "UND_ERR_SOCKET", "UND_ERR_BODY_TIMEOUT"];
+/** Broken connections and lost packets. A machine without a route or a DNS server gets other codes, and must not wait. */
+const transientCodes = ["ECONNRESET", "EPIPE", "ETIMEDOUT", "UND_ERR_SOCKET", "UND_ERR_BODY_TIMEOUT"];
 
 /**
  * Runs a download up to three times.

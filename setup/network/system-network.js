@@ -1,8 +1,11 @@
 /** Written in plain JavaScript, because set-up uses it before it has installed a newer Node.js. */
-import { BlockList, isIP } from "node:net";
+import { BlockList, isIP, setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { loopback } from "./loopback.js";
 
 let used = false;
+
+/** Time to connect to each address of a server that has several. The default of 250 ms is less than a slow round trip. */
+const attemptMs = 2000;
 
 /** Requested hosts that `NO_PROXY` covers. Node.js gets them by name, because it knows no ranges. */
 const directHosts = new Set(["[::1]"]);
@@ -30,6 +33,7 @@ export function useSystemNetwork(url) {
     throw new Error('HTTPS_PROXY and HTTP_PROXY must be URLs, such as "http://proxy.example.net:3128"');
   }
   if (used) return;
+  setDefaultAutoSelectFamilyAttemptTimeout(attemptMs);
   const tls = process.getBuiltinModule?.("node:tls");
   tls?.setDefaultCACertificates?.([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   used = true;

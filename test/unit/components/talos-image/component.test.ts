@@ -60,6 +60,7 @@ describe("TalosImage", () => {
       contentType: "iso",
       fileName: plan.fileName,
       url: `https://factory.talos.dev/image/${plan.published.schematic}/v1.12.0/nocloud-amd64.iso`,
+      uploadTimeout: 3600,
       overwrite: false,
       overwriteUnmanaged: true,
     });
@@ -73,7 +74,11 @@ describe("TalosImage", () => {
     const files = resources.filter(({ type }) => type === "proxmoxve:download/file:File");
     assert.deepEqual(
       files.map(({ inputs, ignoreChanges }) => [inputs.checksum, inputs.checksumAlgorithm, ignoreChanges]),
-      Array(2).fill(["00ff", "sha256", ["nodeName", "url", "sourceFile", "checksum", "checksumAlgorithm"]]),
+      Array(2).fill([
+        "00ff",
+        "sha256",
+        ["nodeName", "url", "sourceFile", "checksum", "checksumAlgorithm", "uploadTimeout"],
+      ]),
     );
   });
 
