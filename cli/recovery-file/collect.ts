@@ -10,7 +10,7 @@ import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
 import { authoritiesFile, tokensFile } from "../project/saved-access.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
-import { fitsSalt, saltOf } from "../state/passphrase.ts";
+import { fitsSalt, fittingSalt, saltOf } from "../state/passphrase.ts";
 import { readNotes, withNotes } from "../state-repair/pending-creations.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { backendName, mapStacks, type States } from "./backend-states.ts";
@@ -38,11 +38,20 @@ export async function collect(engine: Engine, states: States, asked: readonly st
   };
 }
 
-/** @throws Error if it is wrong, because the file would be useless */
+/** Returns the stacks whose states the passphrase in a file does not open. */
+export async function lockedStacks({ isLab, passphrase, stacks }: RecoveryFile): Promise<string[]> {
+  if (isLab || passphrase === undefined) return [];
+  const locked: string[] = [];
+  for (const [salt, names] of Map.groupBy(Object.keys(stacks), (name) => saltOf(stacks[name]?.state ?? {})))
+    if (salt && !(await fitsSalt(passphrase, salt))) locked.push(...names);
+  return locked;
+}
+
+/** @throws Error if it opens no state, because the file would be useless */
 async function passphraseOf(states: ExportedState[]): Promise<string | undefined> {
-  const [salt, passphrase] = [states.map(saltOf).find(Boolean), currentPassphrase()];
-  if (salt === undefined) return undefined;
-  if (passphrase !== undefined && (await fitsSalt(passphrase, salt))) return passphrase;
+  const [salts, passphrase] = [new Set(states.flatMap((state) => saltOf(state) ?? [])), currentPassphrase()];
+  if (salts.size === 0) return undefined;
+  if (await fittingSalt(passphrase, salts)) return passphrase;
   throw new Error(`the passphrase of the states is missing or wrong; ${passphraseHint()}`);
 }
 

@@ -13,7 +13,7 @@ import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
 import { readStates, type States, usedState, versionsOf } from "./backend-states.ts";
-import { collect } from "./collect.ts";
+import { collect, lockedStacks } from "./collect.ts";
 import { type Choices, choicesOf, coverageGap, uncoveredStacks } from "./coverage.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { findExposures } from "./exposure.ts";
@@ -22,7 +22,7 @@ import { conflictHint, lastExport, missingHint, recordExport } from "./status.ts
 import { latestFile } from "./store.ts";
 import { changedStacks, versionOf } from "./versions.ts";
 
-/** The states were saved, but they do not continue the latest recovery file. */
+/** The states were saved, but the file does not replace the latest one. */
 class UnrelatedStates extends Error {}
 
 /** Runs at the end of a command that can have changed states. A failure must not hide the result of that command. */
@@ -73,8 +73,15 @@ export async function saveInBucket(
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
   const conflict = acceptsStates ? undefined : await store.conflictOrDoubt(files, before, readMs);
   const content = await collect(engine, states, Object.keys(isRequested ? states : readMs));
-  const summary = { stacks, publicKey, conflict };
+  const locked = await lockedStacks(content);
+  // The mark keeps `recover` from choosing the file, and has no effect on later ones.
+  const doubt = locked.length > 0 ? { reason: lockedReason(locked), isUnchecked: true as const } : undefined;
+  const summary = { stacks, publicKey, conflict: conflict ?? doubt };
   const location = await store.add(files, await seal(content, publicKey), summary);
+  if (doubt)
+    throw new UnrelatedStates(
+      `${location} does not replace the latest recovery file, because ${doubt.reason}; ${lockedHint(locked)}`,
+    );
   if (conflict)
     throw new UnrelatedStates(
       `${location} does not replace the latest recovery file, because ${conflict.reason}; ${conflictHint()}`,
@@ -99,8 +106,21 @@ export async function saveInPath(engine: Engine, path: string, given?: string): 
   const content = await collect(engine, states, Object.keys(states));
   if (Object.keys(content.stacks).length === 0) throw new NotDeployed("no stack is deployed");
   writeAtomically(file, Buffer.from(await seal(content, publicKey)), 0o600);
+  const locked = await lockedStacks(content);
+  if (locked.length > 0)
+    throw new Error(`${file} is incomplete, because ${lockedReason(locked)}; ${lockedHint(locked)}`);
   recordExport(engine.folders, { stacks: versionsOf(states), publicKey, location: file, time: content.time });
   return file;
+}
+
+function lockedReason(stacks: readonly string[]): string {
+  return `its passphrase does not open ${stacks.length > 1 ? "the stacks" : "the stack"} ${stacks.join(", ")}`;
+}
+
+function lockedHint(stacks: readonly string[]): string {
+  const stack = stacks.length > 1 ? "<stack>" : stacks[0];
+  const change = `${orrery("exec")} pulumi stack change-secrets-provider passphrase --stack ${stack}`;
+  return `give all stacks the same passphrase: with the other one in PULUMI_CONFIG_PASSPHRASE, run ${change}, then save a new file`;
 }
 
 /** Skips a key that only some clusters have. The last call can have used one without being asked to. */

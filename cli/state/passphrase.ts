@@ -4,6 +4,7 @@
  */
 import { pbkdf2 } from "node:crypto";
 import { promisify } from "node:util";
+import { cliAccepts, decryptWithCli } from "./cli-passphrase.ts";
 import { decrypt, decryptWithKey } from "./decrypt-secrets.ts";
 import type { ExportedState } from "./format.ts";
 
@@ -15,8 +16,18 @@ export function saltOf({ deployment }: ExportedState): string | undefined {
 /** A command needs the same key several times, and deriving it is slow on purpose. */
 const keys = new Map<string, Promise<Buffer>>();
 
-/** Returns the key with which Pulumi encrypts the secrets of a stack. @param salt value of `encryptionsalt` */
+/** The key is derived with PBKDF2. Only the CLI supports other formats, such as `v2` with Argon2. */
+function isKnownFormat(salt: string): boolean {
+  return !/^v(?!1:)\d+:/.test(salt);
+}
+
+/**
+ * Returns the key with which Pulumi encrypts the secrets of a stack.
+ * @param salt value of `encryptionsalt`
+ * @throws Error if only the CLI supports its format
+ */
 export function derivedKey(passphrase: string, salt: string): Promise<Buffer> {
+  if (!isKnownFormat(salt)) throw new Error("only the Pulumi CLI supports the format of this encryptionsalt");
   const name = JSON.stringify([passphrase, salt]);
   const bytes = Buffer.from(salt.split(":")[1] ?? "", "base64");
   const key = keys.get(name) ?? promisify(pbkdf2)(passphrase, bytes, 1_000_000, 32, "sha256");
@@ -24,14 +35,24 @@ export function derivedKey(passphrase: string, salt: string): Promise<Buffer> {
   return key;
 }
 
-/** @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted */
+/**
+ * @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted
+ * @throws Error if the installed CLI does not support its format either
+ */
 export async function fitsSalt(passphrase: string, salt: string): Promise<boolean> {
+  if (!isKnownFormat(salt)) return cliAccepts(passphrase, salt);
   const [, proof] = /^v1:[^:]+:(.+)$/.exec(salt) ?? [];
   try {
     return proof !== undefined && decrypt(await derivedKey(passphrase, salt), proof) === "pulumi";
   } catch {
     return false;
   }
+}
+
+/** Returns a state that no backend has as an export with `--show-secrets`. @throws Error if the passphrase does not fit */
+export async function decryptSaved(state: ExportedState, passphrase: string, salt: string): Promise<ExportedState> {
+  if (!isKnownFormat(salt)) return decryptWithCli(state, passphrase, salt);
+  return decryptWithKey(state, await derivedKey(passphrase, salt));
 }
 
 /** Returns the first of the salts that a passphrase fits. */
@@ -55,7 +76,7 @@ export async function decryptWithPassphrase(
   if (!state || passphrase === undefined || ![3, 4].includes(Number(state.version))) return undefined;
   const { type } = (state.deployment?.secrets_providers ?? {}) as { type?: string };
   const salt = saltOf(state);
-  if (type !== "passphrase" || !salt || !(await fitsSalt(passphrase, salt))) return undefined;
+  if (type !== "passphrase" || !salt || !isKnownFormat(salt) || !(await fitsSalt(passphrase, salt))) return undefined;
   try {
     return decryptWithKey(state, await derivedKey(passphrase, salt));
   } catch {

@@ -7,9 +7,13 @@ import { createLocalStack } from "../../../../cli/backend/local-backend.ts";
 import { createWithSharedSalt } from "../../../../cli/backend/shared-salt.ts";
 import { Engine } from "../../../../cli/engine/engine.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
+import { saveInPath } from "../../../../cli/recovery-file/save.ts";
+import { lastExport } from "../../../../cli/recovery-file/status.ts";
+import { cliAccepts, decryptWithCli } from "../../../../cli/state/cli-passphrase.ts";
 import { type ExportedState, outputsIn, withResources } from "../../../../cli/state/format.ts";
-import { decryptWithPassphrase, saltOf } from "../../../../cli/state/passphrase.ts";
+import { decryptWithPassphrase, fitsSalt, saltOf } from "../../../../cli/state/passphrase.ts";
 import { asSecret } from "../../../../cli/state/secrets.ts";
+import { exampleKey } from "../../../../config/backup.ts";
 import { types } from "../../../../model/resource-types.ts";
 import { revealed } from "../../../../model/secret-marks.ts";
 import { startsDuring } from "../../support/starts.ts";
@@ -79,6 +83,31 @@ describe("stacks with a passphrase, and the real Pulumi CLI", () => {
     const [state, values] = [await reported("export"), await reported("output", "--json")];
     const compare = async () => assert.deepEqual([await read("luna"), await stack.outputs()], [state, values]);
     assert.deepEqual(await startsDuring(compare), []);
+  });
+
+  it("can be checked and decrypted by the CLI alone, which gets all salts in an unknown format", async () => {
+    assert.deepEqual([await cliAccepts("first", salt), await cliAccepts("wrong", salt)], [true, false]);
+    const state = await stateOf("luna");
+    assert.deepEqual(await decryptWithCli(state, "first", salt), await decryptWithPassphrase(state, "first"));
+    await assert.rejects(
+      fitsSalt("first", salt.replace("v1", "v99")),
+      /pulumi stack init failed: .*unknown state version/,
+    );
+  });
+
+  it("only count as saved in a recovery file whose passphrase opens all of them", async () => {
+    const save = (name: string) => saveInPath(engine(), join(folder, name), exampleKey);
+    const complete = await save("complete.tar.age");
+    process.env.PULUMI_CONFIG_PASSPHRASE = "forgotten";
+    await create("zeta");
+    process.env.PULUMI_CONFIG_PASSPHRASE = "first";
+    await assert.rejects(
+      save("a.tar.age"),
+      /a\.tar\.age is incomplete, because its passphrase does not open the stack zeta;/,
+    );
+    assert.equal(lastExport(engine().folders)?.location, complete);
+    process.env.PULUMI_CONFIG_PASSPHRASE = "wrong";
+    await assert.rejects(save("b.tar.age"), /the passphrase of the states is missing or wrong/);
   });
 
   it("get their own salt with another passphrase, which opens no other stack", async () => {
